@@ -4,35 +4,35 @@
 @import io.holdfast.web.page.PageLinks
 @param PortalRequest stay
 @param OwnerRestoreController.Choice model
-!{var system = model.system(); var at = "/systems/" + system.id() + "/restore"; var root = model.point().root();}
+!{var system = model.system(); var at = "/systems/" + system.id() + "/restore"; var root = model.backup().root();}
 @template.page(stay = stay, title = "Restore " + system.name(), at = "data", content = @`
   <div class="narrow center stack">
     <div><a class="crumb" href="/">My data /</a><h1>What do you want to restore from ${system.name()}?</h1></div>
     @template.missing(model)
-    <form class="row bottom" action="${at}">@template.points(stay, model)<input type="hidden" name="path" value="${model.path()}"><button class="btn">Show</button></form>
+    <form class="row bottom" action="${at}">@template.backups(stay, model)<input type="hidden" name="path" value="${model.path()}"><button class="btn">Show</button></form>
     <form class="stack" method="post" action="${at}">@template.kit.csrf(stay)
-      <input type="hidden" name="point" value="${model.point().piece().toString()}"><input type="hidden" name="path" value="${model.path()}">
-      <p><b class="path">${model.path().isEmpty() ? root : RestoreSelection.join(root, model.path())}</b>, on ${stay.date(model.point().backupTime())}. @if(!model.path().isEmpty())<a href="${model.link(model.above())}">One folder up</a>@endif</p>
-      @if(model.unlisted().isEmpty() && model.points().size() > 1)<p><a href="${PageLinks.to("/systems/" + system.id() + "/changes", "point", model.point().piece(), "folder", model.path().isEmpty() ? root : RestoreSelection.join(root, model.path()))}">What changed since an earlier backup</a></p>@endif
-      @if(!model.unlisted().isEmpty())
-        <p class="notice warn">@template.kit.i("warn")<span>${model.unlisted()}</span></p>
+      <input type="hidden" name="point" value="${model.backup().piece().toString()}"><input type="hidden" name="path" value="${model.path()}">
+      <p><b class="path">${model.path().isEmpty() ? root : RestoreSelection.join(root, model.path())}</b>, on ${stay.formatTime(model.backup().backupTime())}. @if(!model.path().isEmpty())<a href="${model.folderLink(model.parentFolder())}">One folder up</a>@endif</p>
+      @if(model.listingError().isEmpty() && model.backups().size() > 1)<p><a href="${PageLinks.to("/systems/" + system.id() + "/changes", "point", model.backup().piece(), "folder", model.path().isEmpty() ? root : RestoreSelection.join(root, model.path()))}">What changed since an earlier backup</a></p>@endif
+      @if(!model.listingError().isEmpty())
+        <p class="notice warn">@template.kit.i("warn")<span>${model.listingError()}</span></p>
       @elseif(model.entries().isEmpty())
         <p class="soft">This folder was empty.</p>
       @else
         <ul class="tree">
-          @for(var entry : model.entries().subList(0, Math.min(OwnerRestoreController.ROWS, model.entries().size())))
-            !{String name = RestoreSelection.name(entry.path()); String id = "e" + model.entries().indexOf(entry);}
+          @for(var entry : model.entries().subList(0, Math.min(OwnerRestoreController.PAGE_SIZE, model.entries().size())))
+            !{String name = RestoreSelection.baseName(entry.path()); String id = "e" + model.entries().indexOf(entry);}
             @if(entry.type().equals("directory"))
-              <li><input type="checkbox" name="name" value="${entry.path()}" aria-label="All of ${name}"><a href="${model.link(entry.path())}">@template.kit.i("folder")<span class="path">${name.isBlank() ? "(only spaces)" : name}</span></a></li>
+              <li><input type="checkbox" name="name" value="${entry.path()}" aria-label="All of ${name}"><a href="${model.folderLink(entry.path())}">@template.kit.i("folder")<span class="path">${name.isBlank() ? "(only spaces)" : name}</span></a></li>
             @else
-              <li class="versioned"><input type="checkbox" name="name" value="${entry.path()}" id="${id}"><label for="${id}">@template.kit.i("file")<span class="path">${name}</span><span class="end">${Sizes.of(entry.size())}<span class="p2">, ${stay.date(Moment.of(entry.mtimeMicros()))}</span></span></label><a class="end" href="${model.versions(entry)}">Versions<span class="sr"> of ${name}</span></a></li>
+              <li class="versioned"><input type="checkbox" name="name" value="${entry.path()}" id="${id}"><label for="${id}">@template.kit.i("file")<span class="path">${name}</span><span class="end">${Sizes.of(entry.size())}<span class="p2">, ${stay.formatTime(Moment.of(entry.mtimeMicros()))}</span></span></label><a class="end" href="${model.versionsLink(entry)}">Versions<span class="sr"> of ${name}</span></a></li>
             @endif
           @endfor
         </ul>
-        <p class="note">Tick what you want on this page, or nothing for the whole folder. @if(model.entries().size() > OwnerRestoreController.ROWS)<a href="${model.link(model.path()) + "&skip=" + (model.skip() + OwnerRestoreController.ROWS)}">Next ${OwnerRestoreController.ROWS}</a>@endif</p>
+        <p class="note">Tick what you want on this page, or nothing for the whole folder. @if(model.entries().size() > OwnerRestoreController.PAGE_SIZE)<a href="${model.folderLink(model.path()) + "&skip=" + (model.offset() + OwnerRestoreController.PAGE_SIZE)}">Next ${OwnerRestoreController.PAGE_SIZE}</a>@endif</p>
       @endif
-      @if(!model.point().dumps().isEmpty())<p class="note">Of ${String.join(", ", model.point().dumps())} you get the files of a dump, in a new folder. The backup team can restore the database itself.</p>@endif
-      @template.where(stay, system, model.others())
+      @if(!model.backup().dumps().isEmpty())<p class="note">Of ${String.join(", ", model.backup().dumps())} you get the files of a dump, in a new folder. The backup team can restore the database itself.</p>@endif
+      @template.where(stay, system, model.otherTargets())
       <div class="row"><button class="btn primary">Continue</button>@if(model.downloadable())<button class="btn" formaction="/systems/${system.id().toString()}/download">Download</button>@endif<a class="btn quiet" href="/">Not now</a></div>
       @if(model.downloadable())<p class="note">Download gives you one ticked file, or a folder as zip. It passes through the backup server and this portal, which could read it.</p>@endif
     </form>

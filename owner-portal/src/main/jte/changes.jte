@@ -6,8 +6,8 @@
 !{var at = "/systems/" + model.newer().client();}
 @template.page(stay = stay, title = "What changed", at = "data", content = @`
   <div class="narrow center stack">
-    <div><a class="crumb" href="/">My data /</a><h1>What changed on ${model.newer().clientName()} until ${stay.date(model.newer().backupTime())}?</h1></div>
-    @template.backups.changes(model, at + "/changes", backup -> stay.date(backup.backupTime()), change -> PageLinks.to(at + "/restore", "point", model.having(change).piece(), "path", RestoreSelection.below(model.having(change).root(), change.path())))
-    <div class="row"><a class="btn quiet" href="${PageLinks.to(at + "/restore", "point", model.newer().piece(), "path", RestoreSelection.below(model.newer().root(), model.path()))}">Back</a></div>
+    <div><a class="crumb" href="/">My data /</a><h1>What changed on ${model.newer().clientName()} until ${stay.formatTime(model.newer().backupTime())}?</h1></div>
+    @template.backups.changes(model, at + "/changes", backup -> stay.formatTime(backup.backupTime()), change -> PageLinks.to(at + "/restore", "point", model.restoreSource(change).piece(), "path", RestoreSelection.relativize(model.restoreSource(change).root(), change.path())))
+    <div class="row"><a class="btn quiet" href="${PageLinks.to(at + "/restore", "point", model.newer().piece(), "path", RestoreSelection.relativize(model.newer().root(), model.path()))}">Back</a></div>
   </div>
 `)

@@ -7,7 +7,7 @@
 @param gg.jte.Content content
 @template.bare(stay = stay, title = title, look = "login", content = @`
   <main id="main">
-    <div class="brand">@template.kit.i("logo") <span>${stay.brand()}</span></div>
+    <div class="brand">@template.kit.i("logo") <span>${stay.portalName()}</span></div>
     <form class="stack" method="post" action="${action}">
       <h1>${title}</h1>
       @template.accounts.wrong(error)

@@ -4,7 +4,7 @@
 @param PortalRequest stay
 @param SignInPageController.Form model
 @template.door(stay = stay, title = "Sign in to see your data", action = "/login", error = model.error(), content = @`
-  !{String provider = stay.provider();}
+  !{String provider = stay.ssoHost();}
   @if(!provider.isEmpty())
     <a class="btn primary" href="${PageLinks.to("/login/sso", "back", stay.field("back"))}">@template.kit.i("seal")<span class="clip">Continue with ${provider}</span></a>
     <p class="or"><span>or</span></p>

@@ -9,7 +9,7 @@
 @template.bare(stay = stay, title = title, look = "portal", content = @`
   <a class="skip" href="#main">Skip to content</a>
   <header class="top">
-    <a class="brand" href="/">@template.kit.i("logo") ${stay.brand()}</a>
+    <a class="brand" href="/">@template.kit.i("logo") ${stay.portalName()}</a>
     <nav aria-label="Portal">
       <a href="/" aria-current="${at.equals("data") ? "page" : null}">My data</a>
       <a href="/tests" aria-current="${at.equals("tests") ? "page" : null}">Restore tests</a>
@@ -18,7 +18,7 @@
     </nav>
     <div class="end">
       <button class="btn quiet" type="button" data-theme-toggle>@template.kit.i("theme")<span class="sr">Light or dark</span></button>
-      <a class="btn quiet" href="/account" aria-label="Account of ${stay.self().name()}">@template.kit.i("user")<span class="p2">${stay.self().name()}</span></a>
+      <a class="btn quiet" href="/account" aria-label="Account of ${stay.user().name()}">@template.kit.i("user")<span class="p2">${stay.user().name()}</span></a>
     </div>
   </header>
   <div id="alarm" data-live="${live}" role="status">

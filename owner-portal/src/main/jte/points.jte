@@ -4,10 +4,10 @@
 @param PortalRequest stay
 @param OwnerRestoreController.Choice choice
 <div class="field"><label for="point">As it was</label>
-  !{var newest = choice.points().getFirst();}
-  @if(!newest.piece().equals(choice.point().piece()) && newest.facts().label() != BackupLabel.GOOD)<small>The newest backup is ${newest.facts().label().explained()}.</small>@endif
+  !{var newest = choice.backups().getFirst();}
+  @if(!newest.piece().equals(choice.backup().piece()) && newest.facts().label() != BackupLabel.GOOD)<small>The newest backup is ${newest.facts().label().explained()}.</small>@endif
   <select id="point" name="point">
-    @for(var point : choice.points())<option value="${point.piece().toString()}" selected="${point.piece().equals(choice.point().piece())}">${stay.date(point.backupTime())}, ${RestorePointChoices.details(point)}</option>@endfor
+    @for(var point : choice.backups())<option value="${point.piece().toString()}" selected="${point.piece().equals(choice.backup().piece())}">${stay.formatTime(point.backupTime())}, ${RestorePointChoices.details(point)}</option>@endfor
   </select>
 </div>
-@template.backups.warning(choice.point())
+@template.backups.warning(choice.backup())

@@ -2,11 +2,11 @@
 @import io.holdfast.portal.*
 @param PortalRequest stay
 @param OwnerRestoreController.Restore model
-!{var step = model.step(); var job = step.job();}
+!{var step = model.jobModel(); var job = step.job();}
 @template.page(stay = stay, title = "Restore of " + model.system().name(), at = model.isTest() ? "tests" : "data", live = step.isRunning() ? "1" : null, content = @`
   <div class="narrow center stack">
     <h1>${step.title()}</h1>
-    <p class="sentence path"><b>${step.plan().selection().what()}</b>, as it was on ${stay.date(step.plan().selection().piece().backupTime())}, into <b>${step.plan().target()}</b>.</p>
+    <p class="sentence path"><b>${step.plan().selection().description()}</b>, as it was on ${stay.formatTime(step.plan().selection().piece().backupTime())}, into <b>${step.plan().target()}</b>.</p>
     @if(step.isRunning())
       @template.running(stay, model.row())
     @else

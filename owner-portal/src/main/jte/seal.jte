@@ -1,2 +1,2 @@
 @param io.holdfast.portal.CertificationLabel standing
-<span class="badge ${standing.tone()}">@template.kit.i(standing.tone().equals("good") ? "seal" : standing.tone().equals("bad") ? "cross" : "unknown")${standing.word()}</span>
+<span class="badge ${standing.badgeTone()}">@template.kit.i(standing.badgeTone().equals("good") ? "seal" : standing.badgeTone().equals("bad") ? "cross" : "unknown")${standing.badgeText()}</span>

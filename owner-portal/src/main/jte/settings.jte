@@ -3,7 +3,7 @@
 @import io.holdfast.portal.*
 @param PortalRequest stay
 @param ConversationPageController.Form model
-!{var now = model.settings(); var kept = model.kept();}
+!{var now = model.settings(); var kept = model.stored();}
 @template.page(stay = stay, title = "Settings", at = "settings", content = @`
   <form class="narrow center stack" method="post" action="/settings">@template.kit.csrf(stay)
     <h1>${kept.settings().to().isEmpty() ? "You get no messages" : switch (kept.settings().tell()) { case FAILURE -> "You are notified when something fails"; case ALWAYS -> "You are notified of every job"; case NEVER -> "You get no job notifications"; }}</h1>
@@ -18,11 +18,11 @@
       <label class="choice"><input type="radio" name="tell" value="NEVER" checked="${now.tell() == OwnerApi.Tell.NEVER}"><span>Never</span><small>Check the portal yourself.</small></label>
     </fieldset>
     <div class="field"><label for="remind">Remind me of systems that are not certified</label><select id="remind" name="remind">
-      @for(int days : ConversationPageController.REMINDERS)<option value="${days}" selected="${days == now.remindDays()}">${days == 0 ? "never" : days == 1 ? "every day" : "every " + days + " days"}</option>@endfor</select></div>
+      @for(int days : ConversationPageController.REMINDER_DAYS)<option value="${days}" selected="${days == now.remindDays()}">${days == 0 ? "never" : days == 1 ? "every day" : "every " + days + " days"}</option>@endfor</select></div>
     <div class="field"><label for="dates">Language of dates</label><select id="dates" name="dates">
-      @for(var dates : Dates.values())<option value="${dates.name()}" selected="${dates == now.dates()}">${dates.title()}: ${dates.day(stay.today().toLocalDate())}</option>@endfor</select></div>
+      @for(var dates : Dates.values())<option value="${dates.name()}" selected="${dates == now.dates()}">${dates.title()}: ${dates.day(stay.zonedNow().toLocalDate())}</option>@endfor</select></div>
     <div class="field"><label for="keep">Keep statistics for</label><select id="keep" name="keep" aria-describedby="kept">
-      @for(int years : ConversationPageController.YEARS)<option value="${years}" selected="${years == now.keepYears()}">${PageFormat.count(years, "year")}</option>@endfor</select>
+      @for(int years : ConversationPageController.RETENTION_YEARS)<option value="${years}" selected="${years == now.keepYears()}">${PageFormat.count(years, "year")}</option>@endfor</select>
       <span class="note" id="kept">Independent of backup retention. In a team, the longest setting applies.</span></div>
     <div><button class="btn primary">Save</button></div>
   </form>

@@ -9,13 +9,13 @@
   @else
     <div class="card"><ul class="verdicts">
       @for(var system : model)
-        !{var standing = stay.standing(system); var verdict = system.verdict(); var at = "/systems/" + system.id();}
+        !{var standing = stay.certification(system); var verdict = system.verdict(); var at = "/systems/" + system.id();}
         <li>
           <div><a href="${at}"><b>${system.name()}</b></a><small>every ${system.lifeDays()} days</small></div>
           <div>@template.seal(standing)</div>
-          <div>@if(system.until() != null)<meter min="0" max="${system.lifeDays()}" low="14" optimum="${system.lifeDays()}" value="${standing.daysLeft()}" aria-label="${standing.daysLeft()} of ${system.lifeDays()} days left"></meter><small>${standing.life()}</small>
-            @elseif(standing.tone().equals("bad"))<small><a href="${at}/messages">${system.message() != null && !system.message().ofOwner() && system.message().at().micros() > verdict.at().micros() ? "The backup team has answered" : "The backup team knows"}</a></small>@endif</div>
-          <div class="p2">@if(verdict != null && verdict.flaw() == null)${verdict.by()}, ${stay.date(verdict.judgement().test().began())}<small>${CertificationLabel.amount(verdict.judgement().test())}</small>@endif</div>
+          <div>@if(system.until() != null)<meter min="0" max="${system.lifeDays()}" low="14" optimum="${system.lifeDays()}" value="${standing.daysLeft()}" aria-label="${standing.daysLeft()} of ${system.lifeDays()} days left"></meter><small>${standing.validityText()}</small>
+            @elseif(standing.badgeTone().equals("bad"))<small><a href="${at}/messages">${system.message() != null && !system.message().ofOwner() && system.message().at().micros() > verdict.at().micros() ? "The backup team has answered" : "The backup team knows"}</a></small>@endif</div>
+          <div class="p2">@if(verdict != null && verdict.flaw() == null)${verdict.by()}, ${stay.formatTime(verdict.judgement().test().began())}<small>${CertificationLabel.testSummary(verdict.judgement().test())}</small>@endif</div>
           @if(system.undecided() != null)<a class="btn primary" href="/jobs/${system.undecided().toString()}">Review it</a>
           @else<a class="btn" href="${at}/test">${verdict == null ? "Test now" : "Test again"}</a>@endif
         </li>

@@ -7,8 +7,8 @@
   <tbody>
     @for(var verdict : verdicts)
       !{var test = verdict.judgement().test();}
-      <tr><td>${stay.date(test.began())}</td><td class="p2">${test.clientName()}</td><td class="p2">${CertificationLabel.amount(test)}</td>
-        <td>${CertificationLabel.said(verdict)}@if(!verdict.judgement().comment().isEmpty())<div class="soft path">“${verdict.judgement().comment()}”</div>@endif</td><td>${verdict.by()}</td></tr>
+      <tr><td>${stay.formatTime(test.began())}</td><td class="p2">${test.clientName()}</td><td class="p2">${CertificationLabel.testSummary(test)}</td>
+        <td>${CertificationLabel.verdictText(verdict)}@if(!verdict.judgement().comment().isEmpty())<div class="soft path">“${verdict.judgement().comment()}”</div>@endif</td><td>${verdict.by()}</td></tr>
     @endfor
   </tbody>
 </table>

@@ -3,4 +3,4 @@
 @import io.holdfast.portal.*
 @param PortalRequest stay
 @param Moment at
-<time datetime="${at.iso()}" title="${PageFormat.exact(at)}">${stay.when(at)}</time>
+<time datetime="${at.iso()}" title="${PageFormat.timestamp(at)}">${stay.formatRelative(at)}</time>

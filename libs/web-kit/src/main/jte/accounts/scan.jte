@@ -6,7 +6,7 @@
 <div class="cols">
   <section class="block" aria-labelledby="h-scan"><header><h2 id="h-scan">1. Scan this with an authenticator app</h2></header>
     !{int side = model.code().size + 8;}
-    <svg role="img" aria-label="QR code of the key below" width="${4 * side}" height="${4 * side}" viewBox="-4 -4 ${side} ${side}" shape-rendering="crispEdges"><rect x="-4" y="-4" width="${side}" height="${side}" fill="#fff"/><path d="${model.path()}" fill="#000"/></svg>
+    <svg role="img" aria-label="QR code of the key below" width="${4 * side}" height="${4 * side}" viewBox="-4 -4 ${side} ${side}" shape-rendering="crispEdges"><rect x="-4" y="-4" width="${side}" height="${side}" fill="#fff"/><path d="${model.svgPath()}" fill="#000"/></svg>
     <p class="soft space">Or type this key: <code id="secret">${model.draft().secret()}</code></p>
   </section>
   <section class="block" aria-labelledby="h-spare"><header><h2 id="h-spare">2. Put these spare codes on paper</h2></header>

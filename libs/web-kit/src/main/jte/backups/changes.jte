@@ -13,8 +13,8 @@
 @if(!model.list().changes().isEmpty())
   <ul class="tree">
     @for(var change : model.list().changes())
-      <li><b aria-hidden="true">${change.kind().equals("added") ? "+" : change.kind().equals("removed") ? "−" : "~"}</b><a href="${link.apply(change)}">@template.kit.i(change.folder() ? "folder" : "file")<span class="path">${change.path().equals(model.path()) ? change.path() : RestoreSelection.below(model.path(), change.path())}</span><span class="end">${change.kind()}${change.folder() ? "" : ", " + Sizes.of(change.bytes())}</span></a></li>
+      <li><b aria-hidden="true">${change.kind().equals("added") ? "+" : change.kind().equals("removed") ? "−" : "~"}</b><a href="${link.apply(change)}">@template.kit.i(change.folder() ? "folder" : "file")<span class="path">${change.path().equals(model.path()) ? change.path() : RestoreSelection.relativize(model.path(), change.path())}</span><span class="end">${change.kind()}${change.folder() ? "" : ", " + Sizes.of(change.bytes())}</span></a></li>
     @endfor
   </ul>
-  <p class="note">Choose a name to restore it. @if(model.list().more())<a href="${model.next(address)}">Next ${BrowseApi.ChangeList.MOST}</a>@endif</p>
+  <p class="note">Choose a name to restore it. @if(model.list().more())<a href="${model.nextPageLink(address)}">Next ${BrowseApi.ChangeList.MOST}</a>@endif</p>
 @endif

@@ -4,5 +4,5 @@
 @if(days.isEmpty())
   <span class="soft">unknown</span>
 @else
-  <svg class="${look}" viewBox="0 0 ${days.length() * DailyStatusChart.STEP} 18" preserveAspectRatio="none" role="img" aria-label="${DailyStatusChart.label(days)}">@for(var day : DailyStatusChart.Day.values())<path class="${day.look()}" d="${day.path(days)}"/>@endfor</svg>
+  <svg class="${look}" viewBox="0 0 ${days.length() * DailyStatusChart.BAR_PITCH} 18" preserveAspectRatio="none" role="img" aria-label="${DailyStatusChart.label(days)}">@for(var day : DailyStatusChart.Day.values())<path class="${day.cssClass()}" d="${day.svgPath(days)}"/>@endfor</svg>
 @endif

@@ -1,2 +1,2 @@
 @param io.holdfast.web.page.WebExchange visit
-<input type="hidden" name="csrf" value="${visit.csrf()}">
+<input type="hidden" name="csrf" value="${visit.csrfToken()}">

@@ -6,7 +6,7 @@
 !{var input = field.input();}
 !{var id = "f-" + input.key();}
 !{var help = id + "-help";}
-@if(!field.was().isEmpty())<input type="hidden" name="${CommandForm.WAS + input.key()}" value="${field.was()}">@endif
+@if(!field.originalValue().isEmpty())<input type="hidden" name="${CommandForm.ORIGINAL_PREFIX + input.key()}" value="${field.originalValue()}">@endif
 <div class="field">
   @if(input.isCheckbox())
     <label><input type="checkbox" name="${input.key()}" value="true" checked="${field.value().equals("true")}" aria-describedby="${help}"> ${input.label()}</label>
@@ -14,7 +14,7 @@
     <div class="row apart"><label class="label" for="${id}">${input.label()}</label>@if(input.required())<span class="note" aria-hidden="true">required</span>@endif</div>
     @if(input.form() == FormField.Form.SECRET)
       <input type="password" id="${id}" name="${input.key()}" required="${input.required()}" autocomplete="new-password" aria-describedby="${help}">
-    @elseif(field.isChosen())
+    @elseif(field.isDropdown())
       <select id="${id}" name="${input.key()}" required="${input.required()}" aria-describedby="${help}">
         <option value="">${input.required() ? "Choose…" : "(default)"}</option>
         @for(var option : field.options())<option value="${option}" selected="${option.equals(field.value())}">${option}</option>@endfor
@@ -34,7 +34,7 @@
 @if(CommandForm.isTypedTwice(input))
   <div class="field">
     <label class="label" for="${id}-again">Repeat it</label>
-    <input type="password" id="${id}-again" name="${CommandForm.AGAIN + input.key()}" required autocomplete="new-password" aria-describedby="${help}-again">
+    <input type="password" id="${id}-again" name="${CommandForm.REPEAT_PREFIX + input.key()}" required autocomplete="new-password" aria-describedby="${help}-again">
     <div class="note" id="${help}-again">At least ${io.holdfast.node.api.AccountView.SHORTEST_PASSWORD} characters. A forgotten passphrase cannot be recovered.</div>
   </div>
 @endif

@@ -6,13 +6,13 @@
 @param boolean unfolded = false
 @param gg.jte.Content buttons
 @template.kit.csrf(visit)
-@if(!form.unknown().isEmpty())<div class="notice warn">@template.kit.i("warn")<div><b>Names and current values cannot be shown.</b> ${form.unknown()}</div></div>@endif
-@if(form.offer().editsResource())<input type="hidden" name="0" value="${form.fields().getFirst().value()}">@endif
-@for(var field : form.shown(false))@if(field.input().key().equals(FormField.ROLES_KEY))@template.actions.roles(field)@else@template.actions.field(visit, field)@endif@endfor
-@if(!form.shown(true).isEmpty())
+@if(!form.lookupError().isEmpty())<div class="notice warn">@template.kit.i("warn")<div><b>Names and current values cannot be shown.</b> ${form.lookupError()}</div></div>@endif
+@if(form.spec().editsResource())<input type="hidden" name="0" value="${form.fields().getFirst().value()}">@endif
+@for(var field : form.sectionFields(false))@if(field.input().key().equals(FormField.ROLES_KEY))@template.actions.roles(field)@else@template.actions.field(visit, field)@endif@endfor
+@if(!form.sectionFields(true).isEmpty())
   <details class="fold" open="${unfolded}"><summary>More options</summary><div class="stack space">
-    @for(var field : form.shown(true))@if(field.input().key().equals(FormField.ROLES_KEY))@template.actions.roles(field)@else@template.actions.field(visit, field)@endif@endfor
+    @for(var field : form.sectionFields(true))@if(field.input().key().equals(FormField.ROLES_KEY))@template.actions.roles(field)@else@template.actions.field(visit, field)@endif@endfor
   </div></details>
 @endif
 ${buttons}
-<div hx-get="${CommandRunner.path(form.offer())}?preview=1" hx-trigger="input from:#command delay:200ms" hx-include="#command" hx-params="${form.previewed().isEmpty() ? "none" : form.previewed()}">@template.kit.cli(form.line())</div>
+<div hx-get="${CommandRunner.formPath(form.spec())}?preview=1" hx-trigger="input from:#command delay:200ms" hx-include="#command" hx-params="${form.previewFieldKeys().isEmpty() ? "none" : form.previewFieldKeys()}">@template.kit.cli(form.commandLine())</div>

@@ -6,4 +6,4 @@
 @param String name = ""
 @param String look = "btn"
 <%-- Leads to the form of a command and back here, for those who may run it. --%>
-@if(CommandRunner.may(visit, words))<a class="${look}" href="${PageLinks.to("/do/" + words.replace(' ', '/'), "0", name, "back", visit.request().getPath())}">${label}@if(!name.isEmpty())<span class="sr"> ${name}</span>@endif</a>@endif
+@if(CommandRunner.canRun(visit, words))<a class="${look}" href="${PageLinks.to("/do/" + words.replace(' ', '/'), "0", name, "back", visit.httpRequest().getPath())}">${label}@if(!name.isEmpty())<span class="sr"> ${name}</span>@endif</a>@endif

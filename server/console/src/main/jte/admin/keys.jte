@@ -6,7 +6,7 @@
 @param ConsoleRequest visit
 @param KeysPage model
 !{var admin = visit.rights().may(Permission.ADMINISTER);}
-!{var keys = ListSlice.of(java.util.List.copyOf(model.keys().keySet()), visit.field("keys"));}
+!{var keys = ListSlice.of(java.util.List.copyOf(model.clientCountsByKey().keySet()), visit.field("keys"));}
 !{var invitations = ListSlice.of(model.invitations(), visit.field("invitations"));}
 !{var certificates = ListSlice.of(model.certificates(), visit.field("certificates"));}
 !{var revocations = ListSlice.of(model.revocations(), visit.field("revocations"));}
@@ -23,8 +23,8 @@
       <table>
         <thead><tr><th>Key</th><th class="num">Clients</th></tr></thead>
         <tbody>
-        @for(var key : keys.shown())
-          <tr><td class="anywhere"><b>${key}</b> @if(admin && model.isSpare(key))<a class="btn quiet" href="${PageLinks.to("/do/key/remove", "0", key, "back", "/keys")}">Remove…</a>@endif</td><td class="num">${PageFormat.count(model.keys().getOrDefault(key, 0))}</td></tr>
+        @for(var key : keys.rows())
+          <tr><td class="anywhere"><b>${key}</b> @if(admin && model.isRemovable(key))<a class="btn quiet" href="${PageLinks.to("/do/key/remove", "0", key, "back", "/keys")}">Remove…</a>@endif</td><td class="num">${PageFormat.count(model.clientCountsByKey().getOrDefault(key, 0))}</td></tr>
         @endfor
         </tbody>
       </table>
@@ -37,9 +37,9 @@
       <table>
         <thead><tr><th>For</th><th>Until</th><th><span class="sr">Actions</span></th></tr></thead>
         <tbody>
-        @for(var one : invitations.shown())
-          <tr><td class="anywhere"><b>${one.name()}</b><small>by ${one.by()}; ${KeysPage.state(one, visit.now())}</small></td><td>@template.kit.time(visit, KeysPage.end(one))</td>
-            <td class="num">@if(CommandRunner.may(visit, "invitation withdraw"))<a class="btn quiet" href="${PageLinks.to("/do/invitation/withdraw", "0", one.name(), "back", "/keys")}">Withdraw…</a>@endif</td></tr>
+        @for(var one : invitations.rows())
+          <tr><td class="anywhere"><b>${one.name()}</b><small>by ${one.invitedBy()}; ${KeysPage.stateLabel(one, visit.now())}</small></td><td>@template.kit.time(visit, KeysPage.expiry(one))</td>
+            <td class="num">@if(CommandRunner.canRun(visit, "invitation withdraw"))<a class="btn quiet" href="${PageLinks.to("/do/invitation/withdraw", "0", one.name(), "back", "/keys")}">Withdraw…</a>@endif</td></tr>
         @endfor
         </tbody>
       </table>
@@ -51,7 +51,7 @@
   <table>
     <thead><tr><th>Of</th><th class="p3">Identity</th><th class="p2">Seen by</th><th>Until</th></tr></thead>
     <tbody>
-    @for(var one : certificates.shown())
+    @for(var one : certificates.rows())
       <tr><td class="anywhere">${one.name()}<small class="warn">${one.problem()}</small></td><td class="p3 mono soft">${one.identity()}</td><td class="p2">${one.holder()}</td>
         <td>@if(one.until() == null)@template.kit.badge("warn", "unknown")@else@template.kit.time(visit, one.until())@endif @if(one.endsSoon())@template.kit.badge("bad", "renew it")@endif</td></tr>
     @endfor
@@ -62,7 +62,7 @@
 <div id="revocations" data-live>
   @if(revocations.total() > 0)
     <section class="block"><header><h2>Revoked</h2></header>
-      <ol class="timeline">@for(var one : revocations.shown())<li>${one.name()}<p class="note">by ${one.who()}${one.reason().isEmpty() ? "" : ": " + one.reason()}</p></li>@endfor</ol>
+      <ol class="timeline">@for(var one : revocations.rows())<li>${one.name()}<p class="note">by ${one.who()}${one.reason().isEmpty() ? "" : ": " + one.reason()}</p></li>@endfor</ol>
       @template.admin.more(visit, revocations, "revocations")
     </section>
   @endif

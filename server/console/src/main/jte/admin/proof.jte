@@ -6,7 +6,7 @@
 @param java.util.List<io.holdfast.node.api.AuditApi.AuditProof> model
 @template.kit.page(visit = visit, title = "Audit log", content = @`
 <div class="head">
-  <div><a class="crumb" href="/audit">Audit log</a><h1>${AuditLogPage.verdict(model)}</h1><p>As of ${PageFormat.clock(visit.now())}. A node that finds a damaged file fetches it again from another one.</p></div>
+  <div><a class="crumb" href="/audit">Audit log</a><h1>${AuditLogPage.verificationSummary(model)}</h1><p>As of ${PageFormat.timeOfDay(visit.now())}. A node that finds a damaged file fetches it again from another one.</p></div>
   <div class="row">@template.kit.cli("holdfast audit verify")</div>
 </div>
 <section class="block"><header><h2>Copies</h2></header>

@@ -10,21 +10,21 @@
 @template.kit.page(visit = visit, title = "Report", content = @`
 <div class="head">
   <div><h1>${report == null ? "There is no report to show" : AdminReportText.headline(report)}</h1>
-    @if(report != null)<p>${PageFormat.count(report.clients().size(), "client")} of ${group == null ? visit.place().cluster() : "group " + group}, ${AdminReportText.period(report)}.</p>@endif</div>
+    @if(report != null)<p>${PageFormat.count(report.clients().size(), "client")} of ${group == null ? visit.nodeInfo().cluster() : "group " + group}, ${AdminReportText.period(report)}.</p>@endif</div>
   <div class="row">@template.kit.cli(model.command())</div>
 </div>
 <form class="filters" action="/report" aria-label="Report">
   <select class="auto" name="days" aria-label="Period">@for(int days : model.periods())<option value="${days}" selected="${days == model.scope().days()}">Last ${days == 1 ? "24 hours" : days + " days"}</option>@endfor</select>
   <select class="auto" name="group" aria-label="Group"><option value="">All groups</option>@for(var name : model.groups())<option value="${name}" selected="${name.equals(group)}">${name}</option>@endfor</select>
   <button class="btn">Show</button>
-  @if(report != null)<span class="end row">@if(CommandRunner.may(visit, "alert set"))<a class="btn quiet" href="/alerts#alerts">@template.kit.i("mail")Get it by mail</a>@endif
-    <a class="btn" href="${model.address("/report.csv")}">@template.kit.i("download")CSV</a><button class="btn" type="button" data-print>@template.kit.i("print")Print</button></span>@endif
+  @if(report != null)<span class="end row">@if(CommandRunner.canRun(visit, "alert set"))<a class="btn quiet" href="/alerts#alerts">@template.kit.i("mail")Get it by mail</a>@endif
+    <a class="btn" href="${model.linkTo("/report.csv")}">@template.kit.i("download")CSV</a><button class="btn" type="button" data-print>@template.kit.i("print")Print</button></span>@endif
 </form>
 @template.kit.error(model.error())
 @if(report != null && report.clients().isEmpty())
-  <div class="empty">@template.kit.i("chart")<h2>No client to report on</h2><p>The report shows success rates, failed and missed backups, restore tests and growth.</p>@if(group == null && CommandRunner.may(visit, "client add"))<a class="btn" href="/start/client">Add a client</a>@endif</div>
+  <div class="empty">@template.kit.i("chart")<h2>No client to report on</h2><p>The report shows success rates, failed and missed backups, restore tests and growth.</p>@if(group == null && CommandRunner.canRun(visit, "client add"))<a class="btn" href="/start/client">Add a client</a>@endif</div>
 @elseif(report != null)
-  !{var total = report.total(); var cluster = report.cluster(); var parts = model.parts(); var rows = ListSlice.of(report.clients(), visit.field("from")); long targets = report.count(c -> c.rpo() != null);}
+  !{var total = report.total(); var cluster = report.cluster(); var parts = model.outcomesByPeriod(); var rows = ListSlice.of(report.clients(), visit.field("from")); long targets = report.count(c -> c.rpo() != null);}
   @if(!report.problems().isEmpty())<div class="notice warn gap2">@template.kit.i("warn")<div><b>${PageFormat.count(report.problems().size(), "problem")} ${report.problems().size() == 1 ? "is" : "are"} open now.</b></div><a class="btn" href="/alerts">Look</a></div>@endif
   <div class="figures block">
     <div><span class="label">Success</span><b>${total.percent()}</b><span class="soft">${AdminReportText.losses(total)}; ${PageFormat.count(total.atBoth())} at both sites</span></div>
@@ -34,17 +34,17 @@
   </div>
   <section class="block" id="clients" aria-labelledby="h-clients"><header><h2 id="h-clients">By client</h2><span class="soft">worst first</span></header>
     <table><thead><tr><th>Client</th>${heads}<th class="p2">RPO</th><th class="p3">Restore test</th></tr></thead><tbody>
-      @for(var client : rows.shown())
+      @for(var client : rows.rows())
         !{var findings = AdminReportText.findings(client);}
-        <tr><td class="anywhere"><a href="${PageLinks.client(client.name())}">${client.name()}</a>@if(client.mark() != null) @template.kit.badge("bad", client.mark().word())@endif
+        <tr><td class="anywhere"><a href="${PageLinks.clientPage(client.name())}">${client.name()}</a>@if(client.mark() != null) @template.kit.badge("bad", client.mark().word())@endif
             @if(!findings.isEmpty())<small>${String.join("; ", findings)}</small>@endif</td>
           @template.admin.outcomes(client.outcomes())
           <td class="p2">@if(client.rpo() == null)<span class="soft">no target</span>@elseif(client.missesRpo())<span class="bad">@template.kit.i("cross") ${client.rpo()}, not met</span>@else${client.rpo()}, met@endif</td>
           <td class="p3">@if(client.tested() == null)<span class="soft">none</span>@else${client.certification() == OwnerApi.Certification.UNKNOWN ? "expired" : client.certification().words()}, ${PageFormat.date(client.tested())}@endif</td></tr>
       @endfor
     </tbody></table>
-    @if(rows.shown().size() < rows.total())<div class="row space"><span class="soft">${PageFormat.count(rows.from() + 1L)} to ${PageFormat.count(rows.end())} of ${PageFormat.count(rows.total())}. The CSV has all.</span>
-      @if(rows.end() < rows.total())<a class="btn" href="${model.address("/report")}&amp;from=${rows.end()}#clients">More clients</a>@endif</div>@endif
+    @if(rows.rows().size() < rows.total())<div class="row space"><span class="soft">${PageFormat.count(rows.offset() + 1L)} to ${PageFormat.count(rows.nextOffset())} of ${PageFormat.count(rows.total())}. The CSV has all.</span>
+      @if(rows.nextOffset() < rows.total())<a class="btn" href="${model.linkTo("/report")}&amp;from=${rows.nextOffset()}#clients">More clients</a>@endif</div>@endif
   </section>
   <section class="block" aria-labelledby="h-tests"><header><h2 id="h-tests">Restore tests</h2></header>
     <dl class="kv"><dt>By data owners</dt><dd>${AdminReportText.ownersTests(report)}</dd>
@@ -59,8 +59,8 @@
     </section>
   @endif
   @if(parts.size() > 1)
-    <section class="block" aria-labelledby="h-parts"><header><h2 id="h-parts">By ${model.isLong() ? "month" : "day"}</h2><span class="soft">UTC</span></header>
-      <table><thead><tr><th>${model.isLong() ? "Month" : "Day"}</th>${heads}</tr></thead>
+    <section class="block" aria-labelledby="h-parts"><header><h2 id="h-parts">By ${model.isGroupedByMonth() ? "month" : "day"}</h2><span class="soft">UTC</span></header>
+      <table><thead><tr><th>${model.isGroupedByMonth() ? "Month" : "Day"}</th>${heads}</tr></thead>
         <tbody>@for(var part : parts.entrySet())<tr><td>${part.getKey()}</td>@template.admin.outcomes(part.getValue())</tr>@endfor</tbody></table>
     </section>
   @endif

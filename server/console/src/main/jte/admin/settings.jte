@@ -4,7 +4,7 @@
 @import io.holdfast.standard.Permission
 @param ConsoleRequest visit
 @param SettingsPage model
-!{var status = visit.status(); var takeover = SettingsPage.takeover(status);}
+!{var status = visit.status(); var takeover = SettingsPage.autoFailoverMode(status);}
 !{var admin = visit.rights().may(Permission.ADMINISTER); var moves = visit.rights().may(Permission.MOVE);}
 @template.kit.page(visit = visit, title = "Settings", content = @`
 <div class="head"><div id="head" data-live><h1>${SettingsPage.title(status)}</h1><p>These settings apply to the whole cluster.</p></div></div>
@@ -44,19 +44,19 @@
     @endif
   </section>
   <section class="block" id="eyes" data-live><header><h2>Two-person approval</h2><a href="/approvals">Approvals</a></header>
-    <p>@if(model.fourEyes())<b>On.</b> Changes that destroy data or protection wait for a second person.@else<b>Off.</b> One person alone can delete backups or weaken their protection.@endif</p>
-    @if(admin)<div class="row space"><a class="btn" href="${PageLinks.to(model.fourEyes() ? "/do/approval/off" : "/do/approval/on", "back", "/settings")}">${model.fourEyes() ? "Turn off approval…" : "Turn on approval…"}</a></div>@endif
+    <p>@if(model.twoPersonApproval())<b>On.</b> Changes that destroy data or protection wait for a second person.@else<b>Off.</b> One person alone can delete backups or weaken their protection.@endif</p>
+    @if(admin)<div class="row space"><a class="btn" href="${PageLinks.to(model.twoPersonApproval() ? "/do/approval/off" : "/do/approval/on", "back", "/settings")}">${model.twoPersonApproval() ? "Turn off approval…" : "Turn on approval…"}</a></div>@endif
   </section>
   <section class="block" id="contacts" data-live><header><h2>Whom to call</h2>@template.kit.cli("holdfast contact list")</header>
     @if(model.contacts().isEmpty())<p><b>No contacts yet.</b> Before a takeover, the page says whom to ask whether the site is really lost.</p>@else
       <ul class="steps">
         @for(var one : model.contacts())
           <li>@template.kit.i("user")<div><b>${one.name()}</b><p class="soft">${one.info().get("phone")}${one.info().containsKey("site") ? ", at " + one.info().get("site") : ""}</p></div>
-            @if(CommandRunner.may(visit, "contact set"))<div><a class="btn quiet" href="${PageLinks.to("/do/contact/set", "0", one.name(), "back", "/settings")}">Change…</a><a class="btn quiet" href="${PageLinks.to("/do/contact/remove", "0", one.name(), "back", "/settings")}">Remove…</a></div>@endif</li>
+            @if(CommandRunner.canRun(visit, "contact set"))<div><a class="btn quiet" href="${PageLinks.to("/do/contact/set", "0", one.name(), "back", "/settings")}">Change…</a><a class="btn quiet" href="${PageLinks.to("/do/contact/remove", "0", one.name(), "back", "/settings")}">Remove…</a></div>@endif</li>
         @endfor
       </ul>
     @endif
-    @if(CommandRunner.may(visit, "contact add"))<div class="row space"><a class="btn" href="${PageLinks.to("/do/contact/add", "back", "/settings")}">Add a phone number…</a></div>@endif
+    @if(CommandRunner.canRun(visit, "contact add"))<div class="row space"><a class="btn" href="${PageLinks.to("/do/contact/add", "back", "/settings")}">Add a phone number…</a></div>@endif
   </section>
 </div>
 `)

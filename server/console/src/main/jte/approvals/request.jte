@@ -9,9 +9,9 @@
 <div class="head" id="head" data-live="${model.error() == null}">
   <div>
     <p class="crumb"><a href="/approvals">Approvals</a></p>
-    <h1>${request.by()} ${model.waits() ? "asks" : "asked"} to ${request.what()}</h1>
-    <p>@template.kit.badge(ApprovalRequestPage.tone(request), ApprovalRequestPage.state(request)) Requested @template.kit.time(visit, request.asked())@if(!request.reason().isEmpty()): “${request.reason()}”@endif.
-      @if(model.waits())It expires @template.kit.time(visit, request.until()).@else ${request.outcome()}.@endif</p>
+    <h1>${request.by()} ${model.isPending() ? "asks" : "asked"} to ${request.what()}</h1>
+    <p>@template.kit.badge(ApprovalRequestPage.badgeTone(request), ApprovalRequestPage.stateLabel(request)) Requested @template.kit.time(visit, request.asked())@if(!request.reason().isEmpty()): “${request.reason()}”@endif.
+      @if(model.isPending())It expires @template.kit.time(visit, request.until()).@else ${request.outcome()}.@endif</p>
   </div>
 </div>
 @template.kit.error(model.error())
@@ -20,7 +20,7 @@
   <ul class="steps">@for(var line : request.harm())<li>@template.kit.i("warn")<span>${line}</span></li>@endfor</ul>
   @if(!request.details().isEmpty())<pre class="log space" tabindex="0" role="group" aria-label="All changes">${String.join("\n", request.details())}</pre>@endif
 </section>
-@if(model.waits())
+@if(model.isPending())
   <div class="cols" id="verdict" data-live="${model.error() == null}">
     <section class="block" aria-labelledby="yes">
       <header><h2 id="yes">Approve</h2></header>
@@ -42,7 +42,7 @@
         @template.kit.csrf(visit)
         <label for="reason">Reason, shown to approvers and in the audit log</label>
         <div class="row"><input id="reason" name="reason" maxlength="300" autocomplete="off">
-          <button class="btn">${request.by().equals(visit.name()) ? "Withdraw" : "Reject"}</button></div>
+          <button class="btn">${request.by().equals(visit.userName()) ? "Withdraw" : "Reject"}</button></div>
       </form>
       <div class="space">@template.kit.cli(PageLinks.command("approval", "reject", id))</div>
     </section>

@@ -9,7 +9,7 @@
       <tr>
         <td><a href="/approvals/${request.id().toString()}">${request.by()}: ${request.what()}</a><br><small class="soft">${request.outcome().isEmpty() ? request.reason() : request.outcome()}</small></td>
         <td class="p2">@template.kit.time(visit, request.asked())</td>
-        <td>@template.kit.badge(ApprovalRequestPage.tone(request), ApprovalRequestPage.state(request))</td>
+        <td>@template.kit.badge(ApprovalRequestPage.badgeTone(request), ApprovalRequestPage.stateLabel(request))</td>
       </tr>
     @endfor
   </tbody>

@@ -2,4 +2,4 @@
 @param String name
 @param String value
 @param String label
-<a href="${query.with(name, value)}" aria-current="${query.text(name).equals(value) ? "true" : null}">${label}</a>
+<a href="${query.linkWith(name, value)}" aria-current="${query.text(name).equals(value) ? "true" : null}">${label}</a>

@@ -10,8 +10,8 @@
 @import io.holdfast.standard.ClientResource
 @param ConsoleRequest visit
 @param ClientPage model
-!{var client = model.client(); var name = client.name(); var here = PageLinks.client(name); var setUp = ClientResource.of(model.resource()); var plan = model.plan();}
-!{var list = model.points().value(); var points = list == null ? null : list.pieces(); var days = model.history().days(); boolean restores = visit.rights().may(Permission.RESTORE, model.resource());}
+!{var client = model.client(); var name = client.name(); var here = PageLinks.clientPage(name); var setUp = ClientResource.of(model.resource()); var plan = model.plan();}
+!{var list = model.backups().value(); var points = list == null ? null : list.pieces(); var days = model.history().days(); boolean restores = visit.rights().may(Permission.RESTORE, model.resource());}
 !{var sentence = Recoverability.of(client, visit.now().atZone(java.time.ZoneId.systemDefault())).parts();}
 @template.kit.page(visit = visit, title = name, content = @`
 <div class="head" id="head" data-live>
@@ -30,13 +30,13 @@
   !{var alert = model.ransomwareAlert(visit.status()).orElse(null);}
   @if(alert != null)@template.backups.marked(visit, model.resource(), alert)@endif
   @if(client.trouble() != null && (alert == null || !alert.what().equals(client.trouble())))
-    <div class="notice bad gap2">@template.kit.i("cross")<div>${ActionItem.plain(client.trouble())}.</div>@if(!model.jobs().isEmpty())<a class="btn" href="/jobs/${model.jobs().getFirst().id().toString()}">See its newest job</a>@endif</div>
+    <div class="notice bad gap2">@template.kit.i("cross")<div>${ActionItem.toPageText(client.trouble())}.</div>@if(!model.jobs().isEmpty())<a class="btn" href="/jobs/${model.jobs().getFirst().id().toString()}">See its newest job</a>@endif</div>
   @endif
   @template.backups.unknown(model.history())
   @if(!days.isEmpty())
     <section class="block" aria-labelledby="days">
-      <header><h2 id="days">Last ${model.days()} days</h2><span class="soft">${model.outcomes()}</span>
-        <a href="${model.query().with("days", model.days() == DailyStatusChart.DAYS ? "365" : "")}">${model.days() == DailyStatusChart.DAYS ? "A year" : "28 days"}</a></header>
+      <header><h2 id="days">Last ${model.requestedDays()} days</h2><span class="soft">${model.outcomeSummary()}</span>
+        <a href="${model.filters().linkWith("days", model.requestedDays() == DailyStatusChart.DAYS ? "365" : "")}">${model.requestedDays() == DailyStatusChart.DAYS ? "A year" : "28 days"}</a></header>
       @template.backups.strip(client.strip(), "strip big")
       <div class="row apart note days"><span>${days.getFirst().date()}</span><span>the best backup of each day, UTC</span><span>today</span></div>
     </section>
@@ -45,25 +45,25 @@
 <div class="cols wide" id="more" data-live>
   <section class="block" aria-labelledby="points">
     <header><h2 id="points">Backups</h2>
-      @if(points != null && points.size() > model.shown())<a href="${model.query().with("until", points.getLast().backupTime().micros())}">Older backups</a>@endif</header>
+      @if(points != null && points.size() > model.maxBackupsShown())<a href="${model.filters().linkWith("until", points.getLast().backupTime().micros())}">Older backups</a>@endif</header>
     @if(list != null)@template.kit.silent(list.silent())@endif
     @if(points == null)
-      @template.kit.error(model.points().error())
+      @template.kit.error(model.backups().error())
     @elseif(points.isEmpty())
       <p class="soft">@if(list.silent().isEmpty())None yet. Backups start once the agent answers.@else No backups can be listed until then.@endif</p>
     @else
       <table>
         <thead><tr><th>Backed up</th><th class="p3">Kind</th><th class="num p2">Size</th><th>Where</th><th class="p2">Kept until</th><th><span class="sr">Actions</span></th></tr></thead>
         <tbody>
-        @for(var point : points.subList(0, Math.min(points.size(), model.shown())))
-          <tr><td>@template.kit.time(visit, point.backupTime())@if(!point.lacks().isEmpty())<small class="bad">lacks ${JobLabels.brief(String.join(", ", point.lacks()))}</small>@elseif(io.holdfast.standard.WalSource.isType(point.type()))<small class="soft">${model.walRange(point)}</small>@elseif(point.optional().containsKey("partial"))<small class="soft">some sources only</small>@endif
+        @for(var point : points.subList(0, Math.min(points.size(), model.maxBackupsShown())))
+          <tr><td>@template.kit.time(visit, point.backupTime())@if(!point.lacks().isEmpty())<small class="bad">lacks ${JobLabels.abbreviate(String.join(", ", point.lacks()))}</small>@elseif(io.holdfast.standard.WalSource.isType(point.type()))<small class="soft">${model.walRange(point)}</small>@elseif(point.optional().containsKey("partial"))<small class="soft">some sources only</small>@endif
               <small class="${point.facts().label().isWarning() ? "bad" : "soft"}">${point.facts().labelWords()}</small><small class="soft path">${point.facts().machineName()}</small>
-              <small class="soft">${model.changes(point)}</small></td>
+              <small class="soft">${model.changeSummary(point)}</small></td>
             <td class="p3">${point.type().replace("files/", "")}</td><td class="num p2">${Sizes.of(point.sizeBytes())}</td>
-            <td>@template.kit.badge(point.facts().isGone() ? "bad" : model.isAtBoth(point) ? "good" : "warn", model.where(point))</td>
-            <td class="p2">${model.keptUntil(point)}</td>
-            <td class="num">@if(restores && !point.facts().isGone())<a href="${PageLinks.to("/restore", "client", name, "piece", point.piece())}">Restore<span class="sr"> ${PageFormat.exact(point.backupTime())}</span></a>@endif
-              @if(visit.rights().may(Permission.HOLD, model.resource()))<small><a href="${PageLinks.to("/do/mark", "0", point.piece(), "back", here)}">Mark<span class="sr"> ${PageFormat.exact(point.backupTime())}</span></a></small>@endif</td></tr>
+            <td>@template.kit.badge(point.facts().isGone() ? "bad" : model.isAtBothSites(point) ? "good" : "warn", model.locationLabel(point))</td>
+            <td class="p2">${model.expiryLabel(point)}</td>
+            <td class="num">@if(restores && !point.facts().isGone())<a href="${PageLinks.to("/restore", "client", name, "piece", point.piece())}">Restore<span class="sr"> ${PageFormat.timestamp(point.backupTime())}</span></a>@endif
+              @if(visit.rights().may(Permission.HOLD, model.resource()))<small><a href="${PageLinks.to("/do/mark", "0", point.piece(), "back", here)}">Mark<span class="sr"> ${PageFormat.timestamp(point.backupTime())}</span></a></small>@endif</td></tr>
         @endfor
         </tbody>
       </table>
@@ -75,10 +75,10 @@
     <dl class="kv">
       <dt>Data</dt><dd>${String.join(", ", setUp.sources())}@if(client.sizeBytes() > 0), ${Sizes.of(client.sizeBytes())}@endif</dd>
       <dt>Agent</dt><dd>@if(setUp.roaming())${plan.connected() == null ? "roaming" : plan.roamingWords()}; reported after ${io.holdfast.standard.TimeSpan.of(setUp.awayLimit())} without a backup@else${setUp.address().toString()}@endif</dd>
-      <dt>At DR</dt><dd>${setUp.drAddress().map(Object::toString).orElse(setUp.roaming() ? "it dials DR, too" : "no stand-in: DR backs up the client itself if it answers and its group allows that")}@if(io.holdfast.node.console.setup.StandInPage.isOffered(visit)) <a class="noprint" href="${here}/stand-in">${setUp.drAddress().isEmpty() ? "Add a stand-in" : "Change the stand-in"}</a>@endif</dd>
+      <dt>At DR</dt><dd>${setUp.drAddress().map(Object::toString).orElse(setUp.roaming() ? "it dials DR, too" : "no stand-in: DR backs up the client itself if it answers and its group allows that")}@if(io.holdfast.node.console.setup.StandInPage.isAvailable(visit)) <a class="noprint" href="${here}/stand-in">${setUp.drAddress().isEmpty() ? "Add a stand-in" : "Change the stand-in"}</a>@endif</dd>
       <dt>Policy</dt><dd><a href="/policies">${client.policy()}</a>, of group ${client.group()}</dd>
       <dt>Next</dt><dd>@if(plan.nextBackup() == null)none: ${plan.idle()}@else @template.kit.time(visit, plan.nextBackup())@endif</dd>
-      @if(plan.rpo() != null)<dt>RPO</dt><dd>${plan.rpo().target()}; would lose ${PageFormat.span(plan.rpo().seconds())} now</dd>@endif
+      @if(plan.rpo() != null)<dt>RPO</dt><dd>${plan.rpo().target()}; would lose ${PageFormat.duration(plan.rpo().seconds())} now</dd>@endif
       @for(var wal : plan.shippedWal())<dt>WAL</dt><dd class="${wal.problem() == null ? "" : "bad"}">${wal.source()}: ${wal.words()}</dd>@endfor
       @if(plan.rto() != null)<dt>Restore within</dt><dd>${plan.rto().target()}</dd>@endif
       @if(plan.quota() != null)<dt>Quota</dt><dd>${plan.quota().words()} used, since @template.kit.time(visit, plan.quota().since())</dd>@endif
@@ -91,15 +91,15 @@
     </div>
   </section>
   @if(client.total().storedBytes() > 0)
-    !{var stored = Sizes.of(client.total().storedBytes()) + " in " + model.days() + " days";}
-    <section class="block" aria-labelledby="growth"><header><h2 id="growth">New data</h2><span class="soft">${model.unit()} a day; ${stored}</span></header>
-      @template.kit.chart(stored, model.times(), model.stored(), true)</section>
+    !{var stored = Sizes.of(client.total().storedBytes()) + " in " + model.requestedDays() + " days";}
+    <section class="block" aria-labelledby="growth"><header><h2 id="growth">New data</h2><span class="soft">${model.chartUnit()} a day; ${stored}</span></header>
+      @template.kit.chart(stored, model.chartTimes(), model.storedPerDay(), true)</section>
   @endif
   <section class="block" aria-labelledby="happened">
     <header><h2 id="happened">What happened</h2><a href="${PageLinks.to("/jobs", "client", name, "days", 30)}">Its jobs</a></header>
     <ol class="timeline">
       @for(var job : model.jobs())
-        <li class="${JobLabels.tone(job)}"><a href="/jobs/${job.id().toString()}">${JobLabels.title(job)}</a>@template.kit.time(visit, job.started())</li>
+        <li class="${JobLabels.badgeClass(job)}"><a href="/jobs/${job.id().toString()}">${JobLabels.title(job)}</a>@template.kit.time(visit, job.started())</li>
       @endfor
     </ol>
     @if(model.jobs().isEmpty())<p class="soft">No recent job.</p>@endif

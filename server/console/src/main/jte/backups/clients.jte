@@ -8,7 +8,7 @@
 @import io.holdfast.standard.Permission
 @param ConsoleRequest visit
 @param ClientsPage model
-!{var query = model.query(); var rows = model.rows(); var month = model.history().total();}
+!{var query = model.filters(); var rows = model.rows(); var month = model.history().total();}
 @template.kit.page(visit = visit, title = "Clients", content = @`
 <div class="head" id="head" data-live>
   <div><h1>${model.title()}</h1>
@@ -20,9 +20,9 @@
   <div class="search">@template.kit.i("search")<input type="search" name="q" value="${query.text("q")}" placeholder="Name, address, owner, group" aria-label="Name, address, owner or group"></div>
   <input type="hidden" name="show" value="${query.text("show")}">
   <span class="seg" role="group" aria-label="Show" id="show" data-live>
-    @template.backups.choice(query, "show", "", "All " + PageFormat.count(model.matching("").size()))
-    @template.backups.choice(query, "show", "critical", "Critical " + PageFormat.count(model.matching("critical").size()))
-    @template.backups.choice(query, "show", "attention", "Need attention " + PageFormat.count(model.matching("attention").size()))
+    @template.backups.choice(query, "show", "", "All " + PageFormat.count(model.matchingClients("").size()))
+    @template.backups.choice(query, "show", "critical", "Critical " + PageFormat.count(model.matchingClients("critical").size()))
+    @template.backups.choice(query, "show", "attention", "Need attention " + PageFormat.count(model.matchingClients("attention").size()))
   </span>
   <span class="legend p3 end">
     <span><svg aria-hidden="true" viewBox="0 0 9 9"><rect class="f-good" x="2" width="5" height="9"/></svg>copied to both sites</span>
@@ -41,11 +41,11 @@
       <thead><tr><th>Client</th><th>Last 28 days</th><th>Newest backup</th><th class="num p3">Good in 30 days</th><th class="num p2">Size</th><th class="p2">After a loss of local</th><th class="p3">Policy</th></tr></thead>
       <tbody>
       @for(var client : rows)
-        !{var loss = model.afterLoss(client);}
-        <tr data-href="${PageLinks.client(client.name())}">
-          <td><a href="${PageLinks.client(client.name())}">${client.name()}</a>@if(client.retired()) <span class="tag">retired</span>@elseif(client.critical()) <span class="tag">critical</span>@endif
-            <small class="soft">${JobLabels.brief(String.join(", ", model.resource(client).sources()))}</small></td>
-          <td>@template.backups.strip(days = DailyStatusChart.recent(client.strip()))</td>
+        !{var loss = model.siteLossImpact(client);}
+        <tr data-href="${PageLinks.clientPage(client.name())}">
+          <td><a href="${PageLinks.clientPage(client.name())}">${client.name()}</a>@if(client.retired()) <span class="tag">retired</span>@elseif(client.critical()) <span class="tag">critical</span>@endif
+            <small class="soft">${JobLabels.abbreviate(String.join(", ", model.resource(client).sources()))}</small></td>
+          <td>@template.backups.strip(days = DailyStatusChart.recentDays(client.strip()))</td>
           <td>@template.kit.time(visit, client.newest())
             @if(client.trouble() != null)<small class="bad nowrap">@template.kit.i("cross") needs attention</small>@elseif(client.newest() != null && !client.atBoth() && model.hasTwoSites())<small class="warn">@template.kit.i("half") at one site only</small>@endif</td>
           <td class="num p3">${client.total().percent()}</td>
@@ -56,7 +56,7 @@
       @endfor
       </tbody>
     </table>
-    @template.backups.more(query, rows.size(), model.matching(query.text("show")).size())
+    @template.backups.more(query, rows.size(), model.matchingClients(query.text("show")).size())
   @endif
 </div>
 `)

@@ -7,23 +7,23 @@
 @import io.holdfast.standard.Permission
 @param ConsoleRequest visit
 @param JobPage model
-!{var job = model.job(); var id = job.id().toString(); var counts = job.progress(); var detail = model.detail().value(); boolean runs = JobLabels.runs(job);}
+!{var job = model.job(); var id = job.id().toString(); var counts = job.progress(); var detail = model.detail().value(); boolean runs = JobLabels.isRunning(job);}
 @template.kit.page(visit = visit, title = JobLabels.title(job), content = @`
 <div class="head">
   <div id="head" data-live="${runs ? 1 : 8}"><a class="crumb" href="/jobs">Jobs /</a><h1>${JobLabels.title(job)}</h1>
-    <p>The ${JobLabels.kind(job)} for <a href="${PageLinks.client(job.clientName())}">${job.clientName()}</a> began @template.kit.time(visit, job.started()).
+    <p>The ${JobLabels.kind(job)} for <a href="${PageLinks.clientPage(job.clientName())}">${job.clientName()}</a> began @template.kit.time(visit, job.started()).
       @if(runs)${JobLabels.note(job)}. You may close this page.@endif
       @if(model.course().failures() > 1)${model.course().failures()} failures in a row.@endif</p></div>
   <div class="row" id="actions" data-live>
     <div class="p2">@template.kit.cli(PageLinks.command("jobs", id))</div>
     @if(model.canBeCancelled())<a class="btn danger" href="/jobs/${id}?cancel=ask">@template.kit.i("stop")Cancel …</a>@endif
-    @if(model.canBeRestored() && detail != null && model.may().test(Permission.RESTORE))
+    @if(model.canBeRestored() && detail != null && model.hasPermission().test(Permission.RESTORE))
       <a class="btn" href="${PageLinks.to("/restore", "client", job.clientName(), "piece", detail.piece())}">@template.kit.i("restore")Restore from it</a>
     @endif
     @if(detail != null && detail.continuedBy() != null)
       <a class="btn primary" href="/jobs/${detail.continuedBy().toString()}">See the job that resumes it</a>
-    @elseif(!runs && model.isBackup() && model.may().test(Permission.BACK_UP))
-      <form method="post" action="${PageLinks.client(job.clientName())}/backup">@template.kit.csrf(visit)<button class="btn primary" name="level" value="${job.level()}">@template.kit.i("play")Back up again</button></form>
+    @elseif(!runs && model.isBackup() && model.hasPermission().test(Permission.BACK_UP))
+      <form method="post" action="${PageLinks.clientPage(job.clientName())}/backup">@template.kit.csrf(visit)<button class="btn primary" name="level" value="${job.level()}">@template.kit.i("play")Back up again</button></form>
     @endif
   </div>
 </div>
@@ -34,7 +34,7 @@
       <div class="row"><button class="btn danger primary">Cancel the ${job.kind()}</button><a class="btn" href="/jobs/${id}">Let it run</a>@template.kit.cli(PageLinks.command("jobs", id, "--cancel"))</div></form></div>
   @endif
   @if(!model.message().isEmpty())
-    !{var tone = job.outcome().equals("failed") ? "bad" : job.warnings() > 0 ? "warn" : ""; var hint = model.hint().orElse(null);}
+    !{var tone = job.outcome().equals("failed") ? "bad" : job.warnings() > 0 ? "warn" : ""; var hint = model.failureHint().orElse(null);}
     <div class="notice gap2 ${tone}">@template.kit.tone(tone)<div><b>${model.message()}</b>@if(hint != null)<p>${hint.advice()}</p>@template.kit.cli(hint.command())@endif</div></div>
   @endif
 </div>
@@ -52,9 +52,9 @@
   @endif
 </div>
 <div class="cols wide" id="course" data-live>
-  @if(model.times().size() > 1)
-    <section class="block" aria-labelledby="speed"><header><h2 id="speed">Speed</h2><span class="soft">${model.pace()}</span></header>
-      @template.kit.chart(model.pace(), model.times(), model.speeds(), false)</section>
+  @if(model.chartTimes().size() > 1)
+    <section class="block" aria-labelledby="speed"><header><h2 id="speed">Speed</h2><span class="soft">${model.speedSummary()}</span></header>
+      @template.kit.chart(model.speedSummary(), model.chartTimes(), model.speeds(), false)</section>
   @endif
   <section class="block" aria-labelledby="log">
     <header><h2 id="log">Log</h2>
@@ -62,10 +62,10 @@
     @if(detail == null)
       @template.kit.error(model.detail().error())
     @elseif(detail.log().isEmpty())
-      <p class="soft">${model.silence()}</p>
+      <p class="soft">${model.emptyLogMessage()}</p>
     @else
-      @if(JobPage.tail(detail).size() < detail.log().size())<p class="note">Its last ${JobPage.tail(detail).size()} lines:</p>@endif
-      <div class="log" tabindex="0" role="log" aria-label="Log">@for(var line : JobPage.tail(detail))<span class="${line.level().equals("ERROR") ? "bad" : line.level().equals("WARNING") ? "warn" : null}">${JobPage.shown(line)}</span>@endfor</div>
+      @if(JobPage.logTail(detail).size() < detail.log().size())<p class="note">Its last ${JobPage.logTail(detail).size()} lines:</p>@endif
+      <div class="log" tabindex="0" role="log" aria-label="Log">@for(var line : JobPage.logTail(detail))<span class="${line.level().equals("ERROR") ? "bad" : line.level().equals("WARNING") ? "warn" : null}">${JobPage.truncatedLine(line)}</span>@endfor</div>
     @endif
   </section>
   <section class="block" aria-labelledby="steps"><header><h2 id="steps">Steps</h2></header>

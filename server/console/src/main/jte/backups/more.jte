@@ -5,9 +5,9 @@
 @param int rows
 @param int all
 <div class="row apart space">
-  <span class="soft">${PageFormat.count(query.skip() + 1)} to ${PageFormat.count(query.skip() + rows)} of ${PageFormat.count(all)}</span>
+  <span class="soft">${PageFormat.count(query.offset() + 1)} to ${PageFormat.count(query.offset() + rows)} of ${PageFormat.count(all)}</span>
   <span class="row">
-    @if(query.skip() > 0)<a class="btn quiet" href="${query.with("skip", "")}">Back to the first</a>@endif
-    @if(query.skip() + rows < all)<a class="btn" href="${query.with("skip", query.skip() + rows)}">Show the next ${Math.min(JobSearchApi.PAGE, all - query.skip() - rows)}</a>@endif
+    @if(query.offset() > 0)<a class="btn quiet" href="${query.linkWith("skip", "")}">Back to the first</a>@endif
+    @if(query.offset() + rows < all)<a class="btn" href="${query.linkWith("skip", query.offset() + rows)}">Show the next ${Math.min(JobSearchApi.PAGE, all - query.offset() - rows)}</a>@endif
   </span>
 </div>

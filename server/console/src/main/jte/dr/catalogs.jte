@@ -8,12 +8,12 @@
 @param CatalogsPage model
 !{boolean admin = visit.rights().may(Permission.ADMINISTER); var rows = PagedRows.of(visit, "catalogs", model.catalogs());}
 @template.kit.page(visit = visit, title = "Catalogs", content = @`
-@template.dr.top(visit, model.head(), "holdfast catalog list", model.needs())
+@template.dr.top(visit, model.headline(), "holdfast catalog list", model.problems())
 <section class="block" id="catalogs" data-live aria-labelledby="list">
   <header><h2 id="list">Catalogs</h2>@if(admin)<a href="/do/catalog/add?back=/catalogs">Add a catalog …</a>@endif</header>
   <table>
     <thead><tr><th>Catalog</th><th>Site</th><th class="p2">Served at</th><th>State</th><th class="num">Backups</th>@if(admin)<th class="p2"><span class="sr">Action</span></th>@endif</tr></thead>
-    <tbody>@for(var catalog : rows.shown())
+    <tbody>@for(var catalog : rows.rows())
       <tr><td><b>${catalog.name()}</b></td><td>${catalog.site()}</td><td class="p2"><code>${catalog.endpoint()}</code></td>
         <td>@template.kit.badge(catalog.reachable() ? "good" : "bad", catalog.reachable() ? "answers" : "no answer")</td>
         <td class="num">${PageFormat.count(catalog.pieces())}</td>

@@ -9,7 +9,7 @@
 !{var status = visit.status(); var sites = model.sites(); boolean admin = visit.rights().may(Permission.ADMINISTER) && sites.hasLeader();}
 !{boolean moves = visit.rights().may(Permission.MOVE) && sites.hasLeader();}
 @template.kit.page(visit = visit, title = "Cluster", content = @`
-@template.dr.top(visit, model.head(), "holdfast node list", model.needs())
+@template.dr.top(visit, model.headline(), "holdfast node list", model.problems())
 @template.dr.sites(visit)
 <section class="block" id="nodes" data-live aria-labelledby="nodes-title">
   <header><h2 id="nodes-title">Nodes</h2><span class="soft">as ${status.node()} sees them</span>@if(visit.rights().may(Permission.VIEW))<a href="/do/upgrade?back=/cluster">Plan an upgrade …</a>@endif</header>
@@ -17,7 +17,7 @@
     <thead><tr><th>Node</th><th>Site</th><th>State</th><th class="p2">Last heard</th><th class="p2">Version</th>@if(admin)<th class="num"><span class="sr">Action</span></th>@endif</tr></thead>
     <tbody>@for(var member : model.members())
       <tr><td><b>${member.node()}</b><small class="p2">${member.address()}</small></td><td>${member.site()}</td>
-        <td>@template.kit.badge(model.tone(member), model.does(member))</td>
+        <td>@template.kit.badge(model.badgeTone(member), model.roleLabel(member))</td>
         <td class="p2">@if(member.lastContact() == null)not since ${status.node()} was started@elseif(member.reachable())now@else @template.kit.time(visit, member.lastContact())@endif</td>
         <td class="p2">${member.version()}</td>
         @if(admin)<td class="num">@if(!member.reachable())<a class="btn" href="${PageLinks.to("/do/node/enrol", "0", member.node(), "back", "/cluster")}">Replace ${member.node()} …</a>@endif</td>@endif</tr>

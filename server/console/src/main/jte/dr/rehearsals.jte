@@ -10,10 +10,10 @@
 !{var sites = model.sites(); var outlook = model.outlook().value(); var run = model.rehearsal().orElse(null); boolean runs = run != null && run.running();}
 <section class="block" aria-labelledby="reh">
   <header><h2 id="reh">Rehearsals</h2><span class="soft">a takeover in a sandbox at ${SiteStatusSummary.name(sites.passive())}, while backups continue</span>
-    @if(visit.rights().may(Permission.MOVE) && sites.phase() == SiteStatusSummary.Phase.LEVEL && !model.isBusy())
+    @if(visit.rights().may(Permission.MOVE) && sites.phase() == SiteStatusSummary.Phase.IN_SYNC && !model.isBusy())
       <form class="row" method="post" action="/dr/rehearse">@template.kit.csrf(visit)@template.kit.cli("holdfast rehearse")<button class="btn">@template.kit.i("play")Rehearse now</button></form>
     @endif</header>
-  @if(runs)<div class="notice" role="status">@template.kit.i("clock")<div>A rehearsal has been running since ${PageFormat.clock(PageFormat.instant(run.began()))}. It may take minutes, and continues if you leave.</div></div>
+  @if(runs)<div class="notice" role="status">@template.kit.i("clock")<div>A rehearsal has been running since ${PageFormat.timeOfDay(PageFormat.toInstant(run.startedAt()))}. It may take minutes, and continues if you leave.</div></div>
   @elseif(run != null)
     @template.kit.error(run.error())
     @if(run.result() != null && run.result().notStored() != null)<pre class="log gap" tabindex="0">${RehearsalText.of(run.result())}</pre>@endif
@@ -29,8 +29,8 @@
             <td>@if(one.verdict() == RehearsalView.Verdict.PASSED)@template.kit.badge("good", "passed")
               @elseif(one.verdict() == RehearsalView.Verdict.GAPS)@template.kit.badge("warn", "passed, " + PageFormat.count(one.gaps(), "gap"))
               @else @template.kit.badge("bad", "failed")@endif</td>
-            <td class="num p2">${FailoverChecklists.millis(one.rto().writable())}</td><td class="num">${FailoverChecklists.millis(one.rto().firstByte())}</td>
-            <td class="num p2">${FailoverChecklists.millis(one.rto().firstCritical())}</td><td class="p3">${one.finding()}</td></tr>
+            <td class="num p2">${FailoverChecklists.formatMillis(one.rto().writable())}</td><td class="num">${FailoverChecklists.formatMillis(one.rto().firstByte())}</td>
+            <td class="num p2">${FailoverChecklists.formatMillis(one.rto().firstCritical())}</td><td class="p3">${one.finding()}</td></tr>
         @endfor</tbody>
       </table>
     @endif

@@ -6,21 +6,21 @@
 @param ConsoleRequest visit
 @param DrPage model
 !{var report = model.report().value(); var sites = model.sites();}
-@if(!model.isMoving())@template.dr.unknown(model.report())@endif
-@if(report != null && !model.isMoving() && (report.needsSignature() || !report.settings().isEmpty() || !report.corrupt().isEmpty() || !report.allNotes().isEmpty()))
+@if(!model.isSwitchingSites())@template.dr.unknown(model.report())@endif
+@if(report != null && !model.isSwitchingSites() && (report.needsSignature() || !report.settings().isEmpty() || !report.corrupt().isEmpty() || !report.allNotes().isEmpty()))
   !{var lost = "dr".equals(report.site()) ? "DR" : "local"; var rows = PagedRows.of(visit, "report", report.settings());}
   <section class="block" aria-labelledby="changes">
     <header><h2 id="changes">What was changed at ${lost} alone</h2>
       @if(!report.needsSignature() && report.signature() != null)<span class="soft">signed by ${report.signature().who()}, ${PageFormat.date(report.signature().at())}</span>@endif
       @template.kit.cli("holdfast reconcile")</header>
     @if(!report.corrupt().isEmpty())
-      <div class="notice bad">@template.kit.i("cross")<div>The sites have different backups of the same job: ${FailoverChecklists.some(report.corrupt().stream().map(c -> c.clientName()).toList())}. <a href="/storage#verify">Verify the stores.</a></div></div>
+      <div class="notice bad">@template.kit.i("cross")<div>The sites have different backups of the same job: ${FailoverChecklists.summarizeNames(report.corrupt().stream().map(c -> c.clientName()).toList())}. <a href="/storage#verify">Verify the stores.</a></div></div>
     @endif
     @for(var note : report.allNotes())<p>${note}</p>@endfor
-    @if(rows.all() > 0)
+    @if(rows.total() > 0)
       <table>
         <thead><tr><th>Setting</th><th>Change</th><th class="num">Here</th></tr></thead>
-        <tbody>@for(var setting : rows.shown())
+        <tbody>@for(var setting : rows.rows())
           <tr><td><b>${setting.resource()}</b><small>${setting.type()}</small></td>
             <td>${setting.detail()}
               @if(!setting.classification().equals("IDENTICAL"))@for(var field : setting.differences())
@@ -38,7 +38,7 @@
       </table>
       @template.dr.more(rows)
     @endif
-    @if(sites.phase() == SiteStatusSummary.Phase.UNSIGNED && visit.rights().may(Permission.MOVE))
+    @if(sites.phase() == SiteStatusSummary.Phase.AWAITING_SIGN_OFF && visit.rights().may(Permission.MOVE))
       <form class="confirm space" method="post" action="/dr/sign">
         <p>Signing confirms your review. Changes not applied do not take effect here; the report is kept.</p>
         @template.dr.confirm(visit, sites.view().name(), "Sign the report", "holdfast reconcile sign")

@@ -6,14 +6,14 @@
 @param ConsoleRequest visit
 @param StandingView.Side side
 !{var sites = visit.sites();}
-<section class="site ${SiteStatusSummary.isSilent(side) ? "lost" : sites.is(side).equals("active") ? "active" : ""}" aria-label="Site ${SiteStatusSummary.name(side)}">
-  <h2>${side.site()} @template.kit.badge(sites.tone(side), sites.is(side))</h2>
+<section class="site ${SiteStatusSummary.isSilent(side) ? "lost" : sites.statusLabel(side).equals("active") ? "active" : ""}" aria-label="Site ${SiteStatusSummary.name(side)}">
+  <h2>${side.site()} @template.kit.badge(sites.statusClass(side), sites.statusLabel(side))</h2>
   <dl class="kv">
     <dt>Nodes</dt>
     <dd>@for(var node : side.nodes())<div>
       @if(node.role() == null)${node.id()} does not answer
       @elseif(node.id().equals(sites.view().node()))${node.id()}${node.leader() ? ", leader" : ""} <span class="tag">you are here</span>
-      @else<a href="${SiteStatusSummary.console(node.address(), visit.request().getPath())}">${node.id()}</a>${node.leader() ? ", leader" : ""}@endif
+      @else<a href="${SiteStatusSummary.consoleUrl(node.address(), visit.httpRequest().getPath())}">${node.id()}</a>${node.leader() ? ", leader" : ""}@endif
     </div>@endfor</dd>
     @if(!SiteStatusSummary.isSilent(side))
       @for(var store : visit.status().stores())
@@ -25,6 +25,6 @@
     @elseif(side.equals(sites.passive()))
       <dt>If it returns</dt><dd>it catches up as the standby</dd>
     @endif
-    @for(var contact : side.contacts())<dt>Call</dt><dd>${contact.name()}, <a href="${TakeoverPage.dial(contact)}">${contact.phone()}</a></dd>@endfor
+    @for(var contact : side.contacts())<dt>Call</dt><dd>${contact.name()}, <a href="${TakeoverPage.phoneLink(contact)}">${contact.phone()}</a></dd>@endfor
   </dl>
 </section>

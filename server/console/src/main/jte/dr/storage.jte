@@ -9,10 +9,10 @@
 !{boolean led = visit.sites().hasLeader(); boolean maintains = led && visit.rights().may(Permission.MAINTAIN); boolean keeps = led && visit.rights().may(Permission.HOLD);}
 !{boolean admin = led && visit.rights().may(Permission.ADMINISTER); boolean moves = led && visit.rights().may(Permission.MOVE) && !visit.sites().hasOneSite();}
 @template.kit.page(visit = visit, title = "Storage", content = @`
-@template.dr.top(visit, model.head(), "holdfast storage list", model.needs())
+@template.dr.top(visit, model.headline(), "holdfast storage list", model.problems())
 <section class="block" id="stores" data-live aria-labelledby="stores-title">
   <header><h2 id="stores-title">Stores</h2>
-    @if(maintains)<div class="row" id="verify">@template.kit.cli("holdfast verify --heal")<a class="btn ${model.has("damage") ? "primary" : ""}" href="/do/verify?heal=true&amp;back=/storage">@template.kit.i("check")Verify and repair …</a></div>@endif</header>
+    @if(maintains)<div class="row" id="verify">@template.kit.cli("holdfast verify --heal")<a class="btn ${model.hasProblem("damage") ? "primary" : ""}" href="/do/verify?heal=true&amp;back=/storage">@template.kit.i("check")Verify and repair …</a></div>@endif</header>
   <table>
     <thead><tr><th>Store</th><th class="num">Stored</th><th class="num">Free</th><th class="p2 barcell">Filled</th><th>Forecast</th></tr></thead>
     <tbody>@for(var store : model.stores())
@@ -21,16 +21,16 @@
           !{long percent = Math.round(100.0 * store.packBytes() / Math.max(1, store.packBytes() + store.freeBytes()));}
           <td class="num">${Sizes.of(store.packBytes())}</td><td class="num">${Sizes.of(store.freeBytes())}</td>
           <td class="p2"><meter max="100" low="80" high="90" optimum="0" value="${percent}" aria-label="${percent} % filled"></meter></td>
-          <td>${model.outlook(store)}</td>
+          <td>${model.capacityForecast(store)}</td>
         @else
           <td class="num">–</td><td class="num">–</td><td class="p2"></td>
           <td>@template.kit.badge("bad", "no answer")
-            @if(moves && store.site().equals(visit.sites().active().site()) && !model.has("storage-lost"))<a href="/do/storage/failover?back=/storage">Use the other site's store …</a>@endif</td>
+            @if(moves && store.site().equals(visit.sites().active().site()) && !model.hasProblem("storage-lost"))<a href="/do/storage/failover?back=/storage">Use the other site's store …</a>@endif</td>
         @endif</tr>
     @endfor</tbody>
   </table>
-  <p class="space">${model.savings(visit.sites().here().site())}</p>
-  @if(moves && model.has("storage-lost"))<p class="space"><a class="btn" href="/do/storage/failback?back=/storage">Fail back the storage …</a></p>@endif
+  <p class="space">${model.savingsSummary(visit.sites().thisSite().site())}</p>
+  @if(moves && model.hasProblem("storage-lost"))<p class="space"><a class="btn" href="/do/storage/failback?back=/storage">Fail back the storage …</a></p>@endif
   @template.dr.unknown(model.devices())
   @if(model.devices().value() != null)
     <p class="note space">Devices:
@@ -45,14 +45,14 @@
     <header><h2 id="biggest-title">Usage by client</h2><a href="/clients">All clients</a></header>
     @template.dr.unknown(model.history())
     @if(model.history().value() != null)
-      !{var history = model.history().value(); var biggest = StoragePage.biggest(history); long all = StoragePage.backupBytes(history).orElse(-1L);}
+      !{var history = model.history().value(); var biggest = StoragePage.largestClients(history); long all = StoragePage.backupBytes(history).orElse(-1L);}
       @if(all < 0)<p class="warn">Not known at the moment: a catalog does not answer, or runs an older release.</p>
       @elseif(biggest.isEmpty())<p>There is no backup yet.</p>
       @else
         <table>
           <thead><tr><th>Client</th><th class="num">Newest backup</th><th class="num">All its backups</th><th class="p3">Of ${Sizes.of(all)}</th></tr></thead>
           <tbody>@for(var client : biggest)
-            <tr><td><a href="${PageLinks.client(client.name())}">${client.name()}</a></td><td class="num">${Sizes.of(client.sizeBytes())}</td><td class="num">${Sizes.of(StoragePage.size(client))}</td>
+            <tr><td><a href="${PageLinks.clientPage(client.name())}">${client.name()}</a></td><td class="num">${Sizes.of(client.sizeBytes())}</td><td class="num">${Sizes.of(StoragePage.size(client))}</td>
               <td class="p3"><meter max="${all}" value="${StoragePage.size(client)}" aria-label="Share of all backups"></meter></td></tr>
           @endfor</tbody>
         </table>
@@ -64,7 +64,7 @@
     @template.dr.unknown(model.gc())
     @if(model.gc().value() != null)
       !{var gc = model.gc().value();}
-      @template.dr.checks(StoragePage.collection(gc))
+      @template.dr.checks(StoragePage.gcChecklist(gc))
       <p class="note space">Expired, and not yet deleted everywhere: ${PageFormat.count(gc.expired(), "backup")}.
         @if(gc.keptAtOneSite() > 0)Kept by one site alone: ${PageFormat.count(gc.keptAtOneSite())}.@endif
         @if(!gc.runs().isEmpty())<a href="/do/gc/status?back=/storage">Last run</a>: @template.kit.time(visit, gc.runs().getLast().began()).@endif</p>
@@ -77,17 +77,17 @@
   @template.dr.unknown(model.endings())
   @if(model.endings().value() != null)
     !{var rows = PagedRows.of(visit, "endings", model.endings().value());}
-    @if(rows.all() == 0)<p>Nothing. What expires by age, the <a href="/policies">policies</a> say.</p>
+    @if(rows.total() == 0)<p>Nothing. What expires by age, the <a href="/policies">policies</a> say.</p>
     @else
       <table>
         <thead><tr><th>What</th><th>Expires</th><th class="p2">Expired by</th>@if(keeps)<th><span class="sr">Action</span></th>@endif</tr></thead>
-        <tbody>@for(var ending : rows.shown())
+        <tbody>@for(var ending : rows.rows())
           <tr><td>${ending.what()}</td><td>@template.kit.time(visit, ending.due())</td><td class="p2">${ending.who()}<small>${ending.reason()}</small></td>
             @if(keeps)<td class="num"><a class="btn" href="${PageLinks.to("/do/undelete", "0", ending.id(), "back", "/storage")}">Keep it …</a></td>@endif</tr>
         @endfor</tbody>
       </table>
       @template.dr.more(rows)
-      @if(keeps && rows.all() > 1)<p class="space"><a class="btn" href="/do/undelete?all=true&amp;back=/storage">Keep all ${PageFormat.count(rows.all())} …</a></p>@endif
+      @if(keeps && rows.total() > 1)<p class="space"><a class="btn" href="/do/undelete?all=true&amp;back=/storage">Keep all ${PageFormat.count(rows.total())} …</a></p>@endif
     @endif
   @endif
 </section>
@@ -96,13 +96,13 @@
   @template.dr.unknown(model.holds())
   @if(model.holds().value() != null)
     !{var rows = PagedRows.of(visit, "holds", model.holds().value());}
-    @if(rows.all() == 0)<p>None.</p>
+    @if(rows.total() == 0)<p>None.</p>
     @else
       <table>
         <thead><tr><th>What</th><th class="p2">Since</th><th>Added by</th><th><span class="sr">End</span></th></tr></thead>
-        <tbody>@for(var hold : rows.shown())
+        <tbody>@for(var hold : rows.rows())
           <tr><td>@if(hold.piece() != null)One backup<small>${hold.piece().toString()}</small>
-              @elseif(hold.clientName() != null)<a href="${PageLinks.client(hold.clientName())}">${hold.clientName()}</a><small>all its backups</small>
+              @elseif(hold.clientName() != null)<a href="${PageLinks.clientPage(hold.clientName())}">${hold.clientName()}</a><small>all its backups</small>
               @else A removed client<small>${String.valueOf(hold.client())}</small>@endif</td>
             <td class="p2">@template.kit.time(visit, hold.since())</td><td>${hold.who()}<small>${hold.reason()}</small></td>
             <td class="num">@if(hold.until() != null)ends @template.kit.time(visit, hold.until())

@@ -12,7 +12,7 @@
       <h1>@if(model.running())Calculating space usage …@elseif(model.result() == null)The stores could not be reached
         @else !{long goes = model.result().stream().flatMap(s -> s.groups().stream()).filter(g -> g.outcome().equals("GOES")).mapToLong(g -> g.bytes()).sum();}
           The next collection frees ${goes == 0 ? "nothing" : Sizes.of(goes)}@endif</h1>
-      <p>As of ${PageFormat.exact(model.began())}. This is a dry run. @if(!model.running())<a href="/storage/why">Recalculate</a>@endif</p></div>
+      <p>As of ${PageFormat.timestamp(model.startedAt())}. This is a dry run. @if(!model.running())<a href="/storage/why">Recalculate</a>@endif</p></div>
     <div class="row">@template.kit.cli("holdfast gc --dry-run")</div>
   </div>
   @template.kit.error(model.error())

@@ -20,25 +20,25 @@
     <button class="btn quiet menu" type="button" data-menu aria-expanded="false" aria-controls="nav">@template.kit.i("menu")<span class="sr">Menu</span></button>
     <a class="brand" href="/">@template.kit.i("logo") Holdfast <small class="clip">${status.name()}</small></a>
     <a class="siteline" href="/dr" id="siteline" data-live="${sites.phase() == SiteStatusSummary.Phase.ACTIVE_SILENT ? 3 : 0}">
-      <b>${sites.active().site()}</b> ${sites.is(sites.active())}
+      <b>${sites.active().site()}</b> ${sites.statusLabel(sites.active())}
       @if(!sites.hasOneSite())
-        <svg class="link" viewBox="0 0 56 12" aria-hidden="true"><path d="${sites.linked() ? "M0 6h50M46 2l5 4-5 4" : "M0 6h18M38 6h18M24 2l8 8M32 2l-8 8"}" fill="none" stroke="currentColor" stroke-width="1.5"/></svg>
-        <b>${sites.passive().site()}</b> ${sites.is(sites.passive())}
+        <svg class="link" viewBox="0 0 56 12" aria-hidden="true"><path d="${sites.areBothReachable() ? "M0 6h50M46 2l5 4-5 4" : "M0 6h18M38 6h18M24 2l8 8M32 2l-8 8"}" fill="none" stroke="currentColor" stroke-width="1.5"/></svg>
+        <b>${sites.passive().site()}</b> ${sites.statusLabel(sites.passive())}
       @endif
       @template.kit.badge(line.tone(), line.badge())
     </a>
     <div class="end">
       <button class="btn quiet" type="button" data-palette aria-label="Find">@template.kit.i("search")<span class="p2">Find</span> <kbd class="p2">/</kbd></button>
       <button class="btn quiet" type="button" data-theme-toggle>@template.kit.i("theme")<span class="sr">Light or dark</span></button>
-      <a class="btn quiet" href="/account" aria-label="Account of ${visit.name()}">@template.kit.i("user")<span class="p2">${visit.name()}</span></a>
+      <a class="btn quiet" href="/account" aria-label="Account of ${visit.userName()}">@template.kit.i("user")<span class="p2">${visit.userName()}</span></a>
     </div>
   </header>
   <nav class="nav" id="nav" aria-label="Console">
-    @for(var item : ConsoleMenu.of(visit.rights()))
+    @for(var item : ConsoleMenu.itemsFor(visit.rights()))
       @if(!item.heading().isEmpty())<h2>${item.heading()}</h2>@endif
-      <a href="${item.path()}" aria-current="${item.has(visit.request().getPath()) ? "page" : null}">@template.kit.i(item.icon())${item.name()}
-        @if(item.has("/jobs"))<span class="count" id="nav-jobs" data-live>${status.openJobs() == 0 ? "" : status.openJobs() + " running"}</span>@endif
-        @if(item.has("/clients"))<span class="count" id="nav-clients" data-live>${PageFormat.count(status.clients().size())}</span>@endif
+      <a href="${item.path()}" aria-current="${item.matchesPath(visit.httpRequest().getPath()) ? "page" : null}">@template.kit.i(item.icon())${item.name()}
+        @if(item.matchesPath("/jobs"))<span class="count" id="nav-jobs" data-live>${status.openJobs() == 0 ? "" : status.openJobs() + " running"}</span>@endif
+        @if(item.matchesPath("/clients"))<span class="count" id="nav-clients" data-live>${PageFormat.count(status.clients().size())}</span>@endif
       </a>
     @endfor
   </nav>
@@ -54,7 +54,7 @@ ${content}
 <span id="consoles" data-live hidden>
   @for(var member : status.members())
     @if(!member.node().equals(status.node()) && !member.site().equals("witness"))
-      <a href="https://${SiteStatusSummary.console(Endpoint.parse(member.address())).toString()}/">Go to ${member.node()} at ${member.site()}</a>
+      <a href="https://${SiteStatusSummary.consoleEndpoint(Endpoint.parse(member.address())).toString()}/">Go to ${member.node()} at ${member.site()}</a>
     @endif
   @endfor
 </span>

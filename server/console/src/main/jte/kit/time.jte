@@ -2,4 +2,4 @@
 @import io.holdfast.web.page.PageFormat
 @param WebExchange visit
 @param io.holdfast.node.api.Moment at
-@if(at == null)<span class="soft">never</span>@else<time datetime="${at.iso()}" title="${PageFormat.exact(at)}">${PageFormat.when(at, visit.now())}</time>@endif
+@if(at == null)<span class="soft">never</span>@else<time datetime="${at.iso()}" title="${PageFormat.timestamp(at)}">${PageFormat.relativeTime(at, visit.now())}</time>@endif

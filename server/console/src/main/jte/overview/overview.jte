@@ -7,7 +7,7 @@
 @param OverviewPage model
 @template.kit.page(visit = visit, title = "Overview", content = @`
 <div class="head">
-  <div id="head" data-live><h1>${model.title()}</h1><p>${model.lead()}@if(model.status().mode().equals("DR")) <a href="/dr">See how to fail back</a>@endif</p></div>
+  <div id="head" data-live><h1>${model.title()}</h1><p>${model.subtitle()}@if(model.status().mode().equals("DR")) <a href="/dr">See how to fail back</a>@endif</p></div>
   <div class="row">
     @template.kit.cli("holdfast status")
     @if(visit.rights().maySomewhere(Permission.RESTORE))<a class="btn" href="/restore">@template.kit.i("restore")Restore</a>@endif
@@ -15,7 +15,7 @@
   </div>
 </div>
 <div id="figures" data-live>
-  @for(var why : model.unknown())<p class="notice warn">@template.kit.i("unknown")<span>A part of this page is missing. ${why}</span></p>@endfor
+  @for(var why : model.errors())<p class="notice warn">@template.kit.i("unknown")<span>A part of this page is missing. ${why}</span></p>@endfor
   <div class="figures block">
     @for(var figure : model.figures())
       <a href="${figure.link()}"><span class="label">${figure.label()}</span><b>${figure.value()} <small>${figure.unit()}</small></b><span class="${figure.tone()}">@if(!figure.tone().equals("soft"))@template.kit.tone(figure.tone())@endif ${figure.note()}</span></a>
@@ -25,11 +25,11 @@
 <div class="cols wide">
   <section class="block" id="needs" data-live aria-label="Needs attention">
     <header><h2>Needs attention</h2><a href="/alerts">${PageFormat.count(model.status().needs().size())} open</a></header>
-    @if(model.needs().isEmpty())<p class="soft">@template.kit.i("check") Nothing.</p>@endif
+    @if(model.topProblems().isEmpty())<p class="soft">@template.kit.i("check") Nothing.</p>@endif
     <ul class="steps asks">
-      @for(var problem : model.needs())
+      @for(var problem : model.topProblems())
         !{var need = problem.item();}
-        <li><span class="${problem.critical() ? "bad" : "warn"}">@template.kit.i("warn")</span><div><a href="${need.page()}">${need.text()}.</a>@if(problem.more() > 0) <a href="/alerts">And ${PageFormat.count(problem.more())} more of this kind.</a>@endif</div><a class="btn" href="${need.page()}">${need.button()}</a></li>
+        <li><span class="${problem.critical() ? "bad" : "warn"}">@template.kit.i("warn")</span><div><a href="${need.page()}">${need.text()}.</a>@if(problem.similarCount() > 0) <a href="/alerts">And ${PageFormat.count(problem.similarCount())} more of this kind.</a>@endif</div><a class="btn" href="${need.page()}">${need.button()}</a></li>
       @endfor
     </ul>
   </section>
@@ -56,22 +56,22 @@
   </section>
   <section class="block" id="running" data-live aria-label="Running now">
     <header><h2>Running now</h2><a href="/jobs">All jobs</a></header>
-    @if(model.running().isEmpty())
+    @if(model.runningJobs().isEmpty())
       <p class="soft">${model.status().openJobs() == 0 ? "No jobs are running." : PageFormat.count(model.status().openJobs(), "job") + " open."}</p>
     @else
       <table>
         <thead class="sr"><tr><th>Job</th><th>Task</th><th>So far</th></tr></thead>
         <tbody>
-          @for(var job : model.running())
+          @for(var job : model.runningJobs())
             <tr data-href="/jobs/${job.id().toString()}">
               <td><a href="/jobs/${job.id().toString()}">${job.clientName()}</a><small class="soft">${job.level()} ${job.kind()}</small></td>
-              <td class="grow">@template.kit.badge("live", "for " + PageFormat.span(job.progress().seconds())) <span class="soft">${job.progress().phase()}</span></td>
+              <td class="grow">@template.kit.badge("live", "for " + PageFormat.duration(job.progress().seconds())) <span class="soft">${job.progress().phase()}</span></td>
               <td class="num">${Sizes.of(job.progress().bytesRead())}<small class="soft">${PageFormat.count(job.progress().files(), "file")}</small></td>
             </tr>
           @endfor
         </tbody>
       </table>
-      @if(model.status().openJobs() > model.running().size())<a href="/jobs?outcome=running">and ${model.status().openJobs() - model.running().size()} more</a>@endif
+      @if(model.status().openJobs() > model.runningJobs().size())<a href="/jobs?outcome=running">and ${model.status().openJobs() - model.runningJobs().size()} more</a>@endif
     @endif
     @if(model.status().waiting() != null)
       @for(var some : model.status().waiting())<p class="soft">${some.line()}.</p>@endfor
@@ -98,7 +98,7 @@
     !{long stored = model.days().stream().mapToLong(day -> day.outcomes().storedBytes()).sum();}
     !{double unit = stored > 10_000_000_000L ? 1e9 : stored > 1_000_000 ? 1e6 : 1e3;}
     <header><h2>Stored each day</h2><span class="soft">${unit == 1e9 ? "GB" : unit == 1e6 ? "MB" : "kB"}, after deduplication</span></header>
-    @template.kit.chart("Backups have stored " + Sizes.of(stored) + " in 30 days", model.days().stream().map(OverviewPage::noon).toList(), model.days().stream().map(day -> day.outcomes().storedBytes() / unit).toList(), true)
+    @template.kit.chart("Backups have stored " + Sizes.of(stored) + " in 30 days", model.days().stream().map(OverviewPage::noonEpochSeconds).toList(), model.days().stream().map(day -> day.outcomes().storedBytes() / unit).toList(), true)
   </section>
 </div>
 `)

@@ -8,9 +8,9 @@
 @param ConsoleRequest visit
 @param RestoreBrowsePage model
 @template.kit.page(visit = visit, title = "Restore", content = @`
-  !{var piece = model.piece(); boolean offersDownload = model.via().isEmpty() && model.downloadable();}
+  !{var piece = model.piece(); boolean offersDownload = model.viaClient().isEmpty() && model.downloadable();}
   @template.restore.head(visit, piece.clientName() + ", as it was on " + PageFormat.date(piece.backupTime()), java.util.List.of("/restore"))
-  @template.kit.silent(model.silent())
+  @template.kit.unreachableCatalogs(model.unreachableCatalogs())
   @template.backups.warning(piece)
   @if(!piece.facts().isWhole())
     <div class="notice warn gap">@template.kit.i("warn")<div><b>This backup is incomplete.</b> ${piece.lacks().isEmpty() ? "It has only " + String.join(", ", piece.sources()) : "It lacks much of " + String.join(", ", piece.lacks())}.</div></div>
@@ -22,9 +22,9 @@
   @endif
   <div class="cols wide">
     <section class="stack" aria-labelledby="path">
-      <header class="row apart"><h2 id="path" class="path">@for(String folder : model.above())<a href="${model.link(folder)}">${folder.equals(piece.root()) ? folder : RestoreSelection.name(folder)}</a>${folder.equals("/") ? " " : " / "}@endfor${model.above().isEmpty() ? model.path() : RestoreSelection.name(model.path())}</h2>
-        @if(model.error() == null && !model.isFile())<span class="soft">${model.range()}</span>@endif</header>
-      @if(model.isClosed())
+      <header class="row apart"><h2 id="path" class="path">@for(String folder : model.ancestorFolders())<a href="${model.link(folder)}">${folder.equals(piece.root()) ? folder : RestoreSelection.baseName(folder)}</a>${folder.equals("/") ? " " : " / "}@endfor${model.ancestorFolders().isEmpty() ? model.path() : RestoreSelection.baseName(model.path())}</h2>
+        @if(model.error() == null && !model.isFile())<span class="soft">${model.rangeLabel()}</span>@endif</header>
+      @if(model.isUnreadable())
         @template.restore.closed(visit, model)
       @elseif(model.error() != null)
         @template.kit.error(model.error())
@@ -34,38 +34,38 @@
           @if(model.isFile())@template.restore.file(visit, model)@else@template.restore.folder(visit, model)@endif
           <div class="row"><button class="btn primary">Continue</button>
             <%-- The token is the button's value, so that Continue does not put it into an address. --%>
-            @if(offersDownload && model.isFile())<button class="btn" formmethod="post" formaction="/restore/download" name="csrf" value="${visit.csrf()}">Download</button>@endif
+            @if(offersDownload && model.isFile())<button class="btn" formmethod="post" formaction="/restore/download" name="csrf" value="${visit.csrfToken()}">Download</button>@endif
             <a class="btn quiet" href="/restore">Back</a></div>
         </form>
         @if(offersDownload)
           @if(!model.isFile())
-            <form method="post" action="/restore/download" class="row">@template.kit.csrf(visit)@template.restore.carried(piece.piece(), "folder", model.path(), "")
+            <form method="post" action="/restore/download" class="row">@template.kit.csrfToken(visit)@template.restore.carried(piece.piece(), "folder", model.path(), "")
               <button class="btn">Download this folder as zip</button></form>
           @endif
-          <p class="note">${model.isFile() ? "Download gives the chosen version" : "From the backup of " + PageFormat.exact(piece.backupTime())}. The client's agent decrypts it, and it passes through the backup server, which could read it.</p>
-        @elseif(model.via().isEmpty())
-          <p class="note">Downloads are off for ${piece.clientName()}. An administrator can <a href="${PageLinks.to("/do/downloads", "0", "on", "1", piece.clientName(), "back", visit.address())}">turn them on</a>.</p>
+          <p class="note">${model.isFile() ? "Download gives the chosen version" : "From the backup of " + PageFormat.timestamp(piece.backupTime())}. The client's agent decrypts it, and it passes through the backup server, which could read it.</p>
+        @elseif(model.viaClient().isEmpty())
+          <p class="note">Downloads are off for ${piece.clientName()}. An administrator can <a href="${PageLinks.to("/do/downloads", "0", "on", "1", piece.clientName(), "back", visit.pathAndQuery())}">turn them on</a>.</p>
         @endif
       @endif
     </section>
     <section class="stack" aria-labelledby="when"><h2 id="when">Another time</h2>
-      <form action="/restore" class="row bottom">@template.restore.carried(null, "path", model.path(), model.via())
+      <form action="/restore" class="row bottom">@template.restore.carried(null, "path", model.path(), model.viaClient())
         <div class="field"><label for="backup">Backup</label><select id="backup" name="piece">
           @for(var backup : model.backups())<option value="${backup.piece().toString()}" selected="${backup.piece().equals(piece.piece())}">${RestorePointChoices.label(backup)}</option>@endfor
         </select></div><button class="btn">Show</button></form>
-      <form action="/restore" class="row bottom">@template.restore.carried(null, "path", model.path(), model.via())<input type="hidden" name="client" value="${piece.clientName()}">
+      <form action="/restore" class="row bottom">@template.restore.carried(null, "path", model.path(), model.viaClient())<input type="hidden" name="client" value="${piece.clientName()}">
         <div class="field"><label for="day">Or the end of a day</label><input id="day" name="day" type="date" required></div><button class="btn">Show that day</button></form>
-      @if(model.via().isEmpty() && model.error() == null && model.backups().size() > 1)
+      @if(model.viaClient().isEmpty() && model.error() == null && model.backups().size() > 1)
         <p><a href="${PageLinks.to("/restore/changes", "point", piece.piece(), "folder", model.path())}">What changed since an earlier backup</a></p>
       @endif
       @if(!model.isFile() && !model.versions().isEmpty())
-        <div><h3 class="label">Versions of ${RestoreSelection.name(model.path())}</h3><ul class="steps">
+        <div><h3 class="label">Versions of ${RestoreSelection.baseName(model.path())}</h3><ul class="steps">
           @for(var version : model.versions())
-            <li>@template.kit.i(model.has(version) ? "check" : "clock")<a href="${PageLinks.to("/restore", "piece", version.piece(), "path", model.path())}" aria-current="${model.has(version) ? "true" : null}">${PageFormat.exact(version.last())}${version.warning()}</a><span class="num">in ${PageFormat.count(version.backups(), "backup")}</span></li>
+            <li>@template.kit.i(model.containsVersion(version) ? "check" : "clock")<a href="${PageLinks.to("/restore", "piece", version.piece(), "path", model.path())}" aria-current="${model.containsVersion(version) ? "true" : null}">${PageFormat.timestamp(version.last())}${version.warning()}</a><span class="num">in ${PageFormat.count(version.backups(), "backup")}</span></li>
           @endfor
         </ul></div>
       @endif
-      @for(String lack : model.unknown())<p class="note">${lack}.</p>@endfor
+      @for(String lack : model.versionWarnings())<p class="note">${lack}.</p>@endfor
     </section>
   </div>
 `)

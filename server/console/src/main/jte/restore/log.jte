@@ -3,7 +3,7 @@
 @import io.holdfast.web.model.RestoreJobPageModel
 @param ConsoleRequest visit
 @param RestoreJobPageModel model
-@if(!model.files().isEmpty())
-  <ul class="steps" aria-label="Files">@for(var line : model.files())<li>@template.kit.i("file")<span class="path">${line.path()} <span class="soft">${line.message()}</span></span></li>@endfor</ul>
-  @if(model.files().size() == RestoreJobPageModel.ROWS)<p class="note">These are the first ${RestoreJobPageModel.ROWS}; see <a href="/jobs/${model.job().id().toString()}">the job's log</a>.</p>@endif
+@if(!model.fileLogLines().isEmpty())
+  <ul class="steps" aria-label="Files">@for(var line : model.fileLogLines())<li>@template.kit.i("file")<span class="path">${line.path()} <span class="soft">${line.message()}</span></span></li>@endfor</ul>
+  @if(model.fileLogLines().size() == RestoreJobPageModel.ROWS_PER_PAGE)<p class="note">These are the first ${RestoreJobPageModel.ROWS_PER_PAGE}; see <a href="/jobs/${model.job().id().toString()}">the job's log</a>.</p>@endif
 @endif

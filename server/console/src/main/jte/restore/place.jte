@@ -2,4 +2,4 @@
 @param String place
 @param String label
 @param String note
-<label class="choice"><input type="radio" name="place" value="${place}" checked="${form.place().equals(place)}" autofocus="${form.place().equals(place)}"><span>${label}</span><small>${note}</small></label>
+<label class="choice"><input type="radio" name="place" value="${place}" checked="${form.placement().equals(place)}" autofocus="${form.placement().equals(place)}"><span>${label}</span><small>${note}</small></label>

@@ -5,10 +5,10 @@
 @param ConsoleRequest visit
 @param RestoreJobPageModel model
 !{var chosen = model.plan().selection();}
-<p class="sentence"><b>${chosen.what()}</b> of ${chosen.piece().clientName()}, from the backup of <b>${PageFormat.date(chosen.piece().backupTime())}</b>, to <b>${model.plan().target()}</b> on ${model.plan().client()}.</p>
+<p class="sentence"><b>${chosen.description()}</b> of ${chosen.piece().clientName()}, from the backup of <b>${PageFormat.date(chosen.piece().backupTime())}</b>, to <b>${model.plan().target()}</b> on ${model.plan().client()}.</p>
 @template.backups.warning(chosen.piece())
 @template.kit.error(model.error())
-@if(!model.job().message().isEmpty() && (model.job().state() != JobView.State.COMPLETE || model.counted().isEmpty()))
+@if(!model.job().message().isEmpty() && (model.job().state() != JobView.State.COMPLETE || model.dryRunCounts().isEmpty()))
   !{String tone = model.job().state().succeeded() ? "warn" : "bad";}
   <div class="notice ${tone}">@template.kit.tone(tone)<div>${model.job().message()}</div></div>
 @endif

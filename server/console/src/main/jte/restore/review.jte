@@ -5,15 +5,15 @@
 @param ConsoleRequest visit
 @param RestoreJobPageModel model
 @template.kit.page(visit = visit, title = "Restore", content = @`
-  !{var chosen = model.plan().selection(); var job = model.job(); var counted = model.counted().orElse(null);}
-  @template.restore.head(visit, model.title(), java.util.List.of("/restore", chosen.browseLink(), chosen.whereLink()))
+  !{var chosen = model.plan().selection(); var job = model.job(); var counted = model.dryRunCounts().orElse(null);}
+  @template.restore.head(visit, model.title(), java.util.List.of("/restore", chosen.browseLink(), chosen.destinationLink()))
   <form method="post" action="/restore/jobs/${job.id().toString()}" class="stack narrow">@template.kit.csrf(visit)
     <input type="hidden" name="next" value="${model.next().toString()}">
     @template.restore.plan(visit, model)
     @if(model.isRunning())
       <%-- When this part is gone, the page loads anew. --%>
       <div class="stack" id="checking" data-live="1"><progress class="tall" aria-label="Checked"></progress>
-        <p class="soft">${job.progress().phase().startsWith(JobView.Progress.WAITS) ? "It " + job.progress().phase() : PageFormat.count(job.progress().files(), "file") + " checked"}. Nothing is written. <a href="${visit.address()}">Refresh</a></p></div>
+        <p class="soft">${job.progress().phase().startsWith(JobView.Progress.WAITS) ? "It " + job.progress().phase() : PageFormat.count(job.progress().files(), "file") + " checked"}. Nothing is written. <a href="${visit.pathAndQuery()}">Refresh</a></p></div>
     @else
       @if(counted != null)
         <ul class="steps">
@@ -22,7 +22,7 @@
           @if(counted.free() >= counted.bytes())<li><span class="good">@template.kit.i("check")</span>There is enough free space<span class="num">${Sizes.of(counted.free())} free</span></li>
           @else<li><span class="warn">@template.kit.i("warn")</span>There may not be enough free space<span class="num">${counted.free() < 0 ? "unknown" : Sizes.of(counted.free()) + " free"}</span></li>@endif
           @if(counted.kept() > 0)<li>@template.kit.i("info")${PageFormat.count(counted.kept(), "file")} left untouched</li>@endif
-          @if(model.replaces())<li><span class="warn">@template.kit.i("warn")</span>${PageFormat.count(counted.replaced(), "file")} would be overwritten<span class="num">this cannot be undone</span></li>
+          @if(model.overwritesFiles())<li><span class="warn">@template.kit.i("warn")</span>${PageFormat.count(counted.replaced(), "file")} would be overwritten<span class="num">this cannot be undone</span></li>
           @else<li><span class="good">@template.kit.i("check")</span>Nothing is overwritten</li>@endif
           @if(!counted.caution().isEmpty() && job.state() == JobView.State.COMPLETE)<li><span class="warn">@template.kit.i("warn")</span><span>Its agent says: ${counted.caution()}</span></li>@endif
         </ul>
@@ -31,13 +31,13 @@
       <%-- What can be restored is offered also where some paths cannot. --%>
       !{boolean possible = job.state().succeeded() || counted != null && counted.files() > 0;}
       @if(possible && model.needsPassphrase())@template.restore.passphrase()@endif
-      @if(possible && model.replaces())
-        <div class="confirm"><label for="confirm">Type the cluster's name, <b>${visit.place().cluster()}</b>, to overwrite</label>
-          <input id="confirm" name="confirm" data-expect="${visit.place().cluster()}" required autocomplete="off" autocapitalize="off" spellcheck="false"></div>
+      @if(possible && model.overwritesFiles())
+        <div class="confirm"><label for="confirm">Type the cluster's name, <b>${visit.nodeInfo().cluster()}</b>, to overwrite</label>
+          <input id="confirm" name="confirm" data-expect="${visit.nodeInfo().cluster()}" required autocomplete="off" autocapitalize="off" spellcheck="false"></div>
       @endif
       <div class="row">
-        @if(possible)<button class="btn ${model.replaces() ? "danger" : "primary"}" autofocus="${!model.replaces() && job.state().succeeded()}">@template.kit.i("restore")${model.button()}</button>@endif
-        <a class="btn quiet" href="${chosen.whereLink()}">Back</a></div>
+        @if(possible)<button class="btn ${model.overwritesFiles() ? "danger" : "primary"}" autofocus="${!model.overwritesFiles() && job.state().succeeded()}">@template.kit.i("restore")${model.buttonLabel()}</button>@endif
+        <a class="btn quiet" href="${chosen.destinationLink()}">Back</a></div>
     @endif
     @template.kit.cli(model.plan().command())
   </form>

@@ -10,11 +10,11 @@
   <form method="post" action="/restore/check" class="stack narrow where">@template.kit.csrf(visit)
     @template.restore.carried(piece.piece(), "folder", chosen.folder(), "")
     @for(String name : chosen.names())<input type="hidden" name="name" value="${name}">@endfor
-    <p class="sentence"><b>${chosen.what()}</b> of ${piece.clientName()}, from the backup of <b>${PageFormat.date(piece.backupTime())}</b>.</p>
+    <p class="sentence"><b>${chosen.description()}</b> of ${piece.clientName()}, from the backup of <b>${PageFormat.date(piece.backupTime())}</b>.</p>
     @template.backups.warning(piece)
     @template.kit.error(model.error())
     <fieldset class="stack"><legend>Where to</legend>
-      @if(model.clients().canTakeBack(piece))
+      @if(model.clients().canRestoreToOrigin(piece))
         @template.restore.place(model, "beside", "Beside the original", "Into a folder on " + piece.clientName() + ". Nothing is overwritten.")
         @template.restore.place(model, "replace", "Original location", "Overwrites existing files; the next page lists them first. Files that the backup lacks stay, also those that ransomware has renamed.")
         @template.restore.place(model, "missing", "Only what is missing", "In the original location; existing files are kept.")
@@ -23,7 +23,7 @@
     </fieldset>
     <div class="field if-folder"><label for="target">Folder</label><input id="target" name="target" class="mono" value="${model.target()}" spellcheck="false" aria-describedby="new"><span class="note" id="new">Empty or new.</span></div>
     <div class="stack if-other">
-      @template.restore.client("Client that receives it", "client", model.client(), model.clients().offeredFor(piece))
+      @template.restore.client("Client that receives it", "client", model.client(), model.clients().suggestedTargets(piece))
       @template.restore.passphrase()
     </div>
     <div class="row"><button class="btn primary">Continue</button><a class="btn quiet" href="${chosen.browseLink()}">Back</a></div>

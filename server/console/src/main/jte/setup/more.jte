@@ -1,8 +1,8 @@
 @import io.holdfast.node.console.setup.*
 @import io.holdfast.web.page.PageFormat
 @param PaginationWindow<?> window
-@if(window.rows().size() < window.all())
-  <p class="row space"><span class="soft">${window.from() + 1} to ${window.end()} of ${PageFormat.count(window.all())}</span>
-    @if(window.end() < window.all())<a class="btn" href="?${window.field()}=${window.end()}#${window.field()}">More</a>@endif
-    @if(window.from() > 0)<a class="btn quiet" href="?#${window.field()}">From the top</a>@endif</p>
+@if(window.rows().size() < window.total())
+  <p class="row space"><span class="soft">${window.offset() + 1} to ${window.nextOffset()} of ${PageFormat.count(window.total())}</span>
+    @if(window.nextOffset() < window.total())<a class="btn" href="?${window.offsetParam()}=${window.nextOffset()}#${window.offsetParam()}">More</a>@endif
+    @if(window.offset() > 0)<a class="btn quiet" href="?#${window.offsetParam()}">From the top</a>@endif</p>
 @endif

@@ -12,12 +12,12 @@
     <div class="field"><label for="passphrase">Passphrase of the cluster</label>
       <input type="password" id="passphrase" name="passphrase" required autocomplete="off" aria-describedby="passphrase-help">
       <div class="note" id="passphrase-help">It opens those keys. @template.kit.passphrase(visit)</div></div>
-    <div class="row"><button class="btn ${agent == null ? "primary" : ""}">${agent == null ? "Add the stand-in" : "Make a new join command"}</button><a class="btn quiet" href="${PageLinks.client(name)}">Cancel</a></div>
+    <div class="row"><button class="btn ${agent == null ? "primary" : ""}">${agent == null ? "Add the stand-in" : "Make a new join command"}</button><a class="btn quiet" href="${PageLinks.clientPage(name)}">Cancel</a></div>
     @template.kit.cli(model.command())
   </form>`;}
 @template.kit.page(visit = visit, title = "Stand-in of " + name, content = @`
 <div id="stage" data-live="${agent == null || agent.joined() ? null : "8"}">
-  <div class="head" role="status"><div><a class="crumb" href="${PageLinks.client(name)}">${name} /</a><h1>${model.title()}</h1>
+  <div class="head" role="status"><div><a class="crumb" href="${PageLinks.clientPage(name)}">${name} /</a><h1>${model.title()}</h1>
     <p>While DR is active, the stand-in is backed up under the name ${name}, and restores go to it.</p></div></div>
   @if(agent != null)
     <ol class="steps first">
@@ -26,7 +26,7 @@
           <span class="good">@template.kit.i("check")</span><div><b>The agent has joined on ${agent.host()}</b></div>
         @else
           <span class="now">@template.kit.i("right")</span><div><b>Start the agent on ${agent.host()}</b>
-          @if(agent.line() != null)@template.setup.paste(agent.line())
+          @if(agent.joinCommand() != null)@template.setup.paste(agent.joinCommand())
           @else<small>Paste its join command there. That is a secret, and cannot be shown again: if it is lost or has expired, make a new one below.</small>@endif</div>
         @endif
       </li>
@@ -43,5 +43,5 @@
 </div>
 @template.kit.error(model.error())
 @if(agent == null)${form}
-@else<details class="fold space2" open="${model.error() != null || (!agent.joined() && agent.line() == null)}"><summary>Use another machine, or make a new join command</summary><div class="space">${form}</div></details>@endif
+@else<details class="fold space2" open="${model.error() != null || (!agent.joined() && agent.joinCommand() == null)}"><summary>Use another machine, or make a new join command</summary><div class="space">${form}</div></details>@endif
 `)

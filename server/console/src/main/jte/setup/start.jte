@@ -5,14 +5,14 @@
 @template.kit.page(visit = visit, title = "First steps", content = @`
 <div id="steps" data-live>
   <div class="head"><div><h1>${model.title()}</h1><p>${model.steps().stream().filter(SetupChecklist.Step::done).count()} of ${model.steps().size()} steps are done, on the way to backups that survive the loss of this site.</p></div>
-    @if(model.steps().getFirst().done() && CommandRunner.may(visit, "client add"))<div class="row"><a class="btn" href="/start/client">@template.kit.i("plus")Add a client</a></div>@endif</div>
+    @if(model.steps().getFirst().done() && CommandRunner.canRun(visit, "client add"))<div class="row"><a class="btn" href="/start/client">@template.kit.i("plus")Add a client</a></div>@endif</div>
   <ol class="steps first">
     @for(var step : model.steps())
-      !{var next = model.next().filter(step::equals).isPresent();}
+      !{var next = model.nextStep().filter(step::equals).isPresent();}
       <li aria-current="${next ? "step" : null}" class="${step.done() || next ? null : "wait"}">
         <span class="${step.done() ? "good" : next ? "now" : null}">@template.kit.i(step.done() ? "check" : next ? "right" : "clock")<span class="sr">${step.done() ? "Done:" : "To do:"}</span></span>
-        <div><b>${step.name()}</b><small>${step.says()}</small>
-          @if(!step.done() && CommandRunner.may(visit, step.command()))<a class="btn space ${next ? "primary" : ""}" href="${step.link()}">${step.button()}</a>@endif</div>
+        <div><b>${step.name()}</b><small>${step.description()}</small>
+          @if(!step.done() && CommandRunner.canRun(visit, step.command()))<a class="btn space ${next ? "primary" : ""}" href="${step.link()}">${step.button()}</a>@endif</div>
       </li>
     @endfor
   </ol>

@@ -26,13 +26,13 @@ import java.util.stream.Stream;
 /** The tables {@code history_*}, in SQL that both databases understand. Callers provide the transaction. */
 final class BackupHistoryTables {
     /** Caps the values of one run, because agents report them and sums must not overflow. */
-    private static final long MOST_BYTES = 1L << 47;
+    private static final long MAX_RUN_VALUE = 1L << 47;
 
-    private static final String SUMS =
+    private static final String SUM_COLUMNS =
             "SUM(outcome BETWEEN 3 AND 6), SUM(outcome IN (5, 6)), SUM(outcome IN (3, 5)), SUM(outcome = 2),"
                     + " SUM(outcome = 0), SUM(outcome = 1), SUM(stored_bytes)";
 
-    private static final String PIECES =
+    private static final String PIECE_COUNTS_SQL =
             """
             SELECT c.client_id, c.pieces, n.piece_id, n.backup_time, n.size_bytes, c.bytes
             FROM (SELECT client_id, COUNT(*) AS pieces, SUM(size_bytes * 1.0) AS bytes FROM piece p
@@ -50,20 +50,21 @@ final class BackupHistoryTables {
     }
 
     private interface Row<T> {
-        T of(ResultSet row) throws SQLException;
+        T read(ResultSet row) throws SQLException;
     }
 
     /** Refuses a request that is too large, or whose values do not fit the tables. */
-    static void check(AddHistoryRequest news) throws CatalogException.Refused {
+    static void check(AddHistoryRequest request) throws CatalogException.Refused {
         boolean fits =
-                Math.max(news.getRunsCount(), news.getFillsCount()) <= CatalogDatabase.MAX_BATCH
-                        && news.getRunsList().stream()
+                Math.max(request.getRunsCount(), request.getFillsCount())
+                                <= CatalogDatabase.MAX_BATCH
+                        && request.getRunsList().stream()
                                 .allMatch(run ->
-                                        isId(run.getClient())
-                                                && isId(run.getJob())
+                                        isUuid(run.getClient())
+                                                && isUuid(run.getJob())
                                                 && run.getOutcome()
                                                         != HistoryRun.Outcome.UNRECOGNIZED)
-                        && news.getFillsList().stream()
+                        && request.getFillsList().stream()
                                 .allMatch(fill -> fill.getStore().length() <= 300);
         if (!fits) {
             throw new CatalogException.Refused(
@@ -72,7 +73,7 @@ final class BackupHistoryTables {
         }
     }
 
-    private static boolean isId(String text) {
+    private static boolean isUuid(String text) {
         try {
             return UUID.fromString(text).toString().equals(text);
         } catch (IllegalArgumentException e) {
@@ -81,11 +82,11 @@ final class BackupHistoryTables {
     }
 
     /** Stores new or updated runs and fill levels, and recomputes the totals of the affected days. */
-    AddHistoryReply add(AddHistoryRequest news) {
+    AddHistoryReply add(AddHistoryRequest request) {
         Set<List<Object>> changed = new HashSet<>();
         long seq = query("SELECT MAX(seq) FROM history_run", row -> row.getLong(1)).getFirst();
-        for (HistoryRun run : news.getRunsList()) {
-            long day = BackupHistoryStore.day(run.getMicros());
+        for (HistoryRun run : request.getRunsList()) {
+            long day = BackupHistoryStore.epochDay(run.getMicros());
             if (!exists(
                     "history_run WHERE epoch_day = ? AND client_id = ? AND job_id = ? AND outcome >= ?",
                     day,
@@ -99,10 +100,10 @@ final class BackupHistoryTables {
                         run.getJob(),
                         run.getMicros(),
                         run.getOutcomeValue(),
-                        Math.clamp(run.getStoredBytes(), 0L, MOST_BYTES),
+                        Math.clamp(run.getStoredBytes(), 0L, MAX_RUN_VALUE),
                         digest(run),
-                        Math.clamp(run.getMillis(), 0L, MOST_BYTES),
-                        Math.clamp(run.getBytes(), 0L, MOST_BYTES),
+                        Math.clamp(run.getMillis(), 0L, MAX_RUN_VALUE),
+                        Math.clamp(run.getBytes(), 0L, MAX_RUN_VALUE),
                         ++seq);
                 changed.add(List.of(day, run.getClient()));
             }
@@ -110,13 +111,13 @@ final class BackupHistoryTables {
         for (List<Object> dayAndClient : changed) {
             update(
                     "REPLACE INTO history_day SELECT epoch_day, client_id, "
-                            + SUMS
+                            + SUM_COLUMNS
                             + ", SUM(digest) FROM history_run WHERE epoch_day = ? AND client_id = ?"
                             + " GROUP BY epoch_day, client_id",
                     dayAndClient.toArray());
         }
-        for (StoreFill fill : news.getFillsList()) {
-            long day = BackupHistoryStore.day(fill.getMicros());
+        for (StoreFill fill : request.getFillsList()) {
+            long day = BackupHistoryStore.epochDay(fill.getMicros());
             if (!exists(
                     "history_store WHERE epoch_day = ? AND store = ? AND look_time <= ?",
                     day,
@@ -139,80 +140,83 @@ final class BackupHistoryTables {
     }
 
     /** Answers every query except piece counts, which {@link PieceCountCache} serves. */
-    ReadHistoryReply.Builder read(ReadHistoryRequest asked) {
+    ReadHistoryReply.Builder read(ReadHistoryRequest request) {
         ReadHistoryReply.Builder reply = ReadHistoryReply.newBuilder();
-        long day = asked.getDay();
-        return switch (asked.getQuestionCase()) {
+        long day = request.getDay();
+        return switch (request.getQuestionCase()) {
             case QUESTION_NOT_SET, PIECES -> reply;
             case DIGESTS ->
                     reply.putAllDigests(
-                            numbers(
+                            queryLongsByKey(
                                     "SELECT epoch_day, SUM(digest) FROM history_day WHERE epoch_day >= ?"
                                             + " GROUP BY epoch_day",
                                     row -> row.getLong(1),
                                     day));
             case SUMS ->
-                    reply.addAllSums(sums("SELECT * FROM history_day WHERE epoch_day = ?", day));
+                    reply.addAllSums(
+                            querySums("SELECT * FROM history_day WHERE epoch_day = ?", day));
             case SUMS_OF_CLIENT ->
                     reply.addAllSums(
-                            ofClients(
+                            sumsOfClients(
                                     day,
                                     Stream.concat(
-                                                    Stream.of(asked.getSumsOfClient()),
-                                                    asked.getOnlyList().stream())
+                                                    Stream.of(request.getSumsOfClient()),
+                                                    request.getOnlyList().stream())
                                             .toList()));
             case SUMS_SINCE_MICROS ->
-                    reply.addAllSums(since(asked.getSumsSinceMicros(), asked.getOnlyList()));
+                    reply.addAllSums(
+                            sumsSince(request.getSumsSinceMicros(), request.getOnlyList()));
             case RUNS_AFTER_SEQ ->
-                    reply.addAllRuns(learnt(asked.getRunsAfterSeq(), asked.getOnlyList()));
-            case RUNS_AFTER -> reply.addAllRuns(runs(day, asked.getRunsAfter()));
+                    reply.addAllRuns(runsAfter(request.getRunsAfterSeq(), request.getOnlyList()));
+            case RUNS_AFTER -> reply.addAllRuns(runs(day, request.getRunsAfter()));
             case FILLS -> reply.addAllFills(fills(day));
         };
     }
 
-    private List<HistorySum> ofClients(long firstDay, List<String> clients) {
-        return sums(
-                "SELECT * FROM history_day WHERE epoch_day >= ? AND client_id IN " + marks(clients),
-                values(clients, firstDay));
+    private List<HistorySum> sumsOfClients(long firstDay, List<String> clients) {
+        return querySums(
+                "SELECT * FROM history_day WHERE epoch_day >= ? AND client_id IN "
+                        + placeholders(clients),
+                parameters(clients, firstDay));
     }
 
-    private List<HistorySum> since(long micros, List<String> only) {
-        return sums(
+    private List<HistorySum> sumsSince(long micros, List<String> clients) {
+        return querySums(
                 "SELECT MIN(epoch_day), client_id, "
-                        + SUMS
+                        + SUM_COLUMNS
                         + " FROM history_run WHERE epoch_day IN (?, ?) AND run_time >= ?"
-                        + (only.isEmpty() ? "" : " AND client_id IN " + marks(only))
+                        + (clients.isEmpty() ? "" : " AND client_id IN " + placeholders(clients))
                         + " GROUP BY client_id",
-                values(
-                        only,
-                        BackupHistoryStore.day(micros),
-                        BackupHistoryStore.day(micros) + 1,
+                parameters(
+                        clients,
+                        BackupHistoryStore.epochDay(micros),
+                        BackupHistoryStore.epochDay(micros) + 1,
                         micros));
     }
 
     /** Finds a client's runs through {@code history_day}, because runs have no index by client. */
-    private List<HistoryRun> learnt(long after, List<String> only) {
+    private List<HistoryRun> runsAfter(long after, List<String> clients) {
         return query(
-                (only.isEmpty()
+                (clients.isEmpty()
                                 ? "SELECT * FROM history_run r WHERE r.seq > ?"
                                 : "SELECT r.* FROM history_day d CROSS JOIN history_run r WHERE r.seq + 0 > ?"
                                         + " AND r.epoch_day = d.epoch_day AND r.client_id = d.client_id AND d.client_id IN "
-                                        + marks(only))
+                                        + placeholders(clients))
                         + " ORDER BY r.seq LIMIT "
                         + CatalogDatabase.MAX_BATCH,
-                row -> run(row).setSeq(row.getLong(10)).build(),
-                values(only, after));
+                row -> readRun(row).setSeq(row.getLong(10)).build(),
+                parameters(clients, after));
     }
 
-    private static String marks(List<String> clients) {
+    private static String placeholders(List<String> clients) {
         return "(?" + ", ?".repeat(clients.size() - 1) + ")";
     }
 
-    private static Object[] values(List<String> last, Object... first) {
+    private static Object[] parameters(List<String> last, Object... first) {
         return Stream.concat(Stream.of(first), last.stream()).toArray();
     }
 
-    private static HistoryRun.Builder run(ResultSet row) throws SQLException {
+    private static HistoryRun.Builder readRun(ResultSet row) throws SQLException {
         return HistoryRun.newBuilder()
                 .setClient(row.getString(2))
                 .setJob(row.getString(3))
@@ -223,7 +227,7 @@ final class BackupHistoryTables {
                 .setBytes(row.getLong(9));
     }
 
-    private List<HistorySum> sums(String sql, Object... values) {
+    private List<HistorySum> querySums(String sql, Object... values) {
         return query(
                 sql,
                 row ->
@@ -246,7 +250,7 @@ final class BackupHistoryTables {
                 "SELECT * FROM history_run WHERE epoch_day = ? AND client_id >= ?"
                         + " AND (client_id > ? OR job_id > ?) ORDER BY client_id, job_id LIMIT "
                         + CatalogDatabase.MAX_BATCH,
-                row -> run(row).build(),
+                row -> readRun(row).build(),
                 day,
                 after.getClient(),
                 after.getClient(),
@@ -266,12 +270,12 @@ final class BackupHistoryTables {
     }
 
     /** Counts the pieces without a tombstone. Their sizes are summed as decimals: clients report them, and integers could overflow. */
-    List<ClientPieces> pieces(Optional<String> client) {
-        String whose = client.isPresent() ? "p.client_id = ?" : "1 = 1";
+    List<ClientPieces> countPieces(Optional<String> client) {
+        String clientCondition = client.isPresent() ? "p.client_id = ?" : "1 = 1";
         Object[] values = client.stream().toArray();
 
         return query(
-                PIECES.replace("@", whose),
+                PIECE_COUNTS_SQL.replace("@", clientCondition),
                 row ->
                         ClientPieces.newBuilder()
                                 .setClient(row.getString(1))
@@ -285,8 +289,8 @@ final class BackupHistoryTables {
     }
 
     /** Returns the second column of each row, by the row's key. */
-    private <K> Map<K, Long> numbers(String sql, Row<K> key, Object... values) {
-        return query(sql, row -> Map.entry(key.of(row), row.getLong(2)), values).stream()
+    private <K> Map<K, Long> queryLongsByKey(String sql, Row<K> key, Object... values) {
+        return query(sql, row -> Map.entry(key.read(row), row.getLong(2)), values).stream()
                 .collect(Collectors.toMap(Map.Entry::getKey, Map.Entry::getValue));
     }
 
@@ -297,10 +301,10 @@ final class BackupHistoryTables {
     private <T> List<T> query(String sql, Row<T> reader, Object... values) {
         return jdbc.execute(connection -> {
             try (PreparedStatement statement = connection.prepareStatement(sql);
-                    ResultSet rows = bound(statement, values).executeQuery()) {
+                    ResultSet rows = bind(statement, values).executeQuery()) {
                 List<T> found = new ArrayList<>();
                 while (rows.next()) {
-                    found.add(reader.of(rows));
+                    found.add(reader.read(rows));
                 }
                 return found;
             }
@@ -311,12 +315,12 @@ final class BackupHistoryTables {
         var _ =
                 jdbc.execute(connection -> {
                     try (PreparedStatement statement = connection.prepareStatement(sql)) {
-                        return bound(statement, values).executeUpdate();
+                        return bind(statement, values).executeUpdate();
                     }
                 });
     }
 
-    private static PreparedStatement bound(PreparedStatement statement, Object... values)
+    private static PreparedStatement bind(PreparedStatement statement, Object... values)
             throws SQLException {
         for (int i = 0; i < values.length; i++) {
             statement.setObject(i + 1, values[i]);

@@ -14,7 +14,7 @@ import org.flywaydb.core.Flyway;
 
 /** The small application context of one database: a pool, a transaction manager, the repositories. */
 final class CatalogBeanContext {
-    private static final String NAME = "default";
+    private static final String DATA_SOURCE_NAME = "default";
     private static final String MIGRATIONS = "classpath:io/holdfast/catalog/migration/";
 
     /**
@@ -58,7 +58,7 @@ final class CatalogBeanContext {
 
     private static Map<String, Object> properties(CatalogDatabaseConfig config, String settings) {
         Map<String, Object> all = new HashMap<>();
-        String prefix = "datasources." + NAME + ".";
+        String prefix = "datasources." + DATA_SOURCE_NAME + ".";
         all.put(prefix + "url", url(config, settings));
         all.put(prefix + "username", config.user());
         all.put(prefix + "password", config.password());
@@ -91,14 +91,15 @@ final class CatalogBeanContext {
     /** Returns the connection pool without its transaction-aware wrapper. */
     static DataSource dataSource(ApplicationContext context) {
         return DelegatingDataSource.unwrapDataSource(
-                context.getBean(DataSource.class, Qualifiers.byName(NAME)));
+                context.getBean(DataSource.class, Qualifiers.byName(DATA_SOURCE_NAME)));
     }
 
     @SuppressWarnings("unchecked")
-    static SynchronousTransactionManager<Connection> transactions(ApplicationContext context) {
+    static SynchronousTransactionManager<Connection> transactionManager(
+            ApplicationContext context) {
         return (SynchronousTransactionManager<Connection>)
                 context.getBean(
                         Argument.of(SynchronousTransactionManager.class, Connection.class),
-                        Qualifiers.byName(NAME));
+                        Qualifiers.byName(DATA_SOURCE_NAME));
     }
 }

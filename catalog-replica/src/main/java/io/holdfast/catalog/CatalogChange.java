@@ -9,7 +9,7 @@ public sealed interface CatalogChange {
     UUID piece();
 
     /** Returns the row that the change writes, if any. */
-    default Optional<CatalogRow> written() {
+    default Optional<CatalogRow> writtenRow() {
         return Optional.empty();
     }
 
@@ -21,7 +21,7 @@ public sealed interface CatalogChange {
         }
 
         @Override
-        public Optional<CatalogRow> written() {
+        public Optional<CatalogRow> writtenRow() {
             return Optional.of(row);
         }
     }
@@ -45,7 +45,7 @@ public sealed interface CatalogChange {
         }
 
         @Override
-        public Optional<CatalogRow> written() {
+        public Optional<CatalogRow> writtenRow() {
             return Optional.of(row);
         }
     }

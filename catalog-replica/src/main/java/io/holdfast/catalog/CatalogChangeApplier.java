@@ -14,17 +14,17 @@ import org.jspecify.annotations.Nullable;
  */
 final class CatalogChangeApplier {
     private final CatalogTables tables;
-    private final UUID database;
-    private final Set<String> clients = new HashSet<>();
+    private final UUID databaseId;
+    private final Set<String> changedClients = new HashSet<>();
     private Epoch epoch = new Epoch(0, Site.LOCAL);
     private long firstSeq;
     private long lastSeq;
     private boolean committing;
     private @Nullable RuntimeException failure;
 
-    CatalogChangeApplier(CatalogTables tables, UUID database) {
+    CatalogChangeApplier(CatalogTables tables, UUID databaseId) {
         this.tables = tables;
-        this.database = database;
+        this.databaseId = databaseId;
     }
 
     /** Locks the fence row until the commit. Refuses an epoch lower than the row's, and stores a higher one. */
@@ -34,7 +34,7 @@ final class CatalogChangeApplier {
         }
         EpochFenceEntity row = tables.fence().findById(EpochFenceEntity.ID).orElseThrow();
         if (given.encoded() < row.epoch()) {
-            throw new CatalogException.StaleEpoch(database, given, Epoch.decode(row.epoch()));
+            throw new CatalogException.StaleEpoch(databaseId, given, Epoch.decode(row.epoch()));
         }
         if (given.encoded() > row.epoch()) {
             tables.fence().epoch(given.encoded());
@@ -57,17 +57,17 @@ final class CatalogChangeApplier {
     }
 
     /** Returns the clients whose pieces this write has changed. */
-    Set<String> clients() {
-        return clients;
+    Set<String> changedClients() {
+        return changedClients;
     }
 
     /** Whether only the commit was left to do: a failure then leaves the outcome unknown. */
-    boolean committing() {
+    boolean isCommitting() {
         return committing;
     }
 
     /** Records why the write failed, before a failing rollback can mask it. */
-    void failed(RuntimeException e) {
+    void recordFailure(RuntimeException e) {
         failure = e;
     }
 
@@ -76,14 +76,14 @@ final class CatalogChangeApplier {
         return failure == null ? thrown : failure;
     }
 
-    private long append(CatalogChange change) {
-        tables.outbox().save(CatalogCodec.outbox(new OutboxEntry(++lastSeq, epoch, change)));
+    private long appendToOutbox(CatalogChange change) {
+        tables.outbox().save(CatalogCodec.toEntity(new OutboxEntry(++lastSeq, epoch, change)));
         return lastSeq;
     }
 
     long record(CatalogRow row) throws CatalogException {
-        if (place(row, false)) {
-            return append(new CatalogChange.Recorded(row));
+        if (putRow(row, false)) {
+            return appendToOutbox(new CatalogChange.Recorded(row));
         }
         return tables.outbox().lastSeqOf(row.piece().toString(), CatalogCodec.RECORDED).orElse(0L);
     }
@@ -91,8 +91,8 @@ final class CatalogChangeApplier {
     long rebuild(List<CatalogRow> rows) throws CatalogException {
         long added = 0;
         for (CatalogRow row : rows) {
-            if (place(row, true)) {
-                append(new CatalogChange.Rebuilt(row));
+            if (putRow(row, true)) {
+                appendToOutbox(new CatalogChange.Rebuilt(row));
                 added++;
             }
         }
@@ -105,35 +105,35 @@ final class CatalogChangeApplier {
             return tables.outbox().lastSeqOf(id, CatalogCodec.FORGOTTEN).orElse(0L);
         }
         if (!tables.pieces().existsById(id)) {
-            throw new CatalogException.NotFound(database, piece);
+            throw new CatalogException.NotFound(databaseId, piece);
         }
-        CatalogColumnLimits.check("reason", reason, CatalogColumnLimits.REASON);
+        CatalogColumnLimits.check("reason", reason, CatalogColumnLimits.MAX_REASON);
         Tombstone tombstone = new Tombstone(piece, reason, epoch);
-        bury(tombstone);
-        return append(new CatalogChange.Forgotten(tombstone));
+        addTombstone(tombstone);
+        return appendToOutbox(new CatalogChange.Forgotten(tombstone));
     }
 
-    long apply(UUID origin, CheckedOutboxBatch gated) throws CatalogException {
+    long apply(UUID origin, CheckedOutboxBatch batch) throws CatalogException {
         long cursor = tables.cursor(origin);
-        for (OutboxEntry entry : gated.again()) {
-            if (change(entry) == null) {
-                tables.asides().deleteOf(origin.toString(), entry.seq());
+        for (OutboxEntry entry : batch.again()) {
+            if (tryApply(entry) == null) {
+                tables.deferred().deleteOf(origin.toString(), entry.seq());
             }
         }
-        switch (OutboxApplyPlanner.plan(cursor, gated.entries())) {
-            case OutboxApplyPlanner.Refuse(String message) -> throw refused(origin, message);
+        switch (OutboxApplyPlanner.plan(cursor, batch.entries())) {
+            case OutboxApplyPlanner.Refuse(String message) -> throw batchRefused(origin, message);
             case OutboxApplyPlanner.Apply(List<OutboxEntry> entries, long moved) -> {
                 for (OutboxEntry entry : entries) {
-                    String why = gated.aside().get(entry.seq());
-                    if (why == null) {
-                        why = change(entry);
+                    String reason = batch.deferred().get(entry.seq());
+                    if (reason == null) {
+                        reason = tryApply(entry);
                     }
-                    if (why != null) {
-                        setAside(origin, entry.seq(), entry.change().piece(), why);
+                    if (reason != null) {
+                        defer(origin, entry.seq(), entry.change().piece(), reason);
                     }
                 }
                 if (!entries.isEmpty()) {
-                    move(
+                    saveCursor(
                             new ReplicationCursorEntity(
                                     origin.toString(), moved, entries.getLast().epoch().encoded()));
                 }
@@ -147,12 +147,12 @@ final class CatalogChangeApplier {
      *
      * @return null on success, otherwise the reason for the failure
      */
-    private @Nullable String change(OutboxEntry entry) {
+    private @Nullable String tryApply(OutboxEntry entry) {
         try {
             switch (entry.change()) {
-                case CatalogChange.Recorded(CatalogRow row) -> place(row, false);
-                case CatalogChange.Rebuilt(CatalogRow row) -> place(row, true);
-                case CatalogChange.Forgotten(Tombstone tombstone) -> bury(tombstone);
+                case CatalogChange.Recorded(CatalogRow row) -> putRow(row, false);
+                case CatalogChange.Rebuilt(CatalogRow row) -> putRow(row, true);
+                case CatalogChange.Forgotten(Tombstone tombstone) -> addTombstone(tombstone);
                 case CatalogChange.Elsewhere _ -> {}
             }
             return null;
@@ -164,74 +164,76 @@ final class CatalogChangeApplier {
     void copy(UUID origin, List<CatalogPiece> copied) {
         for (CatalogPiece piece : copied) {
             try {
-                var _ = place(piece.row(), true);
-                piece.forgotten().ifPresent(this::bury);
+                var _ = putRow(piece.row(), true);
+                piece.forgotten().ifPresent(this::addTombstone);
             } catch (CatalogException e) {
                 UUID id = piece.row().piece();
                 long noEntry = Long.MIN_VALUE | id.getLeastSignificantBits();
-                tables.asides().deleteOf(origin.toString(), noEntry);
-                setAside(origin, noEntry, id, String.valueOf(e.getMessage()));
+                tables.deferred().deleteOf(origin.toString(), noEntry);
+                defer(origin, noEntry, id, String.valueOf(e.getMessage()));
             }
         }
     }
 
-    private void setAside(UUID origin, long seq, UUID piece, String why) {
-        tables.asides()
+    private void defer(UUID origin, long seq, UUID piece, String reason) {
+        tables.deferred()
                 .save(
                         new DeferredChangeEntity(
                                 new DeferredChangeEntity.Key(origin.toString(), seq),
                                 piece.toString(),
-                                why.substring(
-                                        0, Math.min(why.length(), CatalogColumnLimits.REASON))));
+                                reason.substring(
+                                        0,
+                                        Math.min(
+                                                reason.length(), CatalogColumnLimits.MAX_REASON))));
     }
 
     /** Inserts a row, or replaces a rebuilt one. Returns false if the row is already there. */
-    boolean place(CatalogRow row, boolean rebuilt) throws CatalogException {
+    boolean putRow(CatalogRow row, boolean rebuilt) throws CatalogException {
         CatalogColumnLimits.check(row);
         String id = row.piece().toString();
-        PieceEntity there = tables.pieces().findById(id).orElse(null);
-        if (there == null) {
-            clients.add(row.record().client().toString());
+        PieceEntity existing = tables.pieces().findById(id).orElse(null);
+        if (existing == null) {
+            changedClients.add(row.record().client().toString());
             tables.pieces()
                     .save(
-                            CatalogCodec.piece(
+                            CatalogCodec.toEntity(
                                     row, rebuilt ? CatalogCodec.REBUILT : CatalogCodec.RECORDED));
-            tables.fields().saveAll(CatalogCodec.optional(row));
+            tables.fields().saveAll(CatalogCodec.optionalFields(row));
             return true;
         }
-        CatalogRow known = tables.withFields(List.of(there)).getFirst().row();
+        CatalogRow known = tables.loadPieces(List.of(existing)).getFirst().row();
         if (!known.header().equals(row.header())) {
-            throw different(known, row);
+            throw contentMismatch(known, row);
         }
         if (rebuilt) {
             return false;
         }
-        if (there.rowSource().equals(CatalogCodec.REBUILT)) {
-            clients.addAll(List.of(there.clientId(), row.record().client().toString()));
-            tables.pieces().update(CatalogCodec.piece(row, CatalogCodec.RECORDED));
+        if (existing.rowSource().equals(CatalogCodec.REBUILT)) {
+            changedClients.addAll(List.of(existing.clientId(), row.record().client().toString()));
+            tables.pieces().update(CatalogCodec.toEntity(row, CatalogCodec.RECORDED));
             tables.fields().deleteOf(id);
-            tables.fields().saveAll(CatalogCodec.optional(row));
+            tables.fields().saveAll(CatalogCodec.optionalFields(row));
             return true;
         }
         if (!known.equals(row)) {
-            throw different(known, row);
+            throw contentMismatch(known, row);
         }
         return false;
     }
 
-    void move(ReplicationCursorEntity cursor) {
-        if (tables.applied().existsById(cursor.originDatabase())) {
-            tables.applied().update(cursor);
+    void saveCursor(ReplicationCursorEntity cursor) {
+        if (tables.cursors().existsById(cursor.originDatabase())) {
+            tables.cursors().update(cursor);
         } else {
-            tables.applied().save(cursor);
+            tables.cursors().save(cursor);
         }
     }
 
-    private void bury(Tombstone tombstone) {
+    private void addTombstone(Tombstone tombstone) {
         if (!tables.tombstones().existsById(tombstone.piece().toString())) {
             tables.pieces()
                     .findById(tombstone.piece().toString())
-                    .ifPresent(piece -> clients.add(piece.clientId()));
+                    .ifPresent(piece -> changedClients.add(piece.clientId()));
             tables.tombstones()
                     .save(
                             new TombstoneEntity(
@@ -241,7 +243,7 @@ final class CatalogChangeApplier {
         }
     }
 
-    private static CatalogException.Corrupt different(CatalogRow known, CatalogRow given) {
+    private static CatalogException.Corrupt contentMismatch(CatalogRow known, CatalogRow given) {
         return new CatalogException.Corrupt(
                 "Piece "
                         + given.piece()
@@ -252,7 +254,7 @@ final class CatalogChangeApplier {
                 "Compare both with the PIECE frame in the storage, and keep the one that agrees");
     }
 
-    static CatalogException.Refused refused(UUID origin, String message) {
+    static CatalogException.Refused batchRefused(UUID origin, String message) {
         return new CatalogException.Refused(
                 "Batch of catalog database " + origin + " refused: " + message,
                 "Ask for this catalog's status, and send from the entry after the applied one");

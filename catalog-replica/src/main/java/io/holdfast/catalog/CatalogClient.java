@@ -45,7 +45,7 @@ import java.util.function.Supplier;
  */
 public final class CatalogClient implements BackupHistoryStore {
     private static final Duration DEFAULT_DEADLINE = Duration.ofSeconds(30);
-    private static final int REBUILD_BYTES = 1 << 20;
+    private static final int MAX_REBUILD_BYTES = 1 << 20;
 
     private final CatalogGrpc.CatalogBlockingStub stub;
     private final Supplier<RequestContext> contexts;
@@ -106,7 +106,7 @@ public final class CatalogClient implements BackupHistoryStore {
             }
             throw e;
         }
-        return read(() ->
+        return decode(() ->
                 Optional.of(
                         new CatalogPiece(
                                 CatalogCodec.row(reply.getRow()),
@@ -130,24 +130,24 @@ public final class CatalogClient implements BackupHistoryStore {
         filter.originCatalog().ifPresent(request::setOriginCatalog);
         after.ifPresent(token -> request.setPageToken(ByteString.copyFrom(token.encoded())));
         ListReply reply = call(() -> stub().list(request.build()));
-        return read(() -> page(reply));
+        return decode(() -> toPage(reply));
     }
 
     /** Every piece that passes the filter, page by page. */
     public List<CatalogPiece> listAll(CatalogFilter filter) throws RemoteException {
-        return newest(filter, Integer.MAX_VALUE);
+        return listNewest(filter, Integer.MAX_VALUE);
     }
 
     /** Returns up to {@code limit} of the newest matching pieces, fetching as many pages as needed. */
-    public List<CatalogPiece> newest(CatalogFilter filter, int most) throws RemoteException {
+    public List<CatalogPiece> listNewest(CatalogFilter filter, int limit) throws RemoteException {
         List<CatalogPiece> all = new ArrayList<>();
         Optional<PageToken> next = Optional.empty();
         do {
             CatalogPage page =
-                    list(filter, next, Math.min(most - all.size(), CatalogDatabase.MAX_BATCH));
+                    list(filter, next, Math.min(limit - all.size(), CatalogDatabase.MAX_BATCH));
             all.addAll(page.pieces());
             next = page.next();
-        } while (next.isPresent() && all.size() < most);
+        } while (next.isPresent() && all.size() < limit);
         return all;
     }
 
@@ -171,7 +171,7 @@ public final class CatalogClient implements BackupHistoryStore {
                         .setLimit(limit)
                         .build();
         ReadOutboxReply reply = call(() -> stub().readOutbox(request));
-        return read(() ->
+        return decode(() ->
                 new OutboxPage(
                         CatalogCodec.uuid(reply.getDatabase(), "database id"),
                         reply.getEntriesList().stream().map(CatalogCodec::entry).toList(),
@@ -200,7 +200,7 @@ public final class CatalogClient implements BackupHistoryStore {
     public long rebuild(List<CatalogRow> rows) throws RemoteException {
         RebuildRequest.Builder request = RebuildRequest.newBuilder().setContext(contexts.get());
         rows.forEach(row -> request.addRows(CatalogCodec.row(row)));
-        if (request.build().getSerializedSize() > REBUILD_BYTES && rows.size() > 1) {
+        if (request.build().getSerializedSize() > MAX_REBUILD_BYTES && rows.size() > 1) {
             int half = rows.size() / 2;
             return rebuild(rows.subList(0, half)) + rebuild(rows.subList(half, rows.size()));
         }
@@ -230,7 +230,7 @@ public final class CatalogClient implements BackupHistoryStore {
         pieces.forEach(piece -> request.addPieces(WireCodec.bytes(piece)));
         after.ifPresent(piece -> request.setAfter(WireCodec.bytes(piece)));
         SweepReply reply = call(() -> stub().sweep(request.build()));
-        return read(() ->
+        return decode(() ->
                 reply.getForgottenList().stream()
                         .map(id -> CatalogCodec.uuid(id, "piece id"))
                         .toList());
@@ -240,7 +240,7 @@ public final class CatalogClient implements BackupHistoryStore {
     public CatalogStatus status() throws RemoteException {
         StatusRequest request = StatusRequest.newBuilder().setContext(contexts.get()).build();
         StatusReply reply = call(() -> stub().status(request));
-        return read(() -> status(reply));
+        return decode(() -> toStatus(reply));
     }
 
     @Override
@@ -255,12 +255,11 @@ public final class CatalogClient implements BackupHistoryStore {
     }
 
     @Override
-    public ReadHistoryReply readHistory(ReadHistoryRequest.Builder question)
-            throws RemoteException {
-        return call(() -> stub().readHistory(question.setContext(contexts.get()).build()));
+    public ReadHistoryReply readHistory(ReadHistoryRequest.Builder query) throws RemoteException {
+        return call(() -> stub().readHistory(query.setContext(contexts.get()).build()));
     }
 
-    private static CatalogPage page(ListReply reply) {
+    private static CatalogPage toPage(ListReply reply) {
         return new CatalogPage(
                 CatalogCodec.pieces(reply.getRowsList(), reply.getForgottenList()),
                 reply.getNextPageToken().isEmpty()
@@ -268,7 +267,7 @@ public final class CatalogClient implements BackupHistoryStore {
                         : Optional.of(PageToken.decode(reply.getNextPageToken().toByteArray())));
     }
 
-    private static CatalogStatus status(StatusReply reply) {
+    private static CatalogStatus toStatus(StatusReply reply) {
         Map<UUID, CatalogStatus.Cursor> applied = new HashMap<>();
         reply.getAppliedList()
                 .forEach(cursor ->
@@ -309,9 +308,9 @@ public final class CatalogClient implements BackupHistoryStore {
     }
 
     /** Reports a malformed reply as an unknown outcome, since the request may have been executed. */
-    private static <T> T read(Supplier<T> reading) throws RemoteException {
+    private static <T> T decode(Supplier<T> decoder) throws RemoteException {
         try {
-            return reading.get();
+            return decoder.get();
         } catch (IllegalArgumentException e) {
             throw new RemoteException.Unknown(
                     "The catalog answered in a form that is not understood: " + e.getMessage(), e);

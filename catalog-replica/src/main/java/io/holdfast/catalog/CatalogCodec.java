@@ -129,7 +129,7 @@ final class CatalogCodec {
         return new OutboxEntry(entry.getSeq(), Epoch.decode(entry.getEpoch()), change);
     }
 
-    static OutboxEntity outbox(OutboxEntry entry) {
+    static OutboxEntity toEntity(OutboxEntry entry) {
         return new OutboxEntity(
                 entry.seq(),
                 entry.epoch().encoded(),
@@ -138,7 +138,7 @@ final class CatalogCodec {
                 entry(entry).toByteArray());
     }
 
-    static OutboxEntry outbox(OutboxEntity row) throws CatalogException.Corrupt {
+    static OutboxEntry fromEntity(OutboxEntity row) throws CatalogException.Corrupt {
         try {
             OutboxEntry entry =
                     entry(io.holdfast.catalog.proto.v1.OutboxEntry.parseFrom(row.payload()));
@@ -151,9 +151,9 @@ final class CatalogCodec {
         }
     }
 
-    private static CatalogException.Corrupt corrupt(OutboxEntity row, String why) {
+    private static CatalogException.Corrupt corrupt(OutboxEntity row, String detail) {
         return new CatalogException.Corrupt(
-                "Outbox entry " + row.seq() + " about piece " + row.pieceId() + ": " + why,
+                "Outbox entry " + row.seq() + " about piece " + row.pieceId() + ": " + detail,
                 "Stop its node, and rebuild it there: holdfast catalog rebuild --config node.yml --anew");
     }
 
@@ -166,7 +166,7 @@ final class CatalogCodec {
         };
     }
 
-    static PieceEntity piece(CatalogRow row, String source) {
+    static PieceEntity toEntity(CatalogRow row, String source) {
         CatalogRecord record = row.record();
         return new PieceEntity(
                 record.piece().toString(),
@@ -203,7 +203,7 @@ final class CatalogCodec {
                 ChunkId.of(row.pieceHeaderId()));
     }
 
-    static Collection<OptionalFieldEntity> optional(CatalogRow row) {
+    static Collection<OptionalFieldEntity> optionalFields(CatalogRow row) {
         String piece = row.piece().toString();
         return row.record().optional().entrySet().stream()
                 .map(field ->
@@ -231,9 +231,10 @@ final class CatalogCodec {
                         .flip());
     }
 
-    static UUID uuid(ByteString bytes, String what) {
+    static UUID uuid(ByteString bytes, String fieldName) {
         if (bytes.size() != 16) {
-            throw new FormatException(what, bytes.size() + " bytes", 0, "the 16 bytes of a UUID");
+            throw new FormatException(
+                    fieldName, bytes.size() + " bytes", 0, "the 16 bytes of a UUID");
         }
         ByteBuffer buffer = bytes.asReadOnlyByteBuffer();
         return new UUID(buffer.getLong(), buffer.getLong());

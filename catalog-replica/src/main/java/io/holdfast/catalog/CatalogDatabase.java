@@ -52,21 +52,21 @@ public final class CatalogDatabase implements AutoCloseable {
     /** The maximum number of entries in a batch, or rows in a page. */
     public static final int MAX_BATCH = 1000;
 
-    private static final int REBUILD_BATCH = 500;
-    private static final int SWEEP_STEP = 20_000;
+    private static final int REBUILD_BATCH_SIZE = 500;
+    private static final int MAX_SWEPT_ENTRIES = 20_000;
     private static final long NO_EPOCH = -1;
 
     private final ApplicationContext context;
-    private final TestHooks seams;
+    private final TestHooks hooks;
     private final DatabaseLock lock;
     private final String product;
     private final boolean mariaDb;
     private final SynchronousTransactionManager<Connection> transactions;
     private final CatalogTables tables;
-    private final PieceCountCache counts;
-    private final UUID database;
+    private final PieceCountCache pieceCounts;
+    private final UUID databaseId;
     private final AtomicLong durableSeq = new AtomicLong();
-    private volatile Consumer<String> broken = why -> {};
+    private volatile Consumer<String> brokenListener = why -> {};
 
     /**
      * Hooks for fault injection in tests.
@@ -83,15 +83,16 @@ public final class CatalogDatabase implements AutoCloseable {
             ApplicationContext context,
             DatabaseLock lock,
             String product,
-            TestHooks seams) {
+            TestHooks hooks) {
         this.context = context;
-        this.seams = seams;
+        this.hooks = hooks;
         this.lock = lock;
         this.product = product;
         this.mariaDb = config.isMariaDb();
-        this.transactions = CatalogBeanContext.transactions(context);
+        this.transactions = CatalogBeanContext.transactionManager(context);
         this.tables = CatalogTables.of(context);
-        this.counts = new PieceCountCache(client -> read(() -> tables.history().pieces(client)));
+        this.pieceCounts =
+                new PieceCountCache(client -> read(() -> tables.history().countPieces(client)));
         EpochFenceEntity row =
                 transactions.executeWrite(status -> {
                     if (tables.fence().lock() == 0) {
@@ -106,7 +107,7 @@ public final class CatalogDatabase implements AutoCloseable {
                     }
                     return tables.fence().findById(EpochFenceEntity.ID).orElseThrow();
                 });
-        this.database = UUID.fromString(row.databaseId());
+        this.databaseId = UUID.fromString(row.databaseId());
         this.durableSeq.set(row.lastSeq());
     }
 
@@ -121,14 +122,14 @@ public final class CatalogDatabase implements AutoCloseable {
     }
 
     /** Opens a database with test hooks. */
-    static CatalogDatabase open(CatalogDatabaseConfig config, TestHooks seams) throws IOException {
-        DatabaseLock lock = DatabaseLock.take(config);
+    static CatalogDatabase open(CatalogDatabaseConfig config, TestHooks hooks) throws IOException {
+        DatabaseLock lock = DatabaseLock.acquire(config);
         ApplicationContext context = null;
         try {
-            context = CatalogBeanContext.start(config, seams.settings());
+            context = CatalogBeanContext.start(config, hooks.settings());
             String product =
                     DurableCommitConfigCheck.check(config, CatalogBeanContext.dataSource(context));
-            return new CatalogDatabase(config, context, lock, product, seams);
+            return new CatalogDatabase(config, context, lock, product, hooks);
         } catch (RuntimeException | IOException e) {
             if (context != null) {
                 context.close();
@@ -145,13 +146,13 @@ public final class CatalogDatabase implements AutoCloseable {
      * Sets the listener for when the database is unusable until reopened, such as SQLite after a disk error. It may be called
      * more than once, on the thread that detected the error.
      */
-    public void onBroken(Consumer<String> told) {
-        broken = told;
+    public void onBroken(Consumer<String> listener) {
+        brokenListener = listener;
     }
 
     /** Returns the id that was generated with this database, and by which others know it as an origin. */
     public UUID incarnation() {
-        return database;
+        return databaseId;
     }
 
     /**
@@ -188,14 +189,15 @@ public final class CatalogDatabase implements AutoCloseable {
      * @throws CatalogException.Refused if the batch has a gap or is out of order; nothing is applied
      * @throws CatalogException.Parked if a piece is not durable here; earlier entries are applied
      */
-    public long apply(Epoch epoch, UUID origin, List<OutboxEntry> batch, PiecePresenceCheck gate)
+    public long apply(
+            Epoch epoch, UUID origin, List<OutboxEntry> batch, PiecePresenceCheck presenceCheck)
             throws CatalogException {
-        if (origin.equals(database)) {
+        if (origin.equals(databaseId)) {
             throw new CatalogException.Refused(
-                    "Catalog database " + database + " was sent its own outbox",
+                    "Catalog database " + databaseId + " was sent its own outbox",
                     "Check the addresses in the Replication rows");
         }
-        CheckedOutboxBatch gated = gated(origin, batch, gate);
+        CheckedOutboxBatch gated = gated(origin, batch, presenceCheck);
         long cursor = write(epoch, tx -> tx.apply(origin, gated));
         if (gated.waiting() != null) {
             throw new CatalogException.Parked(
@@ -203,7 +205,7 @@ public final class CatalogDatabase implements AutoCloseable {
                     gated.waiting().change().piece(),
                     gated.waiting().seq(),
                     cursor,
-                    gated.why());
+                    gated.reason());
         }
         return cursor;
     }
@@ -218,11 +220,11 @@ public final class CatalogDatabase implements AutoCloseable {
      */
     public long rebuildFrom(Epoch epoch, Stream<CatalogRow> rows) throws CatalogException {
         long added = 0;
-        List<CatalogRow> batch = new ArrayList<>(REBUILD_BATCH);
+        List<CatalogRow> batch = new ArrayList<>(REBUILD_BATCH_SIZE);
         Iterator<CatalogRow> iterator = rows.iterator();
         while (iterator.hasNext()) {
             batch.add(iterator.next());
-            if (batch.size() == REBUILD_BATCH || !iterator.hasNext()) {
+            if (batch.size() == REBUILD_BATCH_SIZE || !iterator.hasNext()) {
                 List<CatalogRow> some = List.copyOf(batch);
                 added += write(epoch, tx -> tx.rebuild(some));
                 batch.clear();
@@ -232,11 +234,11 @@ public final class CatalogDatabase implements AutoCloseable {
     }
 
     /** Whether a piece may have a row here: its PIECE frame is durable at this site. */
-    boolean isDurable(CatalogRow row, PiecePresenceCheck gate) throws CatalogException {
+    boolean isDurable(CatalogRow row, PiecePresenceCheck presenceCheck) throws CatalogException {
         try {
-            return gate.isDurable(row.header());
+            return presenceCheck.isDurable(row.header());
         } catch (IOException e) {
-            throw new CatalogException.Unavailable(database, e);
+            throw new CatalogException.Unavailable(databaseId, e);
         }
     }
 
@@ -255,14 +257,14 @@ public final class CatalogDatabase implements AutoCloseable {
             UUID origin,
             List<CatalogPiece> pieces,
             OptionalLong upTo,
-            PiecePresenceCheck gate)
+            PiecePresenceCheck presenceCheck)
             throws CatalogException {
-        Set<String> known = known(pieces.stream().map(p -> p.row().piece()).toList());
+        Set<String> known = knownPieces(pieces.stream().map(p -> p.row().piece()).toList());
         List<CatalogPiece> taken = new ArrayList<>();
         for (CatalogPiece piece : pieces) {
             if (piece.forgotten().isPresent()
                     || known.contains(piece.row().piece().toString())
-                    || isDurable(piece.row(), gate)) {
+                    || isDurable(piece.row(), presenceCheck)) {
                 taken.add(piece);
             }
         }
@@ -272,7 +274,7 @@ public final class CatalogDatabase implements AutoCloseable {
                 tx -> {
                     tx.copy(origin, taken);
                     if (waiting == 0 && upTo.isPresent()) {
-                        tx.move(
+                        tx.saveCursor(
                                 new ReplicationCursorEntity(
                                         origin.toString(), upTo.getAsLong(), epoch.encoded()));
                     }
@@ -299,7 +301,7 @@ public final class CatalogDatabase implements AutoCloseable {
                         for (TombstoneEntity row : tables.tombstones().ofPieces(ids)) {
                             tables.fields().deleteOf(row.pieceId());
                             tables.pieces().deleteById(row.pieceId());
-                            tables.asides().deleteAbout(row.pieceId());
+                            tables.deferred().deleteAbout(row.pieceId());
                             tables.tombstones().deleteById(row.pieceId());
                         }
                     }
@@ -309,7 +311,7 @@ public final class CatalogDatabase implements AutoCloseable {
                                 .deleteUpTo(
                                         Math.min(
                                                 Math.min(outboxUpTo, durableSeq.get()),
-                                                first + SWEEP_STEP));
+                                                first + MAX_SWEPT_ENTRIES));
                     }
                     return tables
                             .tombstones()
@@ -321,16 +323,17 @@ public final class CatalogDatabase implements AutoCloseable {
     }
 
     /** Durably records backup outcomes; see {@link BackupHistoryStore}. */
-    public AddHistoryReply addHistory(Epoch epoch, AddHistoryRequest news) throws CatalogException {
-        BackupHistoryTables.check(news);
-        return write(epoch, _ -> tables.history().add(news));
+    public AddHistoryReply addHistory(Epoch epoch, AddHistoryRequest request)
+            throws CatalogException {
+        BackupHistoryTables.check(request);
+        return write(epoch, _ -> tables.history().add(request));
     }
 
     /** Runs a {@link BackupHistoryStore} query. */
-    public ReadHistoryReply readHistory(ReadHistoryRequest question) throws CatalogException {
-        return read(() -> tables.history().read(question))
-                .addAllPieces(question.hasPieces() ? counts.of(question.getOnlyList()) : List.of())
-                .setDatabase(database.toString())
+    public ReadHistoryReply readHistory(ReadHistoryRequest query) throws CatalogException {
+        return read(() -> tables.history().read(query))
+                .addAllPieces(query.hasPieces() ? pieceCounts.get(query.getOnlyList()) : List.of())
+                .setDatabase(databaseId.toString())
                 .build();
     }
 
@@ -339,7 +342,7 @@ public final class CatalogDatabase implements AutoCloseable {
         return read(() ->
                 tables.pieces()
                         .findById(piece.toString())
-                        .map(row -> tables.withFields(List.of(row)).getFirst()));
+                        .map(row -> tables.loadPieces(List.of(row)).getFirst()));
     }
 
     /**
@@ -354,7 +357,7 @@ public final class CatalogDatabase implements AutoCloseable {
         return read(() -> {
             List<PieceEntity> found = tables.pieces().page(filter, after, rows + 1);
             boolean more = found.size() > rows;
-            List<CatalogPiece> page = tables.withFields(more ? found.subList(0, rows) : found);
+            List<CatalogPiece> page = tables.loadPieces(more ? found.subList(0, rows) : found);
             return new CatalogPage(
                     page,
                     more
@@ -386,18 +389,18 @@ public final class CatalogDatabase implements AutoCloseable {
         }
         List<OutboxEntry> entries = new ArrayList<>();
         for (OutboxEntity row : read(() -> tables.outbox().between(after, upTo))) {
-            entries.add(CatalogCodec.outbox(row));
+            entries.add(CatalogCodec.fromEntity(row));
         }
         if (entries.size() != upTo - after) {
             long first = firstSeq();
             if (after + 1 < first) {
                 throw new CatalogException.Refused(
-                        "The outbox of catalog database " + database + " begins at " + first,
+                        "The outbox of catalog database " + databaseId + " begins at " + first,
                         "Copy its pieces first, and then continue from there");
             }
             throw new CatalogException.Corrupt(
                     "The outbox of catalog database "
-                            + database
+                            + databaseId
                             + " has "
                             + entries.size()
                             + " entries in ("
@@ -421,23 +424,23 @@ public final class CatalogDatabase implements AutoCloseable {
 
     /** Returns the database's identity and replication progress. */
     public CatalogStatus status() throws CatalogException {
-        long pieces = counts.of(List.of()).stream().mapToLong(ClientPieces::getPieces).sum();
+        long pieces = pieceCounts.get(List.of()).stream().mapToLong(ClientPieces::getPieces).sum();
         return read(() -> {
             Map<UUID, CatalogStatus.Cursor> cursors = new HashMap<>();
-            for (ReplicationCursorEntity row : tables.applied().findAll()) {
+            for (ReplicationCursorEntity row : tables.cursors().findAll()) {
                 cursors.put(
                         UUID.fromString(row.originDatabase()),
                         new CatalogStatus.Cursor(row.seq(), Epoch.decode(row.epoch())));
             }
             long last = durableSeq.get();
             return new CatalogStatus(
-                    database,
+                    databaseId,
                     tables.outbox().firstSeq().orElse(last + 1),
                     last,
-                    obeyed(tables.fence().findById(EpochFenceEntity.ID).orElseThrow()),
+                    acceptedEpoch(tables.fence().findById(EpochFenceEntity.ID).orElseThrow()),
                     pieces,
                     cursors,
-                    tables.firstAside(),
+                    tables.oldestDeferred(),
                     product);
         });
     }
@@ -466,7 +469,7 @@ public final class CatalogDatabase implements AutoCloseable {
                             CatalogPage page = list(CatalogFilter.all(), after, MAX_BATCH);
                             List<CatalogRow> rows =
                                     page.pieces().stream().map(CatalogPiece::row).toList();
-                            var _ = writer.submit(() -> copy.add(rows)).get();
+                            var _ = writer.submit(() -> copy.insertRows(rows)).get();
                             after = page.next();
                         } while (after.isPresent());
                         return null;
@@ -475,16 +478,17 @@ public final class CatalogDatabase implements AutoCloseable {
         } catch (RuntimeException e) {
             copy.close();
             throw new IOException(
-                    "Catalog database " + database + " could not be copied: " + e.getMessage(), e);
+                    "Catalog database " + databaseId + " could not be copied: " + e.getMessage(),
+                    e);
         }
     }
 
-    private long add(List<CatalogRow> rows) throws CatalogException {
+    private long insertRows(List<CatalogRow> rows) throws CatalogException {
         return write(
                 new Epoch(0, Site.LOCAL),
                 tx -> {
                     for (CatalogRow row : rows) {
-                        var _ = tx.place(row, false);
+                        var _ = tx.putRow(row, false);
                     }
                     return (long) rows.size();
                 });
@@ -520,22 +524,22 @@ public final class CatalogDatabase implements AutoCloseable {
     }
 
     private <T> T write(Epoch epoch, Work<T> work) throws CatalogException {
-        CatalogChangeApplier transaction = new CatalogChangeApplier(tables, database);
+        CatalogChangeApplier transaction = new CatalogChangeApplier(tables, databaseId);
         T result;
         try {
             result =
                     transactions.executeWrite(status -> {
                         try {
                             transaction.begin(epoch);
-                            seams.step().accept("locked");
+                            hooks.step().accept("locked");
                             T done = work.run(transaction);
                             transaction.end();
-                            seams.step().accept("written");
+                            hooks.step().accept("written");
                             return done;
                         } catch (CatalogException e) {
                             throw new Abort(e);
                         } catch (RuntimeException e) {
-                            transaction.failed(e);
+                            transaction.recordFailure(e);
                             throw e;
                         }
                     });
@@ -545,15 +549,15 @@ public final class CatalogDatabase implements AutoCloseable {
             // SQLite rolls back by itself, which makes the manager's rollback fail. Report the
             // original cause.
             RuntimeException e = transaction.failureOr(thrown);
-            tellIfBroken(e);
-            if (transaction.committing()) {
-                throw new CatalogException.Unknown(database, e);
+            notifyIfBroken(e);
+            if (transaction.isCommitting()) {
+                throw new CatalogException.Unknown(databaseId, e);
             }
-            throw new CatalogException.Unavailable(database, e);
+            throw new CatalogException.Unavailable(databaseId, e);
         } finally {
-            counts.changed(transaction.clients());
+            pieceCounts.invalidate(transaction.changedClients());
         }
-        seams.step().accept("committed");
+        hooks.step().accept("committed");
         durableSeq.accumulateAndGet(transaction.lastSeq(), Math::max);
         return result;
     }
@@ -568,15 +572,15 @@ public final class CatalogDatabase implements AutoCloseable {
             // connection.
             return transactions.execute(TransactionDefinition.DEFAULT, status -> work.run());
         } catch (RuntimeException e) {
-            tellIfBroken(e);
-            throw new CatalogException.Unavailable(database, e);
+            notifyIfBroken(e);
+            throw new CatalogException.Unavailable(databaseId, e);
         }
     }
 
-    private void tellIfBroken(RuntimeException thrown) {
-        String why = DurableCommitConfigCheck.whyBroken(thrown);
+    private void notifyIfBroken(RuntimeException thrown) {
+        String why = DurableCommitConfigCheck.fatalErrorOf(thrown);
         if (why != null) {
-            broken.accept(why);
+            brokenListener.accept(why);
         }
     }
 
@@ -588,29 +592,30 @@ public final class CatalogDatabase implements AutoCloseable {
         return limit;
     }
 
-    private static Optional<Epoch> obeyed(EpochFenceEntity row) {
+    private static Optional<Epoch> acceptedEpoch(EpochFenceEntity row) {
         return row.epoch() == NO_EPOCH ? Optional.empty() : Optional.of(Epoch.decode(row.epoch()));
     }
 
     /** Runs the presence check before the transaction, because it may be slow and all writers share one lock. */
-    private CheckedOutboxBatch gated(UUID origin, List<OutboxEntry> batch, PiecePresenceCheck gate)
+    private CheckedOutboxBatch gated(
+            UUID origin, List<OutboxEntry> batch, PiecePresenceCheck presenceCheck)
             throws CatalogException {
         long cursor = read(() -> tables.cursor(origin));
         List<OutboxEntry> fresh =
                 switch (OutboxApplyPlanner.plan(cursor, batch)) {
                     case OutboxApplyPlanner.Refuse(String message) ->
-                            throw CatalogChangeApplier.refused(origin, message);
+                            throw CatalogChangeApplier.batchRefused(origin, message);
                     case OutboxApplyPlanner.Apply(List<OutboxEntry> entries, long moved) -> entries;
                 };
-        Set<String> known = known(batch.stream().map(e -> e.change().piece()).toList());
-        Set<Long> before = read(() -> tables.aside(origin));
-        return CheckedOutboxBatch.of(batch, cursor, fresh, known, before, gate);
+        Set<String> known = knownPieces(batch.stream().map(e -> e.change().piece()).toList());
+        Set<Long> before = read(() -> tables.deferredSeqs(origin));
+        return CheckedOutboxBatch.of(batch, cursor, fresh, known, before, presenceCheck);
     }
 
     /** Pieces that have a row or a tombstone here. */
-    private Set<String> known(List<UUID> asked) throws CatalogException {
+    private Set<String> knownPieces(List<UUID> pieces) throws CatalogException {
         Set<String> ids = new HashSet<>();
-        asked.forEach(id -> ids.add(id.toString()));
+        pieces.forEach(id -> ids.add(id.toString()));
         if (ids.isEmpty()) {
             return ids;
         }

@@ -14,18 +14,18 @@ import java.time.Duration;
  */
 public record CatalogDatabaseConfig(
         String jdbcUrl, String user, String password, int connections, Duration lockTimeout) {
-    private static final String SQLITE = "jdbc:sqlite:";
-    private static final String MARIADB = "jdbc:mariadb:";
+    private static final String SQLITE_PREFIX = "jdbc:sqlite:";
+    private static final String MARIADB_PREFIX = "jdbc:mariadb:";
 
     public CatalogDatabaseConfig {
-        if (!jdbcUrl.startsWith(SQLITE) && !jdbcUrl.startsWith(MARIADB)) {
+        if (!jdbcUrl.startsWith(SQLITE_PREFIX) && !jdbcUrl.startsWith(MARIADB_PREFIX)) {
             throw new IllegalArgumentException(
                     "Catalog database '"
                             + jdbcUrl
                             + "'; expected jdbc:sqlite:PATH or jdbc:mariadb://HOST:PORT/DATABASE");
         }
-        if (jdbcUrl.startsWith(SQLITE)
-                && (!jdbcUrl.startsWith(SQLITE + "/") || jdbcUrl.indexOf('?') >= 0)) {
+        if (jdbcUrl.startsWith(SQLITE_PREFIX)
+                && (!jdbcUrl.startsWith(SQLITE_PREFIX + "/") || jdbcUrl.indexOf('?') >= 0)) {
             throw new IllegalArgumentException(
                     "Catalog database '"
                             + jdbcUrl
@@ -39,7 +39,8 @@ public record CatalogDatabaseConfig(
 
     /** The default: an embedded database in {@code folder/catalog.db}. One process at a time. */
     public static CatalogDatabaseConfig embedded(Path folder) {
-        return of(SQLITE + folder.toAbsolutePath().normalize().resolve("catalog.db"), "", "");
+        return of(
+                SQLITE_PREFIX + folder.toAbsolutePath().normalize().resolve("catalog.db"), "", "");
     }
 
     /** A database by its URL, with the default limits. */
@@ -48,12 +49,12 @@ public record CatalogDatabaseConfig(
     }
 
     boolean isMariaDb() {
-        return jdbcUrl.startsWith(MARIADB);
+        return jdbcUrl.startsWith(MARIADB_PREFIX);
     }
 
     /** The embedded database's file. */
     Path file() {
-        return Path.of(jdbcUrl.substring(SQLITE.length()));
+        return Path.of(jdbcUrl.substring(SQLITE_PREFIX.length()));
     }
 
     @Override

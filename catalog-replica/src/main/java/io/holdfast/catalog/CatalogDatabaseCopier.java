@@ -42,7 +42,7 @@ public final class CatalogDatabaseCopier {
                     "history_store",
                     "fence");
 
-    private static final int BATCH = 1_000;
+    private static final int BATCH_SIZE = 1_000;
 
     private CatalogDatabaseCopier() {}
 
@@ -50,14 +50,14 @@ public final class CatalogDatabaseCopier {
     @FunctionalInterface
     public interface Turn {
         /** Called once, when the new database has every row. */
-        void take() throws IOException;
+        void switchOver() throws IOException;
     }
 
     /** An order-independent checksum of a table: its row count, and the sum of the rows' hashes. */
     private record Sum(long rows, BigInteger hashes) {}
 
     private interface RowConsumer {
-        void take(List<Object> row) throws SQLException;
+        void accept(List<Object> row) throws SQLException;
     }
 
     /**
@@ -72,7 +72,7 @@ public final class CatalogDatabaseCopier {
             CatalogDatabaseConfig from,
             CatalogDatabaseConfig to,
             Consumer<String> progress,
-            Turn turn)
+            Turn cutover)
             throws IOException {
         String next = "The old database is intact, and still in use; repeat the move.";
         try (CatalogDatabase old = CatalogDatabase.open(from);
@@ -80,12 +80,12 @@ public final class CatalogDatabaseCopier {
                 Connection source = old.connection();
                 Connection target = fresh.connection()) {
             if (old.incarnation().equals(fresh.incarnation())) {
-                requireTwo(source, target, to);
+                requireDistinct(source, target, to);
             } else {
                 requireEmpty(target, to);
             }
-            Map<String, Long> rows = copy(source, target, progress);
-            turn.take();
+            Map<String, Long> rows = copyAllTables(source, target, progress);
+            cutover.switchOver();
             next =
                     "The new database has every row, and is in use. Delete the old one: it must not be used again.";
             update(source, "UPDATE fence SET database_id = '" + UUID.randomUUID() + "'");
@@ -97,11 +97,12 @@ public final class CatalogDatabaseCopier {
     }
 
     /** Fails if both URLs lead to the same database, which a write to one and a read from the other reveals. */
-    private static void requireTwo(Connection source, Connection target, CatalogDatabaseConfig to)
+    private static void requireDistinct(
+            Connection source, Connection target, CatalogDatabaseConfig to)
             throws SQLException, IOException {
-        Sum before = read(source, "fence", _ -> {});
+        Sum before = scanTable(source, "fence", _ -> {});
         update(target, "UPDATE fence SET transactions = transactions + 1");
-        if (!read(source, "fence", _ -> {}).equals(before)) {
+        if (!scanTable(source, "fence", _ -> {}).equals(before)) {
             throw new IOException("The catalog is in " + to + " already; nothing was moved.");
         }
     }
@@ -109,7 +110,7 @@ public final class CatalogDatabaseCopier {
     private static void requireEmpty(Connection target, CatalogDatabaseConfig to)
             throws SQLException, IOException {
         for (String table : TABLES) {
-            if (!table.equals("fence") && read(target, table, _ -> {}).rows() > 0) {
+            if (!table.equals("fence") && scanTable(target, table, _ -> {}).rows() > 0) {
                 throw new IOException(
                         "Nothing was moved: "
                                 + to
@@ -120,7 +121,7 @@ public final class CatalogDatabaseCopier {
         }
     }
 
-    private static Map<String, Long> copy(
+    private static Map<String, Long> copyAllTables(
             Connection source, Connection target, Consumer<String> progress) throws SQLException {
         Map<String, Long> rows = new LinkedHashMap<>();
         target.setAutoCommit(false); // closing without a commit rolls back
@@ -128,9 +129,9 @@ public final class CatalogDatabaseCopier {
             update(target, "DELETE FROM " + table);
         }
         for (String table : TABLES) {
-            Sum sent = copy(source, target, table, progress);
+            Sum sent = copyTable(source, target, table, progress);
             progress.accept("Table " + table + ": comparing " + sent.rows() + " rows");
-            if (!read(target, table, _ -> {}).equals(sent)) {
+            if (!scanTable(target, table, _ -> {}).equals(sent)) {
                 throw new SQLException("table " + table + " does not read back as it was written");
             }
             rows.put(table, sent.rows());
@@ -139,21 +140,22 @@ public final class CatalogDatabaseCopier {
         return rows;
     }
 
-    private static Sum copy(
+    private static Sum copyTable(
             Connection source, Connection target, String table, Consumer<String> progress)
             throws SQLException {
-        String marks;
+        String placeholders;
         try (Statement query = source.createStatement();
                 ResultSet none = query.executeQuery("SELECT * FROM " + table + " LIMIT 0")) {
-            marks =
+            placeholders =
                     String.join(
                             ", ", Collections.nCopies(none.getMetaData().getColumnCount(), "?"));
         }
         try (PreparedStatement insert =
-                target.prepareStatement("INSERT INTO " + table + " VALUES (" + marks + ")")) {
+                target.prepareStatement(
+                        "INSERT INTO " + table + " VALUES (" + placeholders + ")")) {
             AtomicLong count = new AtomicLong();
             Sum sum =
-                    read(
+                    scanTable(
                             source,
                             table,
                             row -> {
@@ -161,7 +163,7 @@ public final class CatalogDatabaseCopier {
                                     insert.setObject(i + 1, row.get(i));
                                 }
                                 insert.addBatch();
-                                if (count.incrementAndGet() % BATCH == 0) {
+                                if (count.incrementAndGet() % BATCH_SIZE == 0) {
                                     insert.executeBatch();
                                     progress.accept(
                                             "Table " + table + ": " + count + " rows copied");
@@ -172,12 +174,12 @@ public final class CatalogDatabaseCopier {
         }
     }
 
-    private static Sum read(Connection database, String table, RowConsumer taker)
+    private static Sum scanTable(Connection database, String table, RowConsumer consumer)
             throws SQLException {
         long rows = 0;
         BigInteger hashes = BigInteger.ZERO;
         try (Statement query = database.createStatement()) {
-            query.setFetchSize(BATCH);
+            query.setFetchSize(BATCH_SIZE);
             try (ResultSet found = query.executeQuery("SELECT * FROM " + table)) {
                 int columns = found.getMetaData().getColumnCount();
                 while (found.next()) {
@@ -190,7 +192,7 @@ public final class CatalogDatabaseCopier {
                                     default -> found.getBytes(i);
                                 });
                     }
-                    taker.take(row);
+                    consumer.accept(row);
                     rows++;
                     hashes = hashes.add(hash(row));
                 }

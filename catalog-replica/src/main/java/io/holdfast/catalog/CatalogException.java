@@ -5,7 +5,7 @@ import java.util.UUID;
 
 /**
  * A failed catalog operation, which had no effect unless the subtype says otherwise. The message says what happened to which thing,
- * {@link #next()} what to do.
+ * {@link #advice()} what to do.
  */
 public abstract sealed class CatalogException extends Exception {
     private final String next;
@@ -16,7 +16,7 @@ public abstract sealed class CatalogException extends Exception {
     }
 
     /** Returns advice on what to do next. */
-    public String next() {
+    public String advice() {
         return next;
     }
 

@@ -37,13 +37,13 @@ public record CatalogFilter(
     }
 
     /** Returns a copy restricted to one client. */
-    public CatalogFilter ofClient(UUID id) {
+    public CatalogFilter withClient(UUID id) {
         return new CatalogFilter(
                 Optional.of(id), dataPiece, fromMicros, toMicros, originCatalog, includeForgotten);
     }
 
     /** Returns a copy restricted to one source. */
-    public CatalogFilter ofDataPiece(String source) {
+    public CatalogFilter withDataPiece(String source) {
         return new CatalogFilter(
                 client, Optional.of(source), fromMicros, toMicros, originCatalog, includeForgotten);
     }
@@ -60,13 +60,13 @@ public record CatalogFilter(
     }
 
     /** Returns a copy restricted to one origin catalog. */
-    public CatalogFilter ofOrigin(String catalog) {
+    public CatalogFilter withOrigin(String catalog) {
         return new CatalogFilter(
                 client, dataPiece, fromMicros, toMicros, Optional.of(catalog), includeForgotten);
     }
 
     /** Whether a row without a tombstone would be listed. */
-    public boolean passes(CatalogRecord row) {
+    public boolean matches(CatalogRecord row) {
         return client.map(row.client()::equals).orElse(true)
                 && dataPiece.map(row.dataPiece()::equals).orElse(true)
                 && originCatalog.map(row.originCatalog()::equals).orElse(true)

@@ -59,14 +59,15 @@ import org.slf4j.LoggerFactory;
  */
 public final class CatalogService extends CatalogGrpc.CatalogImplBase {
     private static final Logger LOG = LoggerFactory.getLogger(CatalogService.class);
-    private static final Set<String> NODE = Set.of(PeerIdentity.NODE);
-    private static final Set<String> READER = Set.of(PeerIdentity.NODE, PeerIdentity.OPERATOR);
+    private static final Set<String> NODE_ROLES = Set.of(PeerIdentity.NODE);
+    private static final Set<String> READER_ROLES =
+            Set.of(PeerIdentity.NODE, PeerIdentity.OPERATOR);
     private static final int DEFAULT_LIMIT = 100;
-    private static final int REPLY_BYTES = 4 << 20;
+    private static final int MAX_REPLY_BYTES = 4 << 20;
 
     private final CatalogDatabase database;
-    private final RequestContextCheck check;
-    private final PiecePresenceCheck gate;
+    private final RequestContextCheck contextCheck;
+    private final PiecePresenceCheck presenceCheck;
 
     /**
      * @param presenceCheck tests whether a piece's frame is durable at this site
@@ -76,19 +77,19 @@ public final class CatalogService extends CatalogGrpc.CatalogImplBase {
             CatalogDatabase database,
             UUID cluster,
             EpochGuard guard,
-            PiecePresenceCheck gate,
+            PiecePresenceCheck presenceCheck,
             SecurityAlarmSink alarms) {
         this.database = database;
-        this.check = new RequestContextCheck(cluster, guard, alarms);
-        this.gate = gate;
+        this.contextCheck = new RequestContextCheck(cluster, guard, alarms);
+        this.presenceCheck = presenceCheck;
     }
 
     @Override
     public void record(RecordRequest request, StreamObserver<RecordReply> reply) {
-        answer(
+        respond(
                 reply,
                 () -> {
-                    Epoch epoch = admit(NODE, "Catalog.Record", request.getContext());
+                    Epoch epoch = authorize(NODE_ROLES, "Catalog.Record", request.getContext());
                     CatalogRow row = CatalogCodec.row(request.getRow());
                     return RecordReply.newBuilder().setSeq(database.record(epoch, row)).build();
                 });
@@ -96,10 +97,10 @@ public final class CatalogService extends CatalogGrpc.CatalogImplBase {
 
     @Override
     public void get(GetRequest request, StreamObserver<GetReply> reply) {
-        answer(
+        respond(
                 reply,
                 () -> {
-                    admit(READER, "Catalog.Get", request.getContext());
+                    authorize(READER_ROLES, "Catalog.Get", request.getContext());
                     UUID id = WireCodec.uuid(request.getPiece(), "piece id");
                     CatalogPiece piece =
                             database.get(id)
@@ -116,29 +117,29 @@ public final class CatalogService extends CatalogGrpc.CatalogImplBase {
 
     @Override
     public void list(ListRequest request, StreamObserver<ListReply> reply) {
-        answer(
+        respond(
                 reply,
                 () -> {
-                    admit(READER, "Catalog.List", request.getContext());
+                    authorize(READER_ROLES, "Catalog.List", request.getContext());
                     CatalogPage page =
                             database.list(
-                                    filter(request),
+                                    toFilter(request),
                                     request.getPageToken().isEmpty()
                                             ? Optional.empty()
                                             : Optional.of(
                                                     PageToken.decode(
                                                             request.getPageToken().toByteArray())),
-                                    limit(request.getLimit()));
-                    return page(page);
+                                    limitOrDefault(request.getLimit()));
+                    return toReply(page);
                 });
     }
 
     @Override
     public void forget(ForgetRequest request, StreamObserver<ForgetReply> reply) {
-        answer(
+        respond(
                 reply,
                 () -> {
-                    Epoch epoch = admit(NODE, "Catalog.Forget", request.getContext());
+                    Epoch epoch = authorize(NODE_ROLES, "Catalog.Forget", request.getContext());
                     UUID piece = WireCodec.uuid(request.getPiece(), "piece id");
                     return ForgetReply.newBuilder()
                             .setSeq(database.forget(epoch, piece, request.getReason()))
@@ -148,20 +149,21 @@ public final class CatalogService extends CatalogGrpc.CatalogImplBase {
 
     @Override
     public void readOutbox(ReadOutboxRequest request, StreamObserver<ReadOutboxReply> reply) {
-        answer(
+        respond(
                 reply,
                 () -> {
-                    admit(NODE, "Catalog.ReadOutbox", request.getContext());
+                    authorize(NODE_ROLES, "Catalog.ReadOutbox", request.getContext());
                     ReadOutboxReply.Builder message =
                             ReadOutboxReply.newBuilder()
                                     .setDatabase(WireCodec.bytes(database.incarnation()))
                                     .setLastSeq(database.lastSeq());
                     int bytes = 0;
                     for (OutboxEntry entry :
-                            database.readOutbox(request.getAfterSeq(), limit(request.getLimit()))) {
+                            database.readOutbox(
+                                    request.getAfterSeq(), limitOrDefault(request.getLimit()))) {
                         var encoded = CatalogCodec.entry(entry);
                         bytes += encoded.getSerializedSize();
-                        if (bytes > REPLY_BYTES && message.getEntriesCount() > 0) {
+                        if (bytes > MAX_REPLY_BYTES && message.getEntriesCount() > 0) {
                             break;
                         }
                         message.addEntries(encoded);
@@ -172,31 +174,31 @@ public final class CatalogService extends CatalogGrpc.CatalogImplBase {
 
     @Override
     public void apply(ApplyRequest request, StreamObserver<ApplyReply> reply) {
-        answer(
+        respond(
                 reply,
                 () -> {
-                    Epoch epoch = admit(NODE, "Catalog.Apply", request.getContext());
+                    Epoch epoch = authorize(NODE_ROLES, "Catalog.Apply", request.getContext());
                     UUID origin = WireCodec.uuid(request.getOrigin(), "origin database id");
                     checkBatch(request.getEntriesCount());
                     List<OutboxEntry> batch = new ArrayList<>(request.getEntriesCount());
                     request.getEntriesList()
                             .forEach(message -> batch.add(CatalogCodec.entry(message)));
                     return ApplyReply.newBuilder()
-                            .setAppliedSeq(database.apply(epoch, origin, batch, gate))
+                            .setAppliedSeq(database.apply(epoch, origin, batch, presenceCheck))
                             .build();
                 });
     }
 
     @Override
     public void rebuild(RebuildRequest request, StreamObserver<RebuildReply> reply) {
-        answer(
+        respond(
                 reply,
                 () -> {
-                    Epoch epoch = admit(NODE, "Catalog.Rebuild", request.getContext());
+                    Epoch epoch = authorize(NODE_ROLES, "Catalog.Rebuild", request.getContext());
                     List<CatalogRow> rows = new ArrayList<>(request.getRowsCount());
                     for (PieceRow message : request.getRowsList()) {
                         CatalogRow row = CatalogCodec.row(message);
-                        if (database.isDurable(row, gate)) {
+                        if (database.isDurable(row, presenceCheck)) {
                             rows.add(row);
                         }
                     }
@@ -208,10 +210,10 @@ public final class CatalogService extends CatalogGrpc.CatalogImplBase {
 
     @Override
     public void copy(CopyRequest request, StreamObserver<CopyReply> reply) {
-        answer(
+        respond(
                 reply,
                 () -> {
-                    Epoch epoch = admit(NODE, "Catalog.Copy", request.getContext());
+                    Epoch epoch = authorize(NODE_ROLES, "Catalog.Copy", request.getContext());
                     UUID origin = WireCodec.uuid(request.getOrigin(), "origin database id");
                     checkBatch(request.getRowsCount());
                     List<CatalogPiece> pieces =
@@ -221,17 +223,17 @@ public final class CatalogService extends CatalogGrpc.CatalogImplBase {
                                     ? OptionalLong.of(request.getUpToSeq())
                                     : OptionalLong.empty();
                     return CopyReply.newBuilder()
-                            .setWaiting(database.copy(epoch, origin, pieces, upTo, gate))
+                            .setWaiting(database.copy(epoch, origin, pieces, upTo, presenceCheck))
                             .build();
                 });
     }
 
     @Override
     public void sweep(SweepRequest request, StreamObserver<SweepReply> reply) {
-        answer(
+        respond(
                 reply,
                 () -> {
-                    Epoch epoch = admit(NODE, "Catalog.Sweep", request.getContext());
+                    Epoch epoch = authorize(NODE_ROLES, "Catalog.Sweep", request.getContext());
                     checkBatch(request.getPiecesCount());
                     List<UUID> pieces = new ArrayList<>(request.getPiecesCount());
                     request.getPiecesList()
@@ -249,19 +251,20 @@ public final class CatalogService extends CatalogGrpc.CatalogImplBase {
 
     @Override
     public void addHistory(AddHistoryRequest request, StreamObserver<AddHistoryReply> reply) {
-        answer(
+        respond(
                 reply,
                 () ->
                         database.addHistory(
-                                admit(NODE, "Catalog.AddHistory", request.getContext()), request));
+                                authorize(NODE_ROLES, "Catalog.AddHistory", request.getContext()),
+                                request));
     }
 
     @Override
     public void readHistory(ReadHistoryRequest request, StreamObserver<ReadHistoryReply> reply) {
-        answer(
+        respond(
                 reply,
                 () -> {
-                    admit(NODE, "Catalog.ReadHistory", request.getContext());
+                    authorize(NODE_ROLES, "Catalog.ReadHistory", request.getContext());
                     return database.readHistory(request);
                 });
     }
@@ -275,10 +278,10 @@ public final class CatalogService extends CatalogGrpc.CatalogImplBase {
 
     @Override
     public void status(StatusRequest request, StreamObserver<StatusReply> reply) {
-        answer(
+        respond(
                 reply,
                 () -> {
-                    admit(READER, "Catalog.Status", request.getContext());
+                    authorize(READER_ROLES, "Catalog.Status", request.getContext());
                     CatalogStatus status = database.status();
                     StatusReply.Builder message =
                             StatusReply.newBuilder()
@@ -307,7 +310,7 @@ public final class CatalogService extends CatalogGrpc.CatalogImplBase {
                 });
     }
 
-    private static CatalogFilter filter(ListRequest request) {
+    private static CatalogFilter toFilter(ListRequest request) {
         return new CatalogFilter(
                 request.hasClient()
                         ? Optional.of(WireCodec.uuid(request.getClient(), "client id"))
@@ -326,13 +329,13 @@ public final class CatalogService extends CatalogGrpc.CatalogImplBase {
     }
 
     /** Encodes a page, cutting it short if it exceeds the reply size. The page token then points at the cut. */
-    private static ListReply page(CatalogPage page) {
+    private static ListReply toReply(CatalogPage page) {
         ListReply.Builder message = ListReply.newBuilder();
         int bytes = 0;
         for (CatalogPiece piece : page.pieces()) {
             var row = CatalogCodec.row(piece.row());
             bytes += row.getSerializedSize();
-            if (bytes > REPLY_BYTES && message.getRowsCount() > 0) {
+            if (bytes > MAX_REPLY_BYTES && message.getRowsCount() > 0) {
                 CatalogPiece last = page.pieces().get(message.getRowsCount() - 1);
                 PageToken token =
                         new PageToken(last.row().record().backupTimeMicros(), last.row().piece());
@@ -350,26 +353,26 @@ public final class CatalogService extends CatalogGrpc.CatalogImplBase {
         return message.build();
     }
 
-    private static int limit(int asked) {
-        return asked == 0 ? DEFAULT_LIMIT : asked;
+    private static int limitOrDefault(int requested) {
+        return requested == 0 ? DEFAULT_LIMIT : requested;
     }
 
     /** Checks the caller's role, cluster, protocol version and epoch, and returns the epoch. */
-    private Epoch admit(Set<String> roles, String call, RequestContext context) {
-        PeerIdentity.currentIn(roles, call);
-        return check.accept(context).epoch();
+    private Epoch authorize(Set<String> roles, String call, RequestContext context) {
+        PeerIdentity.requireCallerRole(roles, call);
+        return contextCheck.accept(context).epoch();
     }
 
     private interface Handler<T> {
         T run() throws CatalogException;
     }
 
-    private <T> void answer(StreamObserver<T> reply, Handler<T> handler) {
+    private <T> void respond(StreamObserver<T> reply, Handler<T> handler) {
         T message;
         try {
             message = handler.run();
         } catch (CatalogException e) {
-            reply.onError(status(e));
+            reply.onError(toStatus(e));
             return;
         } catch (FormatException e) {
             reply.onError(RpcErrors.refused(String.valueOf(e.getMessage()), "Correct the request"));
@@ -385,9 +388,9 @@ public final class CatalogService extends CatalogGrpc.CatalogImplBase {
         reply.onCompleted();
     }
 
-    private static StatusRuntimeException status(CatalogException thrown) {
+    private static StatusRuntimeException toStatus(CatalogException thrown) {
         String message = String.valueOf(thrown.getMessage());
-        String next = thrown.next();
+        String next = thrown.advice();
         return switch (thrown) {
             case CatalogException.StaleEpoch e ->
                     RpcErrors.status(ErrorDetail.Code.STALE_EPOCH, message, next, e.maxEpoch());

@@ -16,7 +16,7 @@ import java.util.UUID;
  * @param pieces rows that are not forgotten
  * @param applied what was applied from other databases, by their incarnation
  * @param aside the deferred entries of other databases; for each, the oldest {@value
- *     #MOST_ASIDE}, then rows that came without an entry
+ *     #MAX_REPORTED_DEFERRED}, then rows that came without an entry
  * @param product database product and version
  */
 public record CatalogStatus(
@@ -29,7 +29,7 @@ public record CatalogStatus(
         List<DeferredChange> aside,
         String product) {
     /** The maximum number of deferred entries that are reported per database. */
-    public static final int MOST_ASIDE = 100;
+    public static final int MAX_REPORTED_DEFERRED = 100;
 
     public CatalogStatus {
         applied = Map.copyOf(applied);
@@ -43,7 +43,7 @@ public record CatalogStatus(
     }
 
     /** Whether this database can continue with an origin's outbox: it has a cursor, and the next entry was not swept. */
-    public boolean follows(CatalogStatus origin) {
+    public boolean canFollow(CatalogStatus origin) {
         return applied.containsKey(origin.database())
                 && appliedSeq(origin.database()) + 1 >= origin.firstSeq();
     }
@@ -57,7 +57,7 @@ public record CatalogStatus(
     public record DeferredChange(UUID origin, long seq, UUID piece, String reason) {
         /** Whether the row is only waiting for its piece to reach the site. */
         public boolean awaitsPiece() {
-            return reason.endsWith(CheckedOutboxBatch.NOT_DURABLE);
+            return reason.endsWith(CheckedOutboxBatch.NOT_DURABLE_SUFFIX);
         }
     }
 

@@ -21,8 +21,8 @@ record CatalogTables(
         OptionalFieldRepository fields,
         TombstoneRepository tombstones,
         OutboxRepository outbox,
-        ReplicationCursorRepository applied,
-        DeferredChangeRepository asides,
+        ReplicationCursorRepository cursors,
+        DeferredChangeRepository deferred,
         EpochFenceRepository fence,
         BackupHistoryTables history) {
     static CatalogTables of(ApplicationContext context) {
@@ -39,17 +39,17 @@ record CatalogTables(
 
     /** Returns the last entry of another database's outbox that is applied or deferred here; 0 for none. */
     long cursor(UUID origin) {
-        return applied.findById(origin.toString()).map(ReplicationCursorEntity::seq).orElse(0L);
+        return cursors.findById(origin.toString()).map(ReplicationCursorEntity::seq).orElse(0L);
     }
 
     /** Returns the oldest deferred entries of each origin, for a {@link CatalogStatus}. */
-    List<CatalogStatus.DeferredChange> firstAside() {
-        Map<String, Integer> told = new HashMap<>();
-        return asides.findAll().stream()
+    List<CatalogStatus.DeferredChange> oldestDeferred() {
+        Map<String, Integer> countByOrigin = new HashMap<>();
+        return deferred.findAll().stream()
                 .sorted((a, b) -> Long.compareUnsigned(a.key().seq(), b.key().seq()))
                 .filter(row ->
-                        told.merge(row.key().originDatabase(), 1, Integer::sum)
-                                <= CatalogStatus.MOST_ASIDE)
+                        countByOrigin.merge(row.key().originDatabase(), 1, Integer::sum)
+                                <= CatalogStatus.MAX_REPORTED_DEFERRED)
                 .map(row ->
                         new CatalogStatus.DeferredChange(
                                 UUID.fromString(row.key().originDatabase()),
@@ -60,9 +60,9 @@ record CatalogTables(
     }
 
     /** Returns the sequence numbers of an origin's deferred entries. */
-    Set<Long> aside(UUID origin) {
+    Set<Long> deferredSeqs(UUID origin) {
         Set<Long> found = new HashSet<>();
-        for (DeferredChangeEntity row : asides.findAll()) {
+        for (DeferredChangeEntity row : deferred.findAll()) {
             if (row.key().originDatabase().equals(origin.toString())) {
                 found.add(row.key().seq());
             }
@@ -71,7 +71,7 @@ record CatalogTables(
     }
 
     /** The pieces of these rows, each with its optional fields and its tombstone. */
-    List<CatalogPiece> withFields(List<PieceEntity> rows) {
+    List<CatalogPiece> loadPieces(List<PieceEntity> rows) {
         if (rows.isEmpty()) {
             return List.of();
         }

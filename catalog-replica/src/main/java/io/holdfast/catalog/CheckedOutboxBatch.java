@@ -19,22 +19,22 @@ import org.jspecify.annotations.Nullable;
  */
 record CheckedOutboxBatch(
         List<OutboxEntry> entries,
-        Map<Long, String> aside,
+        Map<Long, String> deferred,
         List<OutboxEntry> again,
         @Nullable OutboxEntry waiting,
-        String why) {
+        String reason) {
 
     /** The end of the stored reason of a row that waits for its piece. */
-    static final String NOT_DURABLE = " is not durable at this site";
+    static final String NOT_DURABLE_SUFFIX = " is not durable at this site";
 
     /**
      * How many waiting entries are passed in search of one that can be applied. Those of the first waiting client do not count:
      * it may be compromised, and have written more than this site will ever accept.
      */
-    private static final int LOOK_AHEAD = 50;
+    private static final int MAX_LOOK_AHEAD = 50;
 
     /** A larger batch may have been truncated by the reply size limit, which agents can provoke with long rows. */
-    private static final int LONG_BYTES = 2 << 20;
+    private static final int LARGE_BATCH_BYTES = 2 << 20;
 
     /**
      * Runs the presence check on each new piece of a batch.
@@ -49,12 +49,12 @@ record CheckedOutboxBatch(
             long cursor,
             List<OutboxEntry> fresh,
             Set<String> known,
-            Set<Long> before,
-            PiecePresenceCheck gate) {
+            Set<Long> deferredSeqs,
+            PiecePresenceCheck presenceCheck) {
         List<OutboxEntry> again =
                 batch.stream()
-                        .filter(e -> e.seq() <= cursor && before.contains(e.seq()))
-                        .filter(e -> whyItWaits(e.change(), known, gate) == null)
+                        .filter(e -> e.seq() <= cursor && deferredSeqs.contains(e.seq()))
+                        .filter(e -> waitReason(e.change(), known, presenceCheck) == null)
                         .toList();
         Map<Long, String> held = new TreeMap<>();
         int end = batch.size() - fresh.size();
@@ -65,18 +65,18 @@ record CheckedOutboxBatch(
             at++;
             Optional<UUID> client =
                     entry.change()
-                            .written()
+                            .writtenRow()
                             .filter(_ -> isNewRow(entry.change(), known))
                             .map(row -> row.record().client());
-            String why =
-                    ofFirst > LOOK_AHEAD && client.equals(first)
-                            ? "an earlier piece of its client" + NOT_DURABLE
-                            : whyItWaits(entry.change(), known, gate);
-            if (why != null) {
-                held.put(entry.seq(), why);
+            String reason =
+                    ofFirst > MAX_LOOK_AHEAD && client.equals(first)
+                            ? "an earlier piece of its client" + NOT_DURABLE_SUFFIX
+                            : waitReason(entry.change(), known, presenceCheck);
+            if (reason != null) {
+                held.put(entry.seq(), reason);
                 first = first.or(() -> client);
                 ofFirst += client.equals(first) ? 1 : 0;
-                if (held.size() - ofFirst > LOOK_AHEAD) {
+                if (held.size() - ofFirst > MAX_LOOK_AHEAD) {
                     break;
                 }
             } else {
@@ -85,32 +85,32 @@ record CheckedOutboxBatch(
         }
         if (end < batch.size()
                 && held.size() == ofFirst
-                && (ofFirst > LOOK_AHEAD || bytes(fresh) > LONG_BYTES)) {
+                && (ofFirst > MAX_LOOK_AHEAD || serializedSize(fresh) > LARGE_BATCH_BYTES)) {
             end = batch.size(); // or later entries might never be reached
         }
         OutboxEntry waiting = end < batch.size() ? batch.get(end) : null;
-        String why = waiting == null ? "" : held.getOrDefault(waiting.seq(), "");
-        return new CheckedOutboxBatch(batch.subList(0, end), held, again, waiting, why);
+        String reason = waiting == null ? "" : held.getOrDefault(waiting.seq(), "");
+        return new CheckedOutboxBatch(batch.subList(0, end), held, again, waiting, reason);
     }
 
-    private static long bytes(List<OutboxEntry> entries) {
+    private static long serializedSize(List<OutboxEntry> entries) {
         return entries.stream().mapToLong(e -> CatalogCodec.entry(e).getSerializedSize()).sum();
     }
 
     private static boolean isNewRow(CatalogChange change, Set<String> known) {
-        return change.written().isPresent() && !known.contains(change.piece().toString());
+        return change.writtenRow().isPresent() && !known.contains(change.piece().toString());
     }
 
-    private static @Nullable String whyItWaits(
-            CatalogChange change, Set<String> known, PiecePresenceCheck gate) {
+    private static @Nullable String waitReason(
+            CatalogChange change, Set<String> known, PiecePresenceCheck presenceCheck) {
         if (!isNewRow(change, known)) {
             return null;
         }
-        CatalogRow row = change.written().orElseThrow();
+        CatalogRow row = change.writtenRow().orElseThrow();
         try {
-            return gate.isDurable(row.header())
+            return presenceCheck.isDurable(row.header())
                     ? null
-                    : "its PIECE frame " + row.header() + NOT_DURABLE;
+                    : "its PIECE frame " + row.header() + NOT_DURABLE_SUFFIX;
         } catch (IOException e) {
             return "its storage could not be asked: " + e.getMessage();
         }

@@ -20,7 +20,7 @@ final class DatabaseLock implements AutoCloseable {
     }
 
     /** @throws IOException if the lock is already held */
-    static DatabaseLock take(CatalogDatabaseConfig config) throws IOException {
+    static DatabaseLock acquire(CatalogDatabaseConfig config) throws IOException {
         if (config.isMariaDb()) {
             return new DatabaseLock(null);
         }

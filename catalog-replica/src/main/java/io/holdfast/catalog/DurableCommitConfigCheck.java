@@ -37,15 +37,15 @@ final class DurableCommitConfigCheck {
     static String check(CatalogDatabaseConfig config, DataSource dataSource) throws IOException {
         try (Connection connection = dataSource.getConnection()) {
             if (config.isMariaDb()) {
-                require(
+                requireSetting(
                         config,
                         connection,
                         "SELECT @@GLOBAL.innodb_flush_log_at_trx_commit",
                         "innodb_flush_log_at_trx_commit",
                         "1");
             } else {
-                require(config, connection, "PRAGMA journal_mode", "journal_mode", "wal");
-                require(
+                requireSetting(config, connection, "PRAGMA journal_mode", "journal_mode", "wal");
+                requireSetting(
                         config,
                         connection,
                         "PRAGMA synchronous",
@@ -61,23 +61,23 @@ final class DurableCommitConfigCheck {
     }
 
     /** Why an embedded database must be opened again, or null when a repeated write may succeed. */
-    static @Nullable String whyBroken(Throwable thrown) {
+    static @Nullable String fatalErrorOf(Throwable thrown) {
         for (Throwable cause = thrown; cause != null; cause = cause.getCause()) {
-            if (cause instanceof SQLiteException e && isBroken(e.getResultCode())) {
+            if (cause instanceof SQLiteException e && isFatal(e.getResultCode())) {
                 return e.getMessage();
             }
         }
         return null;
     }
 
-    private static boolean isBroken(SQLiteErrorCode code) {
+    private static boolean isFatal(SQLiteErrorCode code) {
         return switch (code.code & 0xFF) {
             case 10, 11, 14, 26 -> true; // IOERR, CORRUPT, CANTOPEN, NOTADB
             default -> false;
         };
     }
 
-    private static void require(
+    private static void requireSetting(
             CatalogDatabaseConfig config,
             Connection connection,
             String query,

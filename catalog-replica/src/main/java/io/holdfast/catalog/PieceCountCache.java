@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class PieceCountCache {
     /** This many single-client queries cost about as much as one for all clients. */
-    private static final int ONE_BY_ONE = 200;
+    private static final int MAX_SINGLE_RECOUNTS = 200;
 
     /** Counts the pieces of one client, or of all, in the database. Omits clients without pieces. */
     interface Counter {
@@ -25,16 +25,16 @@ final class PieceCountCache {
     }
 
     private final Counter counter;
-    private final Set<String> changed = ConcurrentHashMap.newKeySet();
-    private @Nullable Map<String, ClientPieces> counted;
+    private final Set<String> staleClients = ConcurrentHashMap.newKeySet();
+    private @Nullable Map<String, ClientPieces> countsByClient;
 
     PieceCountCache(Counter counter) {
         this.counter = counter;
     }
 
     /** Call after every write, successful or not. Does not block. */
-    void changed(Collection<String> clients) {
-        changed.addAll(clients);
+    void invalidate(Collection<String> clients) {
+        staleClients.addAll(clients);
     }
 
     /**
@@ -42,12 +42,12 @@ final class PieceCountCache {
      *
      * @param clients empty for all
      */
-    synchronized List<ClientPieces> of(List<String> only) throws CatalogException {
-        Map<String, ClientPieces> known = counted;
-        counted = null; // stays null if a query fails
-        List<String> due = List.copyOf(changed);
-        due.forEach(changed::remove);
-        if (known == null || due.size() > ONE_BY_ONE) {
+    synchronized List<ClientPieces> get(List<String> clients) throws CatalogException {
+        Map<String, ClientPieces> known = countsByClient;
+        countsByClient = null; // stays null if a query fails
+        List<String> due = List.copyOf(staleClients);
+        due.forEach(staleClients::remove);
+        if (known == null || due.size() > MAX_SINGLE_RECOUNTS) {
             known = new HashMap<>();
             count(Optional.empty(), known);
         } else {
@@ -56,10 +56,10 @@ final class PieceCountCache {
                 count(Optional.of(client), known);
             }
         }
-        counted = known;
-        return only.isEmpty()
+        countsByClient = known;
+        return clients.isEmpty()
                 ? List.copyOf(known.values())
-                : only.stream().map(known::get).filter(Objects::nonNull).toList();
+                : clients.stream().map(known::get).filter(Objects::nonNull).toList();
     }
 
     private void count(Optional<String> client, Map<String, ClientPieces> into)

@@ -9,7 +9,7 @@ import java.io.IOException;
 @FunctionalInterface
 public interface PiecePresenceCheck {
     /** For a catalog whose storage is checked elsewhere. */
-    PiecePresenceCheck OPEN = header -> true;
+    PiecePresenceCheck ACCEPT_ALL = header -> true;
 
     /**
      * Whether the PIECE frame is durable here. Once true, it stays true until the piece is forgotten.

@@ -148,13 +148,15 @@ abstract class CatalogContractTest {
         for (int n = 0; n < sources.size(); n++) {
             CatalogPage page =
                     catalog.list(
-                            CatalogFilter.all().ofDataPiece(sources.get(n)), Optional.empty(), 10);
+                            CatalogFilter.all().withDataPiece(sources.get(n)),
+                            Optional.empty(),
+                            10);
             assertThat(ids(page.pieces())).containsExactly(piece(n));
             assertThat(page.pieces().getFirst().row().record().dataPiece())
                     .isEqualTo(sources.get(n));
         }
         catalog.record(FIRST, row(50, CLIENT, "/b", "main "));
-        assertThat(list(CatalogFilter.all().ofOrigin("main "))).containsExactly(piece(50));
+        assertThat(list(CatalogFilter.all().withOrigin("main "))).containsExactly(piece(50));
     }
 
     @Test
@@ -163,9 +165,9 @@ abstract class CatalogContractTest {
             catalog.record(FIRST, row(n, n % 2 == 0 ? CLIENT : OTHER_CLIENT, "/s" + n % 3, "main"));
         }
         assertThat(list(CatalogFilter.all())).containsExactly(pieces(6, 5, 4, 3, 2, 1));
-        assertThat(list(CatalogFilter.all().ofClient(CLIENT))).containsExactly(pieces(6, 4, 2));
-        assertThat(list(CatalogFilter.all().ofDataPiece("/s1"))).containsExactly(pieces(4, 1));
-        assertThat(list(CatalogFilter.all().ofClient(CLIENT).ofDataPiece("/s1")))
+        assertThat(list(CatalogFilter.all().withClient(CLIENT))).containsExactly(pieces(6, 4, 2));
+        assertThat(list(CatalogFilter.all().withDataPiece("/s1"))).containsExactly(pieces(4, 1));
+        assertThat(list(CatalogFilter.all().withClient(CLIENT).withDataPiece("/s1")))
                 .containsExactly(pieces(4));
         assertThat(
                         list(
@@ -258,7 +260,7 @@ abstract class CatalogContractTest {
                         1,
                         FIRST,
                         new CatalogChange.Forgotten(new Tombstone(piece(1), "expired", FIRST)));
-        catalog.apply(FIRST, ORIGIN, List.of(forgotten), PiecePresenceCheck.OPEN);
+        catalog.apply(FIRST, ORIGIN, List.of(forgotten), PiecePresenceCheck.ACCEPT_ALL);
         catalog.apply(FIRST, new UUID(9, 2), entries(1, 1), header -> false);
         assertThat(list(CatalogFilter.all())).isEmpty();
         assertThat(catalog.get(piece(1)).orElseThrow().forgotten()).isPresent();
@@ -334,7 +336,12 @@ abstract class CatalogContractTest {
                         () -> catalog.record(FIRST, row(2)),
                         () -> catalog.record(FIRST, row(1)),
                         () -> catalog.forget(FIRST, piece(1), "expired"),
-                        () -> catalog.apply(FIRST, ORIGIN, entries(1, 1), PiecePresenceCheck.OPEN),
+                        () ->
+                                catalog.apply(
+                                        FIRST,
+                                        ORIGIN,
+                                        entries(1, 1),
+                                        PiecePresenceCheck.ACCEPT_ALL),
                         () -> catalog.rebuildFrom(FIRST, Stream.of(row(3))));
         for (ThrowingWrite write : writes) {
             assertThatThrownBy(write::run)
@@ -374,7 +381,7 @@ abstract class CatalogContractTest {
 
     @Test
     void appliedRowsAreListedAndDoNotEnterTheOutbox() throws Exception {
-        assertThat(catalog.apply(FIRST, ORIGIN, entries(1, 3), PiecePresenceCheck.OPEN))
+        assertThat(catalog.apply(FIRST, ORIGIN, entries(1, 3), PiecePresenceCheck.ACCEPT_ALL))
                 .isEqualTo(3);
         assertThat(list(CatalogFilter.all())).containsExactly(pieces(3, 2, 1));
         assertThat(catalog.get(piece(2)).orElseThrow().row()).isEqualTo(row(2));
@@ -387,20 +394,21 @@ abstract class CatalogContractTest {
 
     @Test
     void repeatedAndOverlappingBatchesAreAppliedOnce() throws Exception {
-        catalog.apply(FIRST, ORIGIN, entries(1, 3), PiecePresenceCheck.OPEN);
-        assertThat(catalog.apply(FIRST, ORIGIN, entries(1, 3), PiecePresenceCheck.OPEN))
+        catalog.apply(FIRST, ORIGIN, entries(1, 3), PiecePresenceCheck.ACCEPT_ALL);
+        assertThat(catalog.apply(FIRST, ORIGIN, entries(1, 3), PiecePresenceCheck.ACCEPT_ALL))
                 .isEqualTo(3);
-        assertThat(catalog.apply(FIRST, ORIGIN, entries(2, 5), PiecePresenceCheck.OPEN))
+        assertThat(catalog.apply(FIRST, ORIGIN, entries(2, 5), PiecePresenceCheck.ACCEPT_ALL))
                 .isEqualTo(5);
-        assertThat(catalog.apply(FIRST, ORIGIN, List.of(), PiecePresenceCheck.OPEN)).isEqualTo(5);
+        assertThat(catalog.apply(FIRST, ORIGIN, List.of(), PiecePresenceCheck.ACCEPT_ALL))
+                .isEqualTo(5);
         assertThat(list(CatalogFilter.all())).containsExactly(pieces(5, 4, 3, 2, 1));
     }
 
     @Test
     void gapIsRefusedAndAppliesNothing() throws Exception {
-        catalog.apply(FIRST, ORIGIN, entries(1, 1), PiecePresenceCheck.OPEN);
-        assertThatThrownBy(
-                        () -> catalog.apply(FIRST, ORIGIN, entries(3, 4), PiecePresenceCheck.OPEN))
+        catalog.apply(FIRST, ORIGIN, entries(1, 1), PiecePresenceCheck.ACCEPT_ALL);
+        assertThatThrownBy(() ->
+                        catalog.apply(FIRST, ORIGIN, entries(3, 4), PiecePresenceCheck.ACCEPT_ALL))
                 .isInstanceOf(CatalogException.Refused.class)
                 .hasMessageContaining("starts at 3, applied is 1");
         assertThat(catalog.status().appliedSeq(ORIGIN)).isEqualTo(1);
@@ -412,7 +420,8 @@ abstract class CatalogContractTest {
         catalog.record(FIRST, row(1));
         List<OutboxEntry> own = catalog.readOutbox(0, 10);
         assertThatThrownBy(() ->
-                        catalog.apply(FIRST, catalog.incarnation(), own, PiecePresenceCheck.OPEN))
+                        catalog.apply(
+                                FIRST, catalog.incarnation(), own, PiecePresenceCheck.ACCEPT_ALL))
                 .isInstanceOf(CatalogException.Refused.class);
     }
 
@@ -429,7 +438,7 @@ abstract class CatalogContractTest {
                 .hasMessageContaining(piece(3).toString());
         assertThat(list(CatalogFilter.all())).containsExactly(pieces(2, 1));
         assertThat(catalog.status().appliedSeq(ORIGIN)).isEqualTo(2);
-        assertThat(catalog.apply(FIRST, ORIGIN, entries(1, 4), PiecePresenceCheck.OPEN))
+        assertThat(catalog.apply(FIRST, ORIGIN, entries(1, 4), PiecePresenceCheck.ACCEPT_ALL))
                 .isEqualTo(4);
         assertThat(list(CatalogFilter.all())).containsExactly(pieces(4, 3, 2, 1));
     }
@@ -448,7 +457,7 @@ abstract class CatalogContractTest {
     @Test
     void appliedContentThatDisagreesHoldsUpNoOther() throws Exception {
         catalog.record(FIRST, SampleRows.withOwner(row(2), "eve"));
-        assertThat(catalog.apply(FIRST, ORIGIN, entries(1, 3), PiecePresenceCheck.OPEN))
+        assertThat(catalog.apply(FIRST, ORIGIN, entries(1, 3), PiecePresenceCheck.ACCEPT_ALL))
                 .isEqualTo(3);
         assertThat(list(CatalogFilter.all())).containsExactly(pieces(3, 2, 1));
         assertThat(catalog.get(piece(2)).orElseThrow().row().record().owner()).isEqualTo("eve");
@@ -475,7 +484,7 @@ abstract class CatalogContractTest {
         assertThat(catalog.apply(FIRST, ORIGIN, entries(2, 2), gate)).isEqualTo(4);
         assertThat(catalog.status().aside()).hasSize(1);
 
-        assertThat(catalog.apply(FIRST, ORIGIN, entries(2, 2), PiecePresenceCheck.OPEN))
+        assertThat(catalog.apply(FIRST, ORIGIN, entries(2, 2), PiecePresenceCheck.ACCEPT_ALL))
                 .isEqualTo(4);
         assertThat(catalog.status().aside()).isEmpty();
         assertThat(list(CatalogFilter.all())).containsExactly(pieces(4, 3, 2, 1));
@@ -491,8 +500,8 @@ abstract class CatalogContractTest {
         ship(first, catalog);
         ship(second, catalog);
         assertThat(list(CatalogFilter.all())).containsExactly(pieces(3, 2, 1));
-        assertThat(list(CatalogFilter.all().ofOrigin("one"))).containsExactly(pieces(3, 1));
-        assertThat(list(CatalogFilter.all().ofOrigin("two"))).containsExactly(pieces(2));
+        assertThat(list(CatalogFilter.all().withOrigin("one"))).containsExactly(pieces(3, 1));
+        assertThat(list(CatalogFilter.all().withOrigin("two"))).containsExactly(pieces(2));
         assertThat(catalog.status().applied()).hasSize(2);
     }
 
@@ -519,7 +528,7 @@ abstract class CatalogContractTest {
     @ParameterizedTest
     @ValueSource(strings = {"locked", "written", "committed"})
     void processKilledWhileApplyingIsReplayedSafely(String step) throws Exception {
-        catalog.apply(FIRST, ORIGIN, entries(1, 2), PiecePresenceCheck.OPEN);
+        catalog.apply(FIRST, ORIGIN, entries(1, 2), PiecePresenceCheck.ACCEPT_ALL);
         catalog.close();
         KilledWriter.run(config(0), step, 2, 5);
         catalog = CatalogDatabase.open(config(0));
@@ -531,7 +540,7 @@ abstract class CatalogContractTest {
         }
         // Rows and cursor agree, whatever the moment.
         assertThat(list(CatalogFilter.all())).hasSize((int) applied);
-        assertThat(catalog.apply(FIRST, ORIGIN, entries(1, 6), PiecePresenceCheck.OPEN))
+        assertThat(catalog.apply(FIRST, ORIGIN, entries(1, 6), PiecePresenceCheck.ACCEPT_ALL))
                 .isEqualTo(6);
         assertThat(list(CatalogFilter.all())).containsExactly(pieces(6, 5, 4, 3, 2, 1));
         assertThat(catalog.record(FIRST, row(10))).isEqualTo(1);
@@ -583,7 +592,7 @@ abstract class CatalogContractTest {
         lost.forget(FIRST, piece(2), "expired");
         ship(lost, dr);
         dr.record(SECOND, row(3));
-        assertThat(catalog.status().follows(dr.status())).as("never heard of it").isFalse();
+        assertThat(catalog.status().canFollow(dr.status())).as("never heard of it").isFalse();
 
         // What came from the lost database is in no outbox any more.
         CatalogStatus source = dr.status();
@@ -594,10 +603,12 @@ abstract class CatalogContractTest {
         UUID origin = dr.incarnation();
         PiecePresenceCheck twoOnly = header -> header.equals(row(2).header());
         assertThat(catalog.copy(SECOND, origin, listed, upTo, twoOnly)).isEqualTo(2);
-        assertThat(catalog.status().follows(source)).as("not all of it is here").isFalse();
-        assertThat(catalog.copy(SECOND, origin, listed, upTo, PiecePresenceCheck.OPEN)).isZero();
-        assertThat(catalog.copy(SECOND, origin, listed, upTo, PiecePresenceCheck.OPEN)).isZero();
-        assertThat(catalog.status().follows(dr.status())).isTrue();
+        assertThat(catalog.status().canFollow(source)).as("not all of it is here").isFalse();
+        assertThat(catalog.copy(SECOND, origin, listed, upTo, PiecePresenceCheck.ACCEPT_ALL))
+                .isZero();
+        assertThat(catalog.copy(SECOND, origin, listed, upTo, PiecePresenceCheck.ACCEPT_ALL))
+                .isZero();
+        assertThat(catalog.status().canFollow(dr.status())).isTrue();
         ship(dr, catalog);
         assertThat(list(CatalogFilter.all())).containsExactly(pieces(4, 3, 1));
         assertThat(catalog.get(piece(2)).orElseThrow().forgotten()).isPresent();
@@ -613,7 +624,7 @@ abstract class CatalogContractTest {
                         new CatalogPiece(other, Optional.empty()),
                         new CatalogPiece(row(2), Optional.empty()));
         for (int i = 0; i < 2; i++) {
-            catalog.copy(SECOND, ORIGIN, listed, OptionalLong.of(7), PiecePresenceCheck.OPEN);
+            catalog.copy(SECOND, ORIGIN, listed, OptionalLong.of(7), PiecePresenceCheck.ACCEPT_ALL);
             assertThat(catalog.status().aside())
                     .singleElement()
                     .matches(a -> a.piece().equals(piece(1)) && a.seq() < 0);
@@ -645,7 +656,7 @@ abstract class CatalogContractTest {
         assertThatThrownBy(() -> catalog.readOutbox(4, 10))
                 .isInstanceOf(CatalogException.Refused.class)
                 .hasMessageContaining("begins at 6");
-        assertThat(other(1).status().follows(status)).isFalse();
+        assertThat(other(1).status().canFollow(status)).isFalse();
         assertThat(catalog.sweep(SECOND, List.of(), 100, Optional.empty())).isNotEmpty();
         assertThat(catalog.status().firstSeq()).isEqualTo(7);
         assertThat(catalog.record(SECOND, row(5))).as("numbers are never used again").isEqualTo(7);
@@ -667,7 +678,10 @@ abstract class CatalogContractTest {
     private static void ship(CatalogDatabase from, CatalogDatabase to) throws Exception {
         long applied = to.status().appliedSeq(from.incarnation());
         to.apply(
-                SECOND, from.incarnation(), from.readOutbox(applied, 100), PiecePresenceCheck.OPEN);
+                SECOND,
+                from.incarnation(),
+                from.readOutbox(applied, 100),
+                PiecePresenceCheck.ACCEPT_ALL);
     }
 
     private List<UUID> list(CatalogFilter filter) throws Exception {
@@ -691,7 +705,8 @@ abstract class CatalogContractTest {
     }
 
     private static ReadHistoryRequest.Builder today() {
-        return ReadHistoryRequest.newBuilder().setDay(BackupHistoryStore.day(SampleRows.START));
+        return ReadHistoryRequest.newBuilder()
+                .setDay(BackupHistoryStore.epochDay(SampleRows.START));
     }
 
     @Test

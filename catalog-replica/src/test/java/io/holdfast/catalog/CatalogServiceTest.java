@@ -62,7 +62,7 @@ final class CatalogServiceTest {
                                 Duration.ofDays(2),
                                 InstantSource.system(),
                                 new SecureRandom())
-                        .createIssuing("local", Duration.ofDays(1));
+                        .createMemberIssuer("local", Duration.ofDays(1));
     }
 
     @BeforeEach
@@ -137,7 +137,7 @@ final class CatalogServiceTest {
         assertThat(node.forget(piece(1), "expired")).isEqualTo(3);
         Tombstone tombstone = new Tombstone(piece(1), "expired", FIRST);
         assertThat(node.get(piece(1))).contains(new CatalogPiece(row(1), Optional.of(tombstone)));
-        assertThat(node.listAll(CatalogFilter.all().ofClient(SampleRows.CLIENT)))
+        assertThat(node.listAll(CatalogFilter.all().withClient(SampleRows.CLIENT)))
                 .containsExactly(new CatalogPiece(row(2), Optional.empty()));
         assertThat(node.listAll(CatalogFilter.all().withForgotten()))
                 .containsExactly(
@@ -222,7 +222,7 @@ final class CatalogServiceTest {
                 .isInstanceOfSatisfying(
                         RemoteException.Refused.class,
                         e -> {
-                            assertThat(e.stale()).isTrue();
+                            assertThat(e.isStaleEpoch()).isTrue();
                             assertThat(e.maxEpoch()).contains(SECOND);
                         });
         // The same database behind a process that knows nothing yet.
@@ -276,7 +276,7 @@ final class CatalogServiceTest {
         }
         assertThat(node.list(CatalogFilter.all(), Optional.empty(), 100).pieces()).hasSize(3);
         assertThat(node.listAll(CatalogFilter.all())).hasSize(5);
-        assertThat(node.newest(CatalogFilter.all(), 4)).hasSize(4);
+        assertThat(node.listNewest(CatalogFilter.all(), 4)).hasSize(4);
         assertThat(node.readOutbox(0, 100).entries()).hasSize(3);
         assertThat(node.readOutbox(3, 100).entries()).hasSize(2);
     }

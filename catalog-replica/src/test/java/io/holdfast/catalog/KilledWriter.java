@@ -57,7 +57,7 @@ final class KilledWriter {
                 SampleRows.FIRST,
                 SampleRows.ORIGIN,
                 SampleRows.entries(Integer.parseInt(args[3]) + 1, Integer.parseInt(args[4])),
-                PiecePresenceCheck.OPEN);
+                PiecePresenceCheck.ACCEPT_ALL);
         System.out.println("step " + fatal + " was not reached");
     }
 }

@@ -461,7 +461,7 @@ class LayeringTest {
                 .should(
                         askForAStorageOnlyIn(
                                 Set.of(
-                                        "io.holdfast.agent.service.JobTaskFactory#client",
+                                        "io.holdfast.agent.service.JobTaskFactory#storageClient",
                                         "io.holdfast.agent.service.RehearsalService$Sample#run")))
                 .because("these run an order, and dial the storage that it names")
                 .check(product);
@@ -474,7 +474,7 @@ class LayeringTest {
                 for (JavaCodeUnit unit : item.getCodeUnits()) {
                     for (JavaCall<?> call : unit.getCallsFromSelf()) {
                         String owner = call.getTargetOwner().getName();
-                        if (call.getTarget().getName().equals("storage")
+                        if (call.getTarget().getName().equals("storageChannels")
                                 && owner.endsWith("Service$Options")
                                 && !orders.contains(item.getName() + "#" + unit.getName())) {
                             events.add(SimpleConditionEvent.violated(item, call.getDescription()));

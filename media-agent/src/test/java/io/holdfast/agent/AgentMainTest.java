@@ -41,7 +41,7 @@ class AgentMainTest {
                         Duration.ofDays(10),
                         InstantSource.system(),
                         new SecureRandom());
-        root.createIssuing("local", Duration.ofDays(9))
+        root.createMemberIssuer("local", Duration.ofDays(9))
                 .enrol("agent", client.toString(), Duration.ofDays(5), List.of())
                 .save(dir.resolve("identity"));
         ClientKeysFile.save(TestKeys.of(client), dir.resolve("identity"));

@@ -19,12 +19,12 @@ import java.util.stream.Stream;
 public final class AddressMap {
     private final List<ReplicationResource> rows;
     private final List<ClientAddress> clients;
-    private final Set<Endpoint> atNeitherSite;
-    private final Map<Endpoint, ReplicationResource> rowAt = new HashMap<>();
-    private final Map<String, List<ReplicationResource>> rowsOfHost = new HashMap<>();
-    private final Map<Endpoint, ClientAddress> clientAt = new HashMap<>();
-    private final Map<String, List<ClientAddress>> clientsOfHost = new HashMap<>();
-    private final Set<Endpoint> remotes = new HashSet<>();
+    private final Set<Endpoint> siteIndependent;
+    private final Map<Endpoint, ReplicationResource> rowsByEndpoint = new HashMap<>();
+    private final Map<String, List<ReplicationResource>> rowsByHost = new HashMap<>();
+    private final Map<Endpoint, ClientAddress> clientsByEndpoint = new HashMap<>();
+    private final Map<String, List<ClientAddress>> clientsByHost = new HashMap<>();
+    private final Set<Endpoint> remoteEndpoints = new HashSet<>();
     private final Set<String> remoteHosts = new HashSet<>();
 
     /**
@@ -39,26 +39,26 @@ public final class AddressMap {
     private AddressMap(
             List<ReplicationResource> rows,
             List<ClientAddress> clients,
-            Set<Endpoint> atNeitherSite) {
-        this.atNeitherSite = atNeitherSite;
+            Set<Endpoint> siteIndependent) {
+        this.siteIndependent = siteIndependent;
         this.rows = List.copyOf(rows);
         this.clients = List.copyOf(clients);
         for (ReplicationResource row : this.rows) {
-            rowAt.putIfAbsent(row.local(), row);
-            rowsOfHost.computeIfAbsent(row.local().host(), _ -> new ArrayList<>()).add(row);
-            remote(row.remote());
+            rowsByEndpoint.putIfAbsent(row.local(), row);
+            rowsByHost.computeIfAbsent(row.local().host(), _ -> new ArrayList<>()).add(row);
+            addRemote(row.remote());
         }
         for (ClientAddress client : this.clients) {
-            clientAt.putIfAbsent(client.local(), client);
-            clientsOfHost
+            clientsByEndpoint.putIfAbsent(client.local(), client);
+            clientsByHost
                     .computeIfAbsent(client.local().host(), _ -> new ArrayList<>())
                     .add(client);
-            client.dr().ifPresent(this::remote);
+            client.dr().ifPresent(this::addRemote);
         }
     }
 
-    private void remote(Endpoint endpoint) {
-        remotes.add(endpoint);
+    private void addRemote(Endpoint endpoint) {
+        remoteEndpoints.add(endpoint);
         remoteHosts.add(endpoint.host());
     }
 
@@ -106,40 +106,41 @@ public final class AddressMap {
                         clients.stream()
                                 .filter(client -> client.dr().isPresent())
                                 .map(ClientAddress::local))
-                .filter(this::leadsTo)
+                .filter(this::isMappingTarget)
                 .distinct()
                 .toList();
     }
 
     /** The row whose local endpoint is exactly this one. */
     Optional<ReplicationResource> rowAt(Endpoint local) {
-        return Optional.ofNullable(rowAt.get(local));
+        return Optional.ofNullable(rowsByEndpoint.get(local));
     }
 
     /** The rows of a local host, whatever their ports. */
     List<ReplicationResource> rowsOf(String host) {
-        return rowsOfHost.getOrDefault(host, List.of());
+        return rowsByHost.getOrDefault(host, List.of());
     }
 
     /** The client whose local address is exactly this one. */
     public Optional<ClientAddress> clientAt(Endpoint local) {
-        return Optional.ofNullable(clientAt.get(local));
+        return Optional.ofNullable(clientsByEndpoint.get(local));
     }
 
     /** Whether the address belongs to a device that both sites dial without rewriting. */
     boolean isAtNeitherSite(Endpoint address) {
-        return atNeitherSite.contains(address);
+        return siteIndependent.contains(address);
     }
 
     /** The clients of a local host, whatever their ports. */
     List<ClientAddress> clientsOf(String host) {
-        return clientsOfHost.getOrDefault(host, List.of());
+        return clientsByHost.getOrDefault(host, List.of());
     }
 
     /** Whether a row or client maps to this endpoint. If either side has no port, only the hosts are compared. */
-    boolean leadsTo(Endpoint endpoint) {
+    boolean isMappingTarget(Endpoint endpoint) {
         return endpoint.port().isEmpty()
                 ? remoteHosts.contains(endpoint.host())
-                : remotes.contains(endpoint) || remotes.contains(endpoint.withoutPort());
+                : remoteEndpoints.contains(endpoint)
+                        || remoteEndpoints.contains(endpoint.withoutPort());
     }
 }

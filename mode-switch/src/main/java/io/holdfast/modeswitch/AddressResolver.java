@@ -37,12 +37,12 @@ import java.util.TreeSet;
  */
 public final class AddressResolver {
     private final EndpointSiteMap placement;
-    private final AddressMap table;
+    private final AddressMap addressMap;
     private final List<AddressResolution.Rewrite> rewrites = new ArrayList<>();
 
-    private AddressResolver(EndpointSiteMap placement, AddressMap table) {
+    private AddressResolver(EndpointSiteMap placement, AddressMap addressMap) {
         this.placement = placement;
-        this.table = table;
+        this.addressMap = addressMap;
     }
 
     /** The endpoint to which an address maps, and the rule that mapped it. */
@@ -66,15 +66,15 @@ public final class AddressResolver {
      *     that has no mapping; then nothing must be dialled
      */
     public static AddressResolution resolve(
-            Identifier identifier, EndpointSiteMap placement, AddressMap table) {
-        return new AddressResolver(placement, table).resolve(identifier);
+            Identifier identifier, EndpointSiteMap placement, AddressMap addressMap) {
+        return new AddressResolver(placement, addressMap).resolve(identifier);
     }
 
     /** Resolves an endpoint like the head of an identifier; empty if it has no mapping. */
-    public static Optional<Endpoint> endpoint(
-            Endpoint logical, EndpointSiteMap placement, AddressMap table) {
+    public static Optional<Endpoint> resolveEndpoint(
+            Endpoint logical, EndpointSiteMap placement, AddressMap addressMap) {
         try {
-            return Optional.of(new AddressResolver(placement, table).head(logical));
+            return Optional.of(new AddressResolver(placement, addressMap).resolveHead(logical));
         } catch (Unmapped _) {
             return Optional.empty();
         }
@@ -82,10 +82,10 @@ public final class AddressResolver {
 
     private AddressResolution resolve(Identifier identifier) {
         try {
-            Endpoint head = head(identifier.endpoint());
+            Endpoint head = resolveHead(identifier.endpoint());
             List<Param> params = new ArrayList<>();
             for (Param param : identifier.params()) {
-                params.add(param(param, params.size() + 1));
+                params.add(resolveParam(param, params.size() + 1));
             }
             return new AddressResolution.Resolved(
                     new Identifier(head, identifier.method(), params, identifier.location()),
@@ -99,33 +99,35 @@ public final class AddressResolver {
         }
     }
 
-    private Endpoint head(Endpoint logical) throws Unmapped {
-        if (placement.of(logical) == Site.LOCAL) {
+    private Endpoint resolveHead(Endpoint logical) throws Unmapped {
+        if (placement.siteOf(logical) == Site.LOCAL) {
             return logical;
         }
-        Optional<AddressMap.ClientAddress> client = table.clientAt(logical);
+        Optional<AddressMap.ClientAddress> client = addressMap.clientAt(logical);
         Optional<Target> target =
                 client.flatMap(c -> c.dr().map(dr -> new Target(dr, "client " + c.name())))
-                        .or(() -> row(logical));
-        if (target.isEmpty() && (table.leadsTo(logical) || table.isAtNeitherSite(logical))) {
+                        .or(() -> targetByRow(logical));
+        if (target.isEmpty()
+                && (addressMap.isMappingTarget(logical) || addressMap.isAtNeitherSite(logical))) {
             return logical;
         }
         if (target.isEmpty()) {
             throw unmapped(logical, client.map(AddressMap.ClientAddress::name));
         }
-        return note("head", logical.toString(), target.get());
+        return recordRewrite("head", logical.toString(), target.get());
     }
 
-    private Param param(Param param, int position) throws Unmapped {
+    private Param resolveParam(Param param, int position) throws Unmapped {
         return switch (param) {
             case Param.KeyValue(String key, String value) when key.equals("IP") ->
-                    new Param.KeyValue(key, address("IP:", requireAddress(value), value));
+                    new Param.KeyValue(key, resolveAddress("IP:", requireAddress(value), value));
             case Param.KeyValue other -> other;
             case Param.Positional(String value) -> {
-                Optional<Endpoint> address = bareAddress(value);
+                Optional<Endpoint> address = parseBareAddress(value);
                 yield address.isEmpty()
                         ? param
-                        : new Param.Positional(address("param " + position, address.get(), value));
+                        : new Param.Positional(
+                                resolveAddress("param " + position, address.get(), value));
             }
         };
     }
@@ -144,39 +146,39 @@ public final class AddressResolver {
         }
     }
 
-    private Optional<Endpoint> bareAddress(String value) {
+    private Optional<Endpoint> parseBareAddress(String value) {
         Optional<Endpoint> address = Endpoint.ofAddress(value);
         if (address.isPresent() || value.indexOf('.') < 0) {
             return address;
         }
         try {
             Endpoint named = Endpoint.parse(value);
-            return isKnown(named.host()) ? Optional.of(named) : Optional.empty();
+            return isKnownHost(named.host()) ? Optional.of(named) : Optional.empty();
         } catch (FormatException notAnAddress) {
             return Optional.empty();
         }
     }
 
-    private boolean isKnown(String host) {
-        return !table.rowsOf(host).isEmpty() || !table.clientsOf(host).isEmpty();
+    private boolean isKnownHost(String host) {
+        return !addressMap.rowsOf(host).isEmpty() || !addressMap.clientsOf(host).isEmpty();
     }
 
-    private String address(String place, Endpoint logical, String text) throws Unmapped {
-        if (placement.of(logical) == Site.LOCAL) {
+    private String resolveAddress(String place, Endpoint logical, String text) throws Unmapped {
+        if (placement.siteOf(logical) == Site.LOCAL) {
             return text;
         }
-        Optional<Target> target = row(logical);
-        if (target.isEmpty() && table.leadsTo(logical)) {
+        Optional<Target> target = targetByRow(logical);
+        if (target.isEmpty() && addressMap.isMappingTarget(logical)) {
             return text;
         }
-        target = target.or(() -> hostRow(logical)).or(() -> client(logical));
+        target = target.or(() -> targetByHost(logical)).or(() -> targetByClient(logical));
         if (target.isEmpty()) {
             throw unmapped(logical, Optional.empty());
         }
-        return note(place, text, target.get()).toString();
+        return recordRewrite(place, text, target.get()).toString();
     }
 
-    private Endpoint note(String place, String from, Target target) {
+    private Endpoint recordRewrite(String place, String from, Target target) {
         rewrites.add(
                 new AddressResolution.Rewrite(
                         place, from, target.endpoint().toString(), target.rule()));
@@ -184,26 +186,29 @@ public final class AddressResolver {
     }
 
     /** The row with this host and port, else the row with this host alone, keeping the port. */
-    private Optional<Target> row(Endpoint logical) {
-        return table.rowAt(logical)
-                .or(() -> table.rowAt(logical.withoutPort()))
-                .map(row -> new Target(keepPort(row.remote(), logical.port()), rule(row)));
+    private Optional<Target> targetByRow(Endpoint logical) {
+        return addressMap
+                .rowAt(logical)
+                .or(() -> addressMap.rowAt(logical.withoutPort()))
+                .map(row -> new Target(keepPort(row.remote(), logical.port()), describeRule(row)));
     }
 
     /** For an address without a port: the one host to which all rows of its host lead. */
-    private Optional<Target> hostRow(Endpoint logical) {
-        List<ReplicationResource> rows = table.rowsOf(logical.host());
+    private Optional<Target> targetByHost(Endpoint logical) {
+        List<ReplicationResource> rows = addressMap.rowsOf(logical.host());
         boolean one = rows.stream().map(row -> row.remote().host()).distinct().count() == 1;
         return logical.port().isEmpty() && one
                 ? Optional.of(
-                        new Target(rows.getFirst().remote().withoutPort(), rule(rows.getFirst())))
+                        new Target(
+                                rows.getFirst().remote().withoutPort(),
+                                describeRule(rows.getFirst())))
                 : Optional.empty();
     }
 
     /** The client at this address, or the one DR host that all clients of this host share. */
-    private Optional<Target> client(Endpoint logical) {
+    private Optional<Target> targetByClient(Endpoint logical) {
         List<AddressMap.ClientAddress> clients =
-                table.clientsOf(logical.host()).stream()
+                addressMap.clientsOf(logical.host()).stream()
                         .filter(c -> logical.port().isEmpty() || c.local().equals(logical))
                         .filter(c -> c.dr().isPresent())
                         .toList();
@@ -226,7 +231,7 @@ public final class AddressResolver {
     }
 
     /** Describes a row, for the rule of an {@link AddressResolution.Rewrite}. */
-    public static String rule(ReplicationResource row) {
+    public static String describeRule(ReplicationResource row) {
         return "replication " + row.local() + " -> " + row.remote();
     }
 

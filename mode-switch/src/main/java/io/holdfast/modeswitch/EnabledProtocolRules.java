@@ -5,15 +5,15 @@ import java.util.EnumSet;
 import java.util.Set;
 
 /** The enabled rules of the protocol; only tests disable one. */
-record EnabledProtocolRules(Set<ProtocolRule> removed) {
+record EnabledProtocolRules(Set<ProtocolRule> disabled) {
     static final EnabledProtocolRules ALL =
             new EnabledProtocolRules(EnumSet.noneOf(ProtocolRule.class));
 
     EnabledProtocolRules {
-        removed = Collections.unmodifiableSet(removed);
+        disabled = Collections.unmodifiableSet(disabled);
     }
 
-    boolean has(ProtocolRule rule) {
-        return removed.isEmpty() || !removed.contains(rule);
+    boolean isEnabled(ProtocolRule rule) {
+        return disabled.isEmpty() || !disabled.contains(rule);
     }
 }

@@ -23,12 +23,12 @@ public record EndpointSiteMap(Site active, Map<Endpoint, Site> overrides) {
     }
 
     /** Returns a map in which one site serves all endpoints. */
-    public static EndpointSiteMap at(Site active) {
+    public static EndpointSiteMap allAt(Site active) {
         return new EndpointSiteMap(active, Map.of());
     }
 
     /** The site that serves a local endpoint. */
-    public Site of(Endpoint endpoint) {
+    public Site siteOf(Endpoint endpoint) {
         if (overrides.isEmpty()) {
             return active;
         }

@@ -12,7 +12,7 @@ public enum EpochChangeKind {
     AUTOMATIC;
 
     /** Whether the previously active site is left behind, with any data that only it has. */
-    public boolean losesASite() {
+    public boolean isFailover() {
         return this == FORCED || this == AUTOMATIC;
     }
 }

@@ -21,12 +21,12 @@ public record FailoverProfile(
         boolean autoFailover,
         Requires requires) {
     /** The default silence after which the other site counts as lost. */
-    public static final long DOWN_MILLIS = 15_000;
+    public static final long DEFAULT_DOWN_MILLIS = 15_000;
 
     /** With the default drift, a takeover waits 10 s. */
-    public static final long LEASE_MILLIS = 8_000;
+    public static final long DEFAULT_LEASE_MILLIS = 8_000;
 
-    public static final long DRIFT_MILLIS = 2_000;
+    public static final long DEFAULT_DRIFT_MILLIS = 2_000;
 
     /** Two sites, or two sites and a witness. */
     public enum Kind {
@@ -84,22 +84,28 @@ public record FailoverProfile(
     }
 
     /** Returns the profile for two sites without a witness. */
-    public static FailoverProfile p2() {
+    public static FailoverProfile twoSites() {
         return new FailoverProfile(Kind.P2, "", 0, 0, 0, false, Requires.METADATA);
     }
 
     /** Returns the profile for two sites and a witness, with default timeouts and automatic failover. */
-    public static FailoverProfile p3(String witness) {
+    public static FailoverProfile withWitness(String witness) {
         return new FailoverProfile(
-                Kind.P3, witness, DOWN_MILLIS, LEASE_MILLIS, DRIFT_MILLIS, true, Requires.METADATA);
+                Kind.P3,
+                witness,
+                DEFAULT_DOWN_MILLIS,
+                DEFAULT_LEASE_MILLIS,
+                DEFAULT_DRIFT_MILLIS,
+                true,
+                Requires.METADATA);
     }
 
-    public FailoverProfile auto(boolean on, Requires condition) {
+    public FailoverProfile withAutoFailover(boolean on, Requires condition) {
         return new FailoverProfile(
                 kind, witness, downMillis, leaseMillis, driftMillis, on, condition);
     }
 
-    public boolean isP3() {
+    public boolean hasWitness() {
         return kind == Kind.P3;
     }
 

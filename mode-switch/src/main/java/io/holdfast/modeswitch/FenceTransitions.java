@@ -15,21 +15,21 @@ final class FenceTransitions {
      * @param source the reporting member. If it is of this site, its promise may be for this site's switchover; the lineage
      *     then stays open, because its log decides which site continues
      */
-    static void higher(SiteStateBuilder d, Epoch other, String by) {
-        d.seen = SiteStateBuilder.max(d.seen, other);
+    static void onHigherEpoch(SiteStateBuilder state, Epoch other, String source) {
+        state.highestSeen = SiteStateBuilder.max(state.highestSeen, other);
         Epoch own =
-                d.attempt.isEmpty()
-                        ? d.promise
-                        : SiteStateBuilder.max(d.attempt.get().epoch(), d.promise);
+                state.attempt.isEmpty()
+                        ? state.promise
+                        : SiteStateBuilder.max(state.attempt.get().epoch(), state.promise);
         boolean involved =
-                switch (d.role) {
+                switch (state.role) {
                     case AWAIT_CONFIRM, ACTIVE, DRAINING, SEALING, PROMOTING -> true;
                     case BOOT, STANDBY, FENCED, RECONCILING, WITNESS -> false;
                 };
-        if (involved && other.compareTo(own) > 0 && d.rules.has(ProtocolRule.FENCE)) {
-            fence(d, other);
-            if (!d.group.stretched() && !d.config.ownMembers().contains(by)) {
-                d.effects.add(new SiteEffect.CloseLineage(other));
+        if (involved && other.compareTo(own) > 0 && state.rules.isEnabled(ProtocolRule.FENCE)) {
+            fence(state, other);
+            if (!state.group.stretched() && !state.config.ownMembers().contains(source)) {
+                state.effects.add(new SiteEffect.CloseLineage(other));
             }
         }
     }
@@ -38,96 +38,96 @@ final class FenceTransitions {
      * Fences a formerly active member that starts with the other site's epoch already promised (T4). Its log stays open, since
      * the other site may need a switchover's EpochChange from it.
      */
-    static void overtaken(SiteStateBuilder d) {
-        fence(d, d.promise);
+    static void fenceAtStartup(SiteStateBuilder state) {
+        fence(state, state.promise);
     }
 
     /** Stops all services. In a stretched lineage Raft keeps running, since the higher epoch may be in its log. */
-    private static void fence(SiteStateBuilder d, Epoch other) {
-        d.stopServices();
-        d.raisePromise(other, "");
-        if (!d.group.stretched()) {
-            d.closeGate(other);
+    private static void fence(SiteStateBuilder state, Epoch other) {
+        state.stopServices();
+        state.raisePromise(other, "");
+        if (!state.group.stretched()) {
+            state.closeAckGate(other);
         }
-        d.attempt = Optional.empty();
-        d.confirmations = Set.of();
-        d.settle(SiteRole.FENCED, SiteRole.FENCED);
+        state.attempt = Optional.empty();
+        state.confirmations = Set.of();
+        state.becomeAndPersist(SiteRole.FENCED, SiteRole.FENCED);
     }
 
     /** Starts reconciling (T10), because a site is active in a lineage that this member does not have. */
-    static void reconcile(SiteStateBuilder d, Epoch active, Epoch lineage) {
-        d.seen = SiteStateBuilder.max(d.seen, active);
-        if (d.role == SiteRole.RECONCILING) {
-            if (!active.equals(d.promise)) {
-                d.raisePromise(active, "");
+    static void reconcile(SiteStateBuilder state, Epoch active, Epoch lineage) {
+        state.highestSeen = SiteStateBuilder.max(state.highestSeen, active);
+        if (state.role == SiteRole.RECONCILING) {
+            if (!active.equals(state.promise)) {
+                state.raisePromise(active, "");
                 // The lineage that it was about to join may be open here, with divergent entries.
-                d.effects.add(new SiteEffect.CloseLineage(lineage));
-                leave(d, lineage);
-                archive(d, active);
+                state.effects.add(new SiteEffect.CloseLineage(lineage));
+                switchLineage(state, lineage);
+                archive(state, active);
             }
             return;
         }
-        if (d.role == SiteRole.FENCED) {
-            d.raisePromise(active, "");
+        if (state.role == SiteRole.FENCED) {
+            state.raisePromise(active, "");
         } else {
-            fence(d, active);
+            fence(state, active);
         }
-        if (d.group.stretched()) {
-            d.closeGate(lineage);
+        if (state.group.stretched()) {
+            state.closeAckGate(lineage);
         }
-        d.effects.add(new SiteEffect.CloseLineage(lineage));
-        leave(d, lineage);
-        d.become(SiteRole.RECONCILING);
-        archive(d, active);
+        state.effects.add(new SiteEffect.CloseLineage(lineage));
+        switchLineage(state, lineage);
+        state.become(SiteRole.RECONCILING);
+        archive(state, active);
     }
 
     /** Switches to another lineage, which is persisted on joining. Until then the member has no Raft group. */
-    private static void leave(SiteStateBuilder d, Epoch lineage) {
-        d.lineage = lineage;
-        if (d.config.profile().isP3()) {
+    private static void switchLineage(SiteStateBuilder state, Epoch lineage) {
+        state.lineage = lineage;
+        if (state.config.profile().hasWitness()) {
             // A GroupShape event will report the shape of the new group.
-            d.group = d.group.shaped(false, 0).led(0, "");
+            state.group = state.group.withShape(false, 0).withLeader(0, "");
         }
     }
 
-    private static void archive(SiteStateBuilder d, Epoch active) {
-        if (d.rules.has(ProtocolRule.ARCHIVE_DIVERGENT)) {
-            d.effects.add(new SiteEffect.BeginReconcile(active));
+    private static void archive(SiteStateBuilder state, Epoch active) {
+        if (state.rules.isEnabled(ProtocolRule.ARCHIVE_DIVERGENT)) {
+            state.effects.add(new SiteEffect.BeginReconcile(active));
         } else {
-            join(d, active);
+            join(state, active);
         }
     }
 
-    static void reconcileDone(SiteStateBuilder d, SiteEvent.ReconcileDone e) {
-        if (d.role != SiteRole.RECONCILING) {
-            d.ignore(e);
-        } else if (e.epoch().compareTo(d.promise) < 0) {
-            d.ignore(e);
-            d.become(SiteRole.FENCED);
+    static void onReconcileDone(SiteStateBuilder state, SiteEvent.ReconcileDone event) {
+        if (state.role != SiteRole.RECONCILING) {
+            state.ignore(event);
+        } else if (event.epoch().compareTo(state.promise) < 0) {
+            state.ignore(event);
+            state.become(SiteRole.FENCED);
         } else {
-            join(d, e.epoch());
+            join(state, event.epoch());
         }
     }
 
-    private static void join(SiteStateBuilder d, Epoch active) {
-        d.raisePromise(active, "");
-        d.epoch = active;
-        d.effects.add(new SiteEffect.JoinLineage(active, d.lineage));
-        if (d.config.profile().isP3() || !d.lineage.equals(active)) {
+    private static void join(SiteStateBuilder state, Epoch active) {
+        state.raisePromise(active, "");
+        state.epoch = active;
+        state.effects.add(new SiteEffect.JoinLineage(active, state.lineage));
+        if (state.config.profile().hasWitness() || !state.lineage.equals(active)) {
             // The lineage may have been opened below the promise: no EpochApplied will say so.
-            d.effects.add(new SiteEffect.OpenAckGate(d.lineage));
+            state.effects.add(new SiteEffect.OpenAckGate(state.lineage));
         }
-        if (d.config.site() == Site.WITNESS) {
-            d.settle(SiteRole.WITNESS, SiteRole.WITNESS);
-        } else if (active.site() == d.config.site()) {
-            d.settle(SiteRole.ACTIVE, SiteRole.ACTIVE);
-            d.startServices();
+        if (state.config.site() == Site.WITNESS) {
+            state.becomeAndPersist(SiteRole.WITNESS, SiteRole.WITNESS);
+        } else if (active.site() == state.config.site()) {
+            state.becomeAndPersist(SiteRole.ACTIVE, SiteRole.ACTIVE);
+            state.startServices();
         } else {
-            d.settle(SiteRole.STANDBY, SiteRole.STANDBY);
+            state.becomeAndPersist(SiteRole.STANDBY, SiteRole.STANDBY);
         }
-        if (d.group.leading() && active.site() != d.config.site()) {
+        if (state.group.isLeading() && active.site() != state.config.site()) {
             // Elected while catching up: only this member can hand leadership to the active site.
-            d.effects.add(new SiteEffect.PreferSite(active.site()));
+            state.effects.add(new SiteEffect.PreferSite(active.site()));
         }
     }
 }

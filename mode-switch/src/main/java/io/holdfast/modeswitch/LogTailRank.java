@@ -21,14 +21,17 @@ import java.util.function.Function;
  * @param index of its last entry
  */
 public record LogTailRank(Epoch lineage, Epoch known, long term, long index) {
-    private static final Comparator<LogTailRank> IN_A_LINEAGE =
+    private static final Comparator<LogTailRank> BY_TERM_AND_INDEX =
             Comparator.comparingLong(LogTailRank::term).thenComparingLong(LogTailRank::index);
 
     /** Returns the tail from which a promotion continues; empty if there is none. */
-    public static <T> Optional<T> newest(Collection<T> tails, Function<T, LogTailRank> key) {
+    public static <T> Optional<T> newest(Collection<T> tails, Function<T, LogTailRank> rankOf) {
         Map<Epoch, Epoch> known = new HashMap<>();
         for (T tail : tails) {
-            known.merge(key.apply(tail).lineage(), key.apply(tail).known(), SiteStateBuilder::max);
+            known.merge(
+                    rankOf.apply(tail).lineage(),
+                    rankOf.apply(tail).known(),
+                    SiteStateBuilder::max);
         }
         return known.entrySet().stream()
                 .max(
@@ -37,7 +40,7 @@ public record LogTailRank(Epoch lineage, Epoch known, long term, long index) {
                 .map(Map.Entry::getKey)
                 .flatMap(lineage ->
                         tails.stream()
-                                .filter(t -> key.apply(t).lineage().equals(lineage))
-                                .max(Comparator.comparing(key, IN_A_LINEAGE)));
+                                .filter(t -> rankOf.apply(t).lineage().equals(lineage))
+                                .max(Comparator.comparing(rankOf, BY_TERM_AND_INDEX)));
     }
 }

@@ -30,7 +30,7 @@ public record RaftGroupView(
         Map<String, Long> heard,
         long question,
         boolean backupsProtected) {
-    private static final long SINCE_THE_LAST_TICK = Long.MAX_VALUE;
+    private static final long HEARD_SINCE_LAST_TICK = Long.MAX_VALUE;
 
     /** The view without a witness (P2), where Raft leadership decides no roles. */
     public static final RaftGroupView NONE =
@@ -44,7 +44,7 @@ public record RaftGroupView(
         heard = Map.copyOf(heard);
     }
 
-    public boolean leading() {
+    public boolean isLeading() {
         return term > 0;
     }
 
@@ -57,57 +57,57 @@ public record RaftGroupView(
         return upMillis - Math.min(last, upMillis);
     }
 
-    RaftGroupView shaped(boolean nowStretched, long lease) {
+    RaftGroupView withShape(boolean nowStretched, long leaseMillis) {
         return new RaftGroupView(
                 nowStretched,
                 term,
                 leader,
                 leadingMillis,
-                lease,
+                leaseMillis,
                 upMillis,
                 heard,
                 question,
                 backupsProtected);
     }
 
-    RaftGroupView led(long nowTerm, String nowLeader) {
+    RaftGroupView withLeader(long newTerm, String newLeader) {
         return new RaftGroupView(
-                stretched, nowTerm, nowLeader, 0, 0, upMillis, heard, question, backupsProtected);
+                stretched, newTerm, newLeader, 0, 0, upMillis, heard, question, backupsProtected);
     }
 
-    RaftGroupView leased(long lease) {
-        return shaped(stretched, Math.max(lease, leaseLeftMillis));
+    RaftGroupView withExtendedLease(long leaseMillis) {
+        return withShape(stretched, Math.max(leaseMillis, leaseLeftMillis));
     }
 
-    RaftGroupView ticked(long elapsed, boolean late) {
+    RaftGroupView afterTick(long elapsedMillis, boolean stampAtTickEnd) {
         return new RaftGroupView(
                 stretched,
                 term,
                 leader,
-                leading() ? leadingMillis + elapsed : 0,
-                Math.max(0, leaseLeftMillis - elapsed),
-                upMillis + elapsed,
-                dated(late ? upMillis + elapsed : upMillis),
+                isLeading() ? leadingMillis + elapsedMillis : 0,
+                Math.max(0, leaseLeftMillis - elapsedMillis),
+                upMillis + elapsedMillis,
+                stampContacts(stampAtTickEnd ? upMillis + elapsedMillis : upMillis),
                 question,
                 backupsProtected);
     }
 
     /** Stamps the contacts since the last tick with the given time. A tick can be late, so they may have just occurred. */
-    private Map<String, Long> dated(long now) {
-        if (!heard.containsValue(SINCE_THE_LAST_TICK)) {
+    private Map<String, Long> stampContacts(long now) {
+        if (!heard.containsValue(HEARD_SINCE_LAST_TICK)) {
             return heard;
         }
         Map<String, Long> dated = new HashMap<>(heard);
-        dated.replaceAll((member, at) -> at == SINCE_THE_LAST_TICK ? now : at);
+        dated.replaceAll((member, at) -> at == HEARD_SINCE_LAST_TICK ? now : at);
         return dated;
     }
 
-    RaftGroupView heardOf(String member) {
-        if (heard.getOrDefault(member, 0L) == SINCE_THE_LAST_TICK) {
+    RaftGroupView withContact(String member) {
+        if (heard.getOrDefault(member, 0L) == HEARD_SINCE_LAST_TICK) {
             return this;
         }
         Map<String, Long> more = new HashMap<>(heard);
-        more.put(member, SINCE_THE_LAST_TICK);
+        more.put(member, HEARD_SINCE_LAST_TICK);
         return new RaftGroupView(
                 stretched,
                 term,
@@ -120,7 +120,7 @@ public record RaftGroupView(
                 backupsProtected);
     }
 
-    RaftGroupView asking() {
+    RaftGroupView withNextQuestion() {
         return new RaftGroupView(
                 stretched,
                 term,
@@ -133,7 +133,7 @@ public record RaftGroupView(
                 backupsProtected);
     }
 
-    RaftGroupView backups(boolean nowProtected) {
+    RaftGroupView withBackupsProtected(boolean nowProtected) {
         return new RaftGroupView(
                 stretched,
                 term,

@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
  *   <li>no other storage of the same member may be the current one. A member that shows up with another incarnation has lost its
  *       storage, or a message of the lost one arrives late: incarnations have no order. Neither counts, at once, until one acknowledges an
  *       entry that was appended after that moment, which no lost storage can. The others are then retired. On an idle cluster, the
- *       leader has to append something: {@link #waitsForEntry};
+ *       leader has to append something: {@link #needsNoOpEntry};
  *   <li>it has promised no higher epoch: such a member is joining another lineage.
  * </ul>
  *
@@ -36,9 +36,9 @@ import org.jspecify.annotations.Nullable;
 public final class SiteAckTracker {
     private final UUID lineage;
     private final Epoch epoch;
-    private final Set<String> nodes;
-    private final int quorum;
-    private final Set<String> own;
+    private final Set<String> peerMembers;
+    private final int peerQuorum;
+    private final Set<String> ownMembers;
     private final int ownQuorum;
     private final EnabledProtocolRules rules;
     private final Map<String, Member> members = new HashMap<>();
@@ -49,10 +49,10 @@ public final class SiteAckTracker {
         final Set<UUID> retired = new HashSet<>(0);
 
         /** The live storage or, while that is unknown, the most recently discovered one. */
-        Storage last;
+        Storage current;
 
         Member(Storage first) {
-            last = first;
+            current = first;
             storages.put(first.incarnation, first);
         }
 
@@ -64,14 +64,14 @@ public final class SiteAckTracker {
 
     private static final class Storage {
         final UUID incarnation;
-        long barrier;
+        long barrierIndex;
         boolean admitted;
-        long index = -1;
+        long ackedIndex = -1;
         @Nullable Epoch promise;
 
-        Storage(UUID incarnation, long barrier, boolean admitted) {
+        Storage(UUID incarnation, long barrierIndex, boolean admitted) {
             this.incarnation = incarnation;
-            this.barrier = barrier;
+            this.barrierIndex = barrierIndex;
             this.admitted = admitted;
         }
     }
@@ -93,8 +93,8 @@ public final class SiteAckTracker {
      * @param epoch the leader's epoch; members that have promised a higher one do not count
      * @param peerQuorum how many of the other site's members must have an entry: 1 of 1, 2 of 2 or 2 of 3
      */
-    public SiteAckTracker(UUID lineage, Epoch epoch, Set<String> nodes, int quorum) {
-        this(lineage, epoch, nodes, quorum, Set.of(), 0, EnabledProtocolRules.ALL);
+    public SiteAckTracker(UUID lineage, Epoch epoch, Set<String> peerMembers, int peerQuorum) {
+        this(lineage, epoch, peerMembers, peerQuorum, Set.of(), 0, EnabledProtocolRules.ALL);
     }
 
     /**
@@ -105,39 +105,46 @@ public final class SiteAckTracker {
     public SiteAckTracker(
             UUID lineage,
             Epoch epoch,
-            Set<String> nodes,
-            int quorum,
-            Set<String> own,
+            Set<String> peerMembers,
+            int peerQuorum,
+            Set<String> ownMembers,
             int ownQuorum) {
-        this(lineage, epoch, nodes, quorum, own, ownQuorum, EnabledProtocolRules.ALL);
+        this(
+                lineage,
+                epoch,
+                peerMembers,
+                peerQuorum,
+                ownMembers,
+                ownQuorum,
+                EnabledProtocolRules.ALL);
     }
 
     SiteAckTracker(
             UUID lineage,
             Epoch epoch,
-            Set<String> nodes,
-            int quorum,
-            Set<String> own,
+            Set<String> peerMembers,
+            int peerQuorum,
+            Set<String> ownMembers,
             int ownQuorum,
             EnabledProtocolRules rules) {
-        if (quorum < 1 || 2 * quorum <= nodes.size()) {
+        if (peerQuorum < 1 || 2 * peerQuorum <= peerMembers.size()) {
             throw new IllegalArgumentException(
                     "quorum "
-                            + quorum
+                            + peerQuorum
                             + " of "
-                            + nodes.size()
+                            + peerMembers.size()
                             + " members; expected more than half, so that any two quorums meet");
         }
-        if (ownQuorum < 0 || ownQuorum > own.size()) {
+        if (ownQuorum < 0 || ownQuorum > ownMembers.size()) {
             throw new IllegalArgumentException(
-                    "own quorum " + ownQuorum + " of " + own.size() + " other members");
+                    "own quorum " + ownQuorum + " of " + ownMembers.size() + " other members");
         }
         this.lineage = lineage;
         this.epoch = epoch;
-        this.nodes = Set.copyOf(nodes);
-        this.quorum = rules.has(ProtocolRule.ACK_QUORUM) ? quorum : 1;
-        this.own = Set.copyOf(own);
-        this.ownQuorum = rules.has(ProtocolRule.ACK_OF_OWN_QUORUM) ? ownQuorum : 0;
+        this.peerMembers = Set.copyOf(peerMembers);
+        this.peerQuorum = rules.isEnabled(ProtocolRule.ACK_QUORUM) ? peerQuorum : 1;
+        this.ownMembers = Set.copyOf(ownMembers);
+        this.ownQuorum = rules.isEnabled(ProtocolRule.ACK_OF_OWN_QUORUM) ? ownQuorum : 0;
         this.rules = rules;
     }
 
@@ -150,17 +157,17 @@ public final class SiteAckTracker {
     }
 
     /** The members of the other site; with none, nothing is ever protected. */
-    public Set<String> otherSite() {
-        return nodes;
+    public Set<String> peerMembers() {
+        return peerMembers;
     }
 
-    private boolean concerns(String node) {
-        return nodes.contains(node) || own.contains(node);
+    private boolean isTracked(String node) {
+        return peerMembers.contains(node) || ownMembers.contains(node);
     }
 
     /** Admits a member without a barrier, because it is known to have lost nothing of this lineage. */
     public synchronized void admit(String node, UUID incarnation) {
-        if (concerns(node)) {
+        if (isTracked(node)) {
             members.put(node, new Member(new Storage(incarnation, -1, true)));
         }
     }
@@ -172,8 +179,8 @@ public final class SiteAckTracker {
      *     the member's incarnation is new
      * @return whether the member counts now, with this storage
      */
-    public synchronized boolean enter(SiteAck ack, long leaderLastIndex) {
-        if (!ack.lineage().equals(lineage) || !concerns(ack.node())) {
+    public synchronized boolean recordAck(SiteAck ack, long leaderLastIndex) {
+        if (!ack.lineage().equals(lineage) || !isTracked(ack.node())) {
             return false;
         }
         Member member = members.get(ack.node());
@@ -186,82 +193,83 @@ public final class SiteAckTracker {
             member = new Member(storage);
             members.put(ack.node(), member);
         } else {
-            storage = storage(member, ack.incarnation(), leaderLastIndex);
+            storage = findOrAddStorage(member, ack.incarnation(), leaderLastIndex);
         }
         Epoch known = storage.promise;
         if (known == null || ack.promise().compareTo(known) > 0) {
             storage.promise = ack.promise();
         }
-        if (ack.promise().compareTo(epoch) <= 0 || !rules.has(ProtocolRule.SEAL)) {
-            storage.index = Math.max(storage.index, ack.index());
+        if (ack.promise().compareTo(epoch) <= 0 || !rules.isEnabled(ProtocolRule.SEAL)) {
+            storage.ackedIndex = Math.max(storage.ackedIndex, ack.index());
         }
-        if (storage.index >= storage.barrier || !rules.has(ProtocolRule.READMISSION_BARRIER)) {
+        if (storage.ackedIndex >= storage.barrierIndex
+                || !rules.isEnabled(ProtocolRule.READMISSION_BARRIER)) {
             storage.admitted = true;
-            settle(member, storage);
+            retireOthers(member, storage);
         }
-        return counts(storage);
+        return countsForQuorum(storage);
     }
 
-    private Storage storage(Member member, UUID incarnation, long leaderLastIndex) {
+    private Storage findOrAddStorage(Member member, UUID incarnation, long leaderLastIndex) {
         Storage known = member.storages.get(incarnation);
         if (known != null) {
             return known;
         }
-        if (!rules.has(ProtocolRule.INCARNATION)) {
-            return member.last;
+        if (!rules.isEnabled(ProtocolRule.INCARNATION)) {
+            return member.current;
         }
-        if (!rules.has(ProtocolRule.LIVING_STORAGE)) {
-            return newest(member, incarnation, leaderLastIndex);
+        if (!rules.isEnabled(ProtocolRule.LIVING_STORAGE)) {
+            return replaceStorage(member, incarnation, leaderLastIndex);
         }
         Storage other = new Storage(incarnation, leaderLastIndex + 1, false);
-        if (!rules.has(ProtocolRule.RESET_MATCH)) {
-            other.index = member.last.index;
-            other.admitted = member.last.admitted;
+        if (!rules.isEnabled(ProtocolRule.RESET_MATCH)) {
+            other.ackedIndex = member.current.ackedIndex;
+            other.admitted = member.current.admitted;
         }
         for (Storage storage : member.storages.values()) {
-            storage.barrier = leaderLastIndex + 1;
+            storage.barrierIndex = leaderLastIndex + 1;
             storage.admitted = false;
         }
         member.storages.put(incarnation, other);
-        member.last = other;
+        member.current = other;
         return other;
     }
 
     /** Assumes that the last discovered storage is the live one. Used only with {@link ProtocolRule#LIVING_STORAGE} disabled. */
-    private static Storage newest(Member member, UUID incarnation, long leaderLastIndex) {
+    private static Storage replaceStorage(Member member, UUID incarnation, long leaderLastIndex) {
         Storage other = new Storage(incarnation, leaderLastIndex, false);
         member.retired.addAll(member.storages.keySet());
         member.storages.clear();
         member.storages.put(incarnation, other);
-        member.last = other;
+        member.current = other;
         return other;
     }
 
     /** Retires a member's other storages: only the live one can acknowledge an entry appended after both were seen. */
-    private static void settle(Member member, Storage alive) {
+    private static void retireOthers(Member member, Storage alive) {
         if (!member.isSettled()) {
             member.storages.remove(alive.incarnation);
             member.retired.addAll(member.storages.keySet());
             member.storages.clear();
             member.storages.put(alive.incarnation, alive);
-            member.last = alive;
+            member.current = alive;
         }
     }
 
-    private boolean counts(Storage storage) {
+    private boolean countsForQuorum(Storage storage) {
         Epoch promise = storage.promise;
         return storage.admitted
                 && promise != null
-                && (promise.compareTo(epoch) <= 0 || !rules.has(ProtocolRule.SEAL));
+                && (promise.compareTo(epoch) <= 0 || !rules.isEnabled(ProtocolRule.SEAL));
     }
 
     /**
      * Whether the leader should append a no-op: a member has shown two storages, and only a new entry can identify the live
      * one.
      */
-    public synchronized boolean waitsForEntry(long leaderLastIndex) {
+    public synchronized boolean needsNoOpEntry(long leaderLastIndex) {
         for (Member member : members.values()) {
-            if (!member.isSettled() && member.last.barrier > leaderLastIndex) {
+            if (!member.isSettled() && member.current.barrierIndex > leaderLastIndex) {
                 return true;
             }
         }
@@ -270,38 +278,38 @@ public final class SiteAckTracker {
 
     /** Returns the highest index that survives the loss of either site; -1 for none. Decreases when a member is wiped. */
     public synchronized long protectedIndex() {
-        if (!rules.has(ProtocolRule.ACK_OF_OTHER_SITE)) {
+        if (!rules.isEnabled(ProtocolRule.ACK_OF_OTHER_SITE)) {
             return Long.MAX_VALUE;
         }
-        return Math.min(reached(nodes, quorum), reached(own, ownQuorum));
+        return Math.min(quorumIndex(peerMembers, peerQuorum), quorumIndex(ownMembers, ownQuorum));
     }
 
     /** Returns the highest index that a quorum of the other site has; -1 for none. */
     public synchronized long otherSiteIndex() {
-        return reached(nodes, quorum);
+        return quorumIndex(peerMembers, peerQuorum);
     }
 
     /** Returns the highest index that enough other members of this site have; {@link Long#MAX_VALUE} if none are needed. */
     public synchronized long ownSiteIndex() {
-        return reached(own, ownQuorum);
+        return quorumIndex(ownMembers, ownQuorum);
     }
 
     /** The largest index that {@code needed} of these members have acknowledged. */
-    private long reached(Set<String> of, int needed) {
+    private long quorumIndex(Set<String> candidates, int needed) {
         if (needed == 0) {
             return Long.MAX_VALUE;
         }
-        long[] indexes = new long[of.size()];
+        long[] indexes = new long[candidates.size()];
         int count = 0;
-        for (String node : of) {
+        for (String node : candidates) {
             Member member = members.get(node);
-            if (member != null && counts(member.last)) {
+            if (member != null && countsForQuorum(member.current)) {
                 int at = count++;
-                while (at > 0 && indexes[at - 1] < member.last.index) {
+                while (at > 0 && indexes[at - 1] < member.current.ackedIndex) {
                     indexes[at] = indexes[at - 1];
                     at--;
                 }
-                indexes[at] = member.last.index;
+                indexes[at] = member.current.ackedIndex;
             }
         }
         return count < needed ? -1 : indexes[needed - 1];
@@ -310,16 +318,20 @@ public final class SiteAckTracker {
     /** Returns the incarnation of a member's current storage; null if the member is unknown. */
     synchronized @Nullable UUID incarnationOf(String node) {
         Member member = members.get(node);
-        return member == null ? null : member.last.incarnation;
+        return member == null ? null : member.current.incarnation;
     }
 
     /** Returns the status of every known member, sorted by name. */
-    public synchronized List<Standing> standings() {
+    public synchronized List<Standing> memberStatuses() {
         return members.entrySet().stream()
                 .map(e -> {
-                    Storage last = e.getValue().last;
+                    Storage current = e.getValue().current;
                     return new Standing(
-                            e.getKey(), last.incarnation, last.index, last.admitted, counts(last));
+                            e.getKey(),
+                            current.incarnation,
+                            current.ackedIndex,
+                            current.admitted,
+                            countsForQuorum(current));
                 })
                 .sorted(Comparator.comparing(Standing::node))
                 .toList();

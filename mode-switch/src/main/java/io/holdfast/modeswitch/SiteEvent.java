@@ -58,7 +58,7 @@ public sealed interface SiteEvent {
          * Whether this member can coordinate a switchover from the given epoch. A standby in an older epoch would never see the
          * EpochChange, and once the switchover has begun there is no active site for it to join.
          */
-        public boolean standsByIn(Epoch active) {
+        public boolean isStandbyIn(Epoch active) {
             return role == SiteRole.STANDBY && epoch.equals(active);
         }
     }

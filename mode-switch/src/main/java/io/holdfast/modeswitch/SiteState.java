@@ -34,7 +34,7 @@ public record SiteState(
         Epoch lineage,
         Epoch promise,
         String promisedTo,
-        Epoch seen,
+        Epoch highestSeen,
         long round,
         Set<String> confirmations,
         Optional<Attempt> attempt,
@@ -44,11 +44,11 @@ public record SiteState(
         long waitMillis,
         RaftGroupView group) {
     public SiteState {
-        confirmations = sorted(confirmations);
+        confirmations = sortedCopy(confirmations);
     }
 
     /** A copy that iterates in the same order everywhere. */
-    private static Set<String> sorted(Set<String> set) {
+    private static Set<String> sortedCopy(Set<String> set) {
         return set.isEmpty() ? Set.of() : Collections.unmodifiableSet(new TreeSet<>(set));
     }
 
@@ -68,15 +68,15 @@ public record SiteState(
             Stage stage,
             Optional<Set<String>> logs) {
         public Attempt {
-            promises = sorted(promises);
-            logs = logs.map(SiteState::sorted);
+            promises = sortedCopy(promises);
+            logs = logs.map(SiteState::sortedCopy);
         }
 
         Attempt(Epoch epoch, EpochChangeKind kind, String coordinator, Stage stage) {
             this(epoch, kind, coordinator, Set.of(), stage, Optional.empty());
         }
 
-        Attempt with(Stage next) {
+        Attempt withStage(Stage next) {
             return new Attempt(epoch, kind, coordinator, promises, next, Optional.empty());
         }
 
@@ -86,7 +86,7 @@ public record SiteState(
             return new Attempt(epoch, kind, coordinator, more, stage, logs);
         }
 
-        Attempt withTooFew(Set<String> members) {
+        Attempt withLogsRead(Set<String> members) {
             return new Attempt(epoch, kind, coordinator, promises, stage, Optional.of(members));
         }
     }
@@ -138,7 +138,7 @@ public record SiteState(
                 false,
                 0,
                 0,
-                config.profile().isP3() ? RaftGroupView.UNKNOWN : RaftGroupView.NONE);
+                config.profile().hasWitness() ? RaftGroupView.UNKNOWN : RaftGroupView.NONE);
     }
 
     /**
@@ -168,12 +168,12 @@ public record SiteState(
         out.put("role", role.name());
         out.put("epoch", epoch.toString());
         out.put("promise", promise.toString());
-        out.put("seen", seen.toString());
+        out.put("seen", highestSeen.toString());
         out.put("replication", replication.name());
-        if (config.profile().isP3()) {
+        if (config.profile().hasWitness()) {
             out.put("lineage", lineage.toString());
             out.put("group", group.stretched() ? "stretched" : "own site only");
-            out.put("leader", group.leading() ? config.self() : group.leader());
+            out.put("leader", group.isLeading() ? config.self() : group.leader());
             out.put("leaseMillis", Long.toString(group.leaseLeftMillis()));
         }
         attempt.ifPresent(a -> out.put("attempt", a.epoch() + " " + a.kind() + " " + a.stage()));

@@ -15,7 +15,7 @@ import java.util.TreeSet;
 
 /** The mutable state during one step of {@link SiteStateMachine}, with the operations that its phases share. */
 final class SiteStateBuilder {
-    private static final Map<SiteRole, Set<SiteRole>> EDGES = edges();
+    private static final Map<SiteRole, Set<SiteRole>> ALLOWED_TRANSITIONS = allowedTransitions();
 
     final EnabledProtocolRules rules;
     SiteStateMachineConfig config;
@@ -25,7 +25,7 @@ final class SiteStateBuilder {
     Epoch lineage;
     Epoch promise;
     String promisedTo;
-    Epoch seen;
+    Epoch highestSeen;
     long round;
     Set<String> confirmations;
     Optional<Attempt> attempt;
@@ -43,7 +43,7 @@ final class SiteStateBuilder {
         lineage = state.lineage();
         promise = state.promise();
         promisedTo = state.promisedTo();
-        seen = state.seen();
+        highestSeen = state.highestSeen();
         round = state.round();
         confirmations = state.confirmations();
         attempt = state.attempt();
@@ -54,7 +54,7 @@ final class SiteStateBuilder {
         group = state.group();
     }
 
-    SiteStepResult decision() {
+    SiteStepResult build() {
         return new SiteStepResult(
                 new SiteState(
                         config,
@@ -63,7 +63,7 @@ final class SiteStateBuilder {
                         lineage,
                         promise,
                         promisedTo,
-                        seen,
+                        highestSeen,
                         round,
                         confirmations,
                         attempt,
@@ -76,14 +76,14 @@ final class SiteStateBuilder {
     }
 
     void become(SiteRole next) {
-        if (!EDGES.getOrDefault(role, Set.of()).contains(next)) {
+        if (!ALLOWED_TRANSITIONS.getOrDefault(role, Set.of()).contains(next)) {
             throw new IllegalStateException("no transition from " + role + " to " + next);
         }
         role = next;
     }
 
     /** Changes the role to {@code next}, and persists {@code durable} as the role after a restart. */
-    void settle(SiteRole next, SiteRole durable) {
+    void becomeAndPersist(SiteRole next, SiteRole durable) {
         become(next);
         persistRole(durable);
     }
@@ -96,15 +96,15 @@ final class SiteStateBuilder {
         if (to.compareTo(promise) > 0) {
             promise = to;
             promisedTo = candidate;
-            seen = max(seen, to);
-            if (rules.has(ProtocolRule.PERSIST_PROMISE)) {
+            highestSeen = max(highestSeen, to);
+            if (rules.isEnabled(ProtocolRule.PERSIST_PROMISE)) {
                 effects.add(new SiteEffect.PersistPromise(to, candidate));
             }
         }
     }
 
-    void closeGate(Epoch below) {
-        if (rules.has(ProtocolRule.SEAL)) {
+    void closeAckGate(Epoch below) {
+        if (rules.isEnabled(ProtocolRule.SEAL)) {
             effects.add(new SiteEffect.CloseAckGate(below));
         }
     }
@@ -127,28 +127,28 @@ final class SiteStateBuilder {
         confirmations = Set.of();
         attempt = Optional.empty();
         effects.add(new SiteEffect.StartServices(epoch));
-        SyncModeTransitions.begin(this);
+        SyncModeTransitions.restartAsAsync(this);
     }
 
     /** Returns the next epoch owned by the given site: this one or, in a switchover, the other. */
-    Epoch next(Site owner) {
-        return max(seen, promise)
-                .successor(rules.has(ProtocolRule.EPOCH_CARRIES_SITE) ? owner : Site.LOCAL);
+    Epoch nextEpoch(Site owner) {
+        return max(highestSeen, promise)
+                .successor(rules.isEnabled(ProtocolRule.EPOCH_CARRIES_SITE) ? owner : Site.LOCAL);
     }
 
-    boolean at(Stage stage) {
+    boolean isAtStage(Stage stage) {
         return attempt.isPresent() && attempt.get().stage() == stage;
     }
 
-    boolean at(Stage stage, Epoch of) {
-        return at(stage) && attempt.orElseThrow().epoch().equals(of);
+    boolean isAtStage(Stage stage, Epoch attemptEpoch) {
+        return isAtStage(stage) && attempt.orElseThrow().epoch().equals(attemptEpoch);
     }
 
     /** Whether this is a member of the cluster, and not an agent or a storage. */
-    boolean isMember(String who) {
-        return config.ownMembers().contains(who)
-                || config.peerMembers().contains(who)
-                || (!who.isEmpty() && config.profile().witness().equals(who));
+    boolean isMember(String id) {
+        return config.ownMembers().contains(id)
+                || config.peerMembers().contains(id)
+                || (!id.isEmpty() && config.profile().witness().equals(id));
     }
 
     void refuse(String reason) {
@@ -176,16 +176,16 @@ final class SiteStateBuilder {
         return more;
     }
 
-    private static Map<SiteRole, Set<SiteRole>> edges() {
+    private static Map<SiteRole, Set<SiteRole>> allowedTransitions() {
         Map<SiteRole, Set<SiteRole>> edges = new EnumMap<>(SiteRole.class);
-        edge(
+        allow(
                 edges,
                 SiteRole.BOOT,
                 SiteRole.STANDBY,
                 SiteRole.AWAIT_CONFIRM,
                 SiteRole.FENCED,
                 SiteRole.WITNESS);
-        edge(
+        allow(
                 edges,
                 SiteRole.AWAIT_CONFIRM,
                 SiteRole.ACTIVE,
@@ -193,21 +193,21 @@ final class SiteStateBuilder {
                 SiteRole.SEALING,
                 SiteRole.PROMOTING,
                 SiteRole.STANDBY);
-        edge(
+        allow(
                 edges,
                 SiteRole.STANDBY,
                 SiteRole.SEALING,
                 SiteRole.PROMOTING,
                 SiteRole.AWAIT_CONFIRM,
                 SiteRole.FENCED);
-        edge(
+        allow(
                 edges,
                 SiteRole.SEALING,
                 SiteRole.PROMOTING,
                 SiteRole.FENCED,
                 SiteRole.STANDBY,
                 SiteRole.AWAIT_CONFIRM);
-        edge(
+        allow(
                 edges,
                 SiteRole.PROMOTING,
                 SiteRole.ACTIVE,
@@ -215,14 +215,14 @@ final class SiteStateBuilder {
                 SiteRole.FENCED,
                 SiteRole.STANDBY,
                 SiteRole.AWAIT_CONFIRM);
-        edge(
+        allow(
                 edges,
                 SiteRole.ACTIVE,
                 SiteRole.DRAINING,
                 SiteRole.FENCED,
                 SiteRole.STANDBY,
                 SiteRole.AWAIT_CONFIRM);
-        edge(
+        allow(
                 edges,
                 SiteRole.DRAINING,
                 SiteRole.ACTIVE,
@@ -230,7 +230,7 @@ final class SiteStateBuilder {
                 SiteRole.FENCED,
                 SiteRole.STANDBY,
                 SiteRole.AWAIT_CONFIRM);
-        edge(
+        allow(
                 edges,
                 SiteRole.FENCED,
                 SiteRole.RECONCILING,
@@ -238,7 +238,7 @@ final class SiteStateBuilder {
                 SiteRole.STANDBY,
                 SiteRole.AWAIT_CONFIRM,
                 SiteRole.WITNESS);
-        edge(
+        allow(
                 edges,
                 SiteRole.RECONCILING,
                 SiteRole.STANDBY,
@@ -246,11 +246,11 @@ final class SiteStateBuilder {
                 SiteRole.SEALING,
                 SiteRole.FENCED,
                 SiteRole.WITNESS);
-        edge(edges, SiteRole.WITNESS, SiteRole.FENCED);
+        allow(edges, SiteRole.WITNESS, SiteRole.FENCED);
         return edges;
     }
 
-    private static void edge(
+    private static void allow(
             Map<SiteRole, Set<SiteRole>> edges, SiteRole from, SiteRole first, SiteRole... more) {
         edges.put(from, EnumSet.of(first, more));
     }

@@ -118,77 +118,95 @@ public final class SiteStateMachine {
     }
 
     static SiteStepResult step(SiteState state, SiteEvent event, EnabledProtocolRules rules) {
-        SiteStateBuilder d = new SiteStateBuilder(state, rules);
-        boolean invented = !d.isMember(speaker(d, event)) && rules.has(ProtocolRule.MEMBERS_ALONE);
-        if (d.config.isStorageNode()) {
-            StorageNodeTransitions.on(d, event);
-        } else if (invented || (d.role == SiteRole.BOOT && !(event instanceof SiteEvent.Booted))) {
-            d.ignore(event);
+        SiteStateBuilder builder = new SiteStateBuilder(state, rules);
+        boolean fromNonMember =
+                !builder.isMember(senderOf(builder, event))
+                        && rules.isEnabled(ProtocolRule.MEMBERS_ALONE);
+        if (builder.config.isStorageNode()) {
+            StorageNodeTransitions.dispatch(builder, event);
+        } else if (fromNonMember
+                || (builder.role == SiteRole.BOOT && !(event instanceof SiteEvent.Booted))) {
+            builder.ignore(event);
         } else {
-            on(d, event);
+            dispatch(builder, event);
         }
-        return d.decision();
+        return builder.build();
     }
 
     /** Returns the id of the event's sender; this member's own for a local event. */
-    private static String speaker(SiteStateBuilder d, SiteEvent event) {
+    private static String senderOf(SiteStateBuilder builder, SiteEvent event) {
         return switch (event) {
             case SiteEvent.PeerReport e -> e.member();
             case SiteEvent.HigherEpochSeen e -> e.by();
             case SiteEvent.PromiseDurable e -> e.member();
             case SiteEvent.PromiseRefused e -> e.member();
-            default -> d.config.self();
+            default -> builder.config.self();
         };
     }
 
-    private static void on(SiteStateBuilder d, SiteEvent event) {
+    private static void dispatch(SiteStateBuilder builder, SiteEvent event) {
         switch (event) {
-            case SiteEvent.Booted e -> StartupTransitions.booted(d, e);
+            case SiteEvent.Booted e -> StartupTransitions.onBooted(builder, e);
             case SiteEvent.ConfirmAsked e ->
-                    d.effects.add(
+                    builder.effects.add(
                             new SiteEffect.SendReport(
-                                    e.member(), d.promise, d.role, d.epoch, d.lineage, e.round()));
-            case SiteEvent.PeerReport e -> StartupTransitions.peerReport(d, e);
-            case SiteEvent.OperatorFailover e -> PromoteTransitions.operatorFailover(d, e);
-            case SiteEvent.PromiseAsked e -> PromoteTransitions.promiseAsked(d, e);
-            case SiteEvent.PromiseDurable e -> PromoteTransitions.promiseDurable(d, e);
-            case SiteEvent.PromiseRefused e -> PromoteTransitions.promiseRefused(d, e);
-            case SiteEvent.TailsRead e -> PromoteTransitions.tailsRead(d, e);
-            case SiteEvent.LineageOpen e -> PromoteTransitions.lineageOpen(d, e);
-            case SiteEvent.EpochChangeCommitted e -> PromoteTransitions.epochChangeCommitted(d, e);
-            case SiteEvent.SwitchoverApplied e -> SwitchoverTransitions.switchoverApplied(d, e);
-            case SiteEvent.OperatorSwitchover e -> SwitchoverTransitions.operatorSwitchover(d, e);
-            case SiteEvent.Drained e -> SwitchoverTransitions.drained(d, e);
-            case SiteEvent.BarrierReached e -> SwitchoverTransitions.barrierReached(d, e);
-            case SiteEvent.BarrierTimeout e -> SwitchoverTransitions.barrierTimeout(d, e);
-            case SiteEvent.HigherEpochSeen e -> FenceTransitions.higher(d, e.epoch(), e.by());
-            case SiteEvent.ReconcileDone e -> FenceTransitions.reconcileDone(d, e);
-            case SiteEvent.PeerInTime e -> SyncModeTransitions.peerInTime(d);
-            case SiteEvent.ReplicationCommitted e -> SyncModeTransitions.committed(d, e);
-            case SiteEvent.CaughtUp e -> SyncModeTransitions.caughtUp(d);
-            case SiteEvent.SitesChanged e -> TopologyChangeSteps.changed(d, e.config());
-            case SiteEvent.Tick e -> tick(d, e.elapsedMillis());
-            case SiteEvent.GroupShape e -> StretchedClusterTransitions.shape(d, e);
-            case SiteEvent.RaftLeading e -> StretchedClusterTransitions.leading(d, e);
-            case SiteEvent.RaftMajority e -> StretchedClusterTransitions.majority(d, e);
-            case SiteEvent.RaftFollowing e -> StretchedClusterTransitions.following(d, e);
-            case SiteEvent.EpochApplied e -> StretchedClusterTransitions.epochApplied(d, e);
-            case SiteEvent.DataStanding e -> d.group = d.group.backups(e.backupsProtected());
-            case SiteEvent.AutoFailover e -> StretchedClusterTransitions.autoFailover(d, e);
-            case SiteEvent.WitnessAsked e -> StretchedClusterTransitions.witnessAsked(d, e);
-            case SiteEvent.WitnessAnswered e -> StretchedClusterTransitions.witnessAnswered(d, e);
+                                    e.member(),
+                                    builder.promise,
+                                    builder.role,
+                                    builder.epoch,
+                                    builder.lineage,
+                                    e.round()));
+            case SiteEvent.PeerReport e -> StartupTransitions.onPeerReport(builder, e);
+            case SiteEvent.OperatorFailover e -> PromoteTransitions.onOperatorFailover(builder, e);
+            case SiteEvent.PromiseAsked e -> PromoteTransitions.onPromiseAsked(builder, e);
+            case SiteEvent.PromiseDurable e -> PromoteTransitions.onPromiseDurable(builder, e);
+            case SiteEvent.PromiseRefused e -> PromoteTransitions.onPromiseRefused(builder, e);
+            case SiteEvent.TailsRead e -> PromoteTransitions.onTailsRead(builder, e);
+            case SiteEvent.LineageOpen e -> PromoteTransitions.onLineageOpen(builder, e);
+            case SiteEvent.EpochChangeCommitted e ->
+                    PromoteTransitions.onEpochChangeCommitted(builder, e);
+            case SiteEvent.SwitchoverApplied e ->
+                    SwitchoverTransitions.onSwitchoverApplied(builder, e);
+            case SiteEvent.OperatorSwitchover e ->
+                    SwitchoverTransitions.onOperatorSwitchover(builder, e);
+            case SiteEvent.Drained e -> SwitchoverTransitions.onDrained(builder, e);
+            case SiteEvent.BarrierReached e -> SwitchoverTransitions.onBarrierReached(builder, e);
+            case SiteEvent.BarrierTimeout e -> SwitchoverTransitions.onBarrierTimeout(builder, e);
+            case SiteEvent.HigherEpochSeen e ->
+                    FenceTransitions.onHigherEpoch(builder, e.epoch(), e.by());
+            case SiteEvent.ReconcileDone e -> FenceTransitions.onReconcileDone(builder, e);
+            case SiteEvent.PeerInTime e -> SyncModeTransitions.onPeerInTime(builder);
+            case SiteEvent.ReplicationCommitted e ->
+                    SyncModeTransitions.onReplicationCommitted(builder, e);
+            case SiteEvent.CaughtUp e -> SyncModeTransitions.onCaughtUp(builder);
+            case SiteEvent.SitesChanged e ->
+                    TopologyChangeSteps.onSitesChanged(builder, e.config());
+            case SiteEvent.Tick e -> tick(builder, e.elapsedMillis());
+            case SiteEvent.GroupShape e -> StretchedClusterTransitions.onGroupShape(builder, e);
+            case SiteEvent.RaftLeading e -> StretchedClusterTransitions.onRaftLeading(builder, e);
+            case SiteEvent.RaftMajority e -> StretchedClusterTransitions.onRaftMajority(builder, e);
+            case SiteEvent.RaftFollowing e ->
+                    StretchedClusterTransitions.onRaftFollowing(builder, e);
+            case SiteEvent.EpochApplied e -> StretchedClusterTransitions.onEpochApplied(builder, e);
+            case SiteEvent.DataStanding e ->
+                    builder.group = builder.group.withBackupsProtected(e.backupsProtected());
+            case SiteEvent.AutoFailover e ->
+                    StretchedClusterTransitions.onAutoFailoverSetting(builder, e);
+            case SiteEvent.WitnessAsked e -> StretchedClusterTransitions.onWitnessAsked(builder, e);
+            case SiteEvent.WitnessAnswered e ->
+                    StretchedClusterTransitions.onWitnessAnswered(builder, e);
         }
     }
 
-    private static void tick(SiteStateBuilder d, long elapsedMillis) {
-        if (d.config.profile().isP3()) {
-            StretchedClusterTransitions.tick(d, elapsedMillis);
+    private static void tick(SiteStateBuilder builder, long elapsedMillis) {
+        if (builder.config.profile().hasWitness()) {
+            StretchedClusterTransitions.tick(builder, elapsedMillis);
         }
-        switch (d.role) {
-            case SEALING, PROMOTING -> PromoteTransitions.tick(d, elapsedMillis);
-            case ACTIVE -> SyncModeTransitions.tick(d, elapsedMillis);
-            case AWAIT_CONFIRM -> StartupTransitions.tick(d);
-            case STANDBY, DRAINING -> SwitchoverTransitions.tick(d, elapsedMillis);
+        switch (builder.role) {
+            case SEALING, PROMOTING -> PromoteTransitions.tick(builder, elapsedMillis);
+            case ACTIVE -> SyncModeTransitions.tick(builder, elapsedMillis);
+            case AWAIT_CONFIRM -> StartupTransitions.tick(builder);
+            case STANDBY, DRAINING -> SwitchoverTransitions.tick(builder, elapsedMillis);
             case BOOT, FENCED, RECONCILING, WITNESS -> {}
         }
     }

@@ -32,11 +32,11 @@ public record SiteStateMachineConfig(
         FailoverProfile profile,
         long revision,
         Optional<Site> leaving) {
-    public static final long DEGRADE_MILLIS = 10_000;
+    public static final long DEFAULT_DEGRADE_MILLIS = 10_000;
 
-    public static final long STABLE_MILLIS = 30_000;
+    public static final long DEFAULT_STABLE_MILLIS = 30_000;
 
-    public static final long ATTEMPT_MILLIS = 60_000;
+    public static final long DEFAULT_ATTEMPT_MILLIS = 60_000;
 
     /** Copies the sets and checks the sizes. */
     public SiteStateMachineConfig {
@@ -49,7 +49,7 @@ public record SiteStateMachineConfig(
             throw new FormatException("member", self, 0, "none of the other site's");
         }
         checkSize(ownMembers);
-        if (!peerMembers.isEmpty() || site != Site.LOCAL || profile.isP3()) {
+        if (!peerMembers.isEmpty() || site != Site.LOCAL || profile.hasWitness()) {
             checkSize(peerMembers);
         }
     }
@@ -83,7 +83,7 @@ public record SiteStateMachineConfig(
     }
 
     /** Whether this member's own site is being removed, or has been. */
-    public boolean leaves() {
+    public boolean isOwnSiteLeaving() {
         return leaving.equals(Optional.of(site));
     }
 
@@ -104,17 +104,23 @@ public record SiteStateMachineConfig(
                 degradeMillis,
                 stableMillis,
                 attemptMillis,
-                FailoverProfile.p2());
+                FailoverProfile.twoSites());
     }
 
     /** Returns a configuration of profile P2 with the default timeouts. */
     public static SiteStateMachineConfig of(
             Site site, String self, Set<String> ownMembers, Set<String> peerMembers) {
         return new SiteStateMachineConfig(
-                site, self, ownMembers, peerMembers, DEGRADE_MILLIS, STABLE_MILLIS, ATTEMPT_MILLIS);
+                site,
+                self,
+                ownMembers,
+                peerMembers,
+                DEFAULT_DEGRADE_MILLIS,
+                DEFAULT_STABLE_MILLIS,
+                DEFAULT_ATTEMPT_MILLIS);
     }
 
-    public SiteStateMachineConfig with(FailoverProfile other) {
+    public SiteStateMachineConfig withProfile(FailoverProfile other) {
         return new SiteStateMachineConfig(
                 site,
                 self,
@@ -135,8 +141,8 @@ public record SiteStateMachineConfig(
     }
 
     /** The members of a backup site. */
-    public Set<String> membersOf(Site of) {
-        return (of == Site.DR) == (site == Site.DR) ? ownMembers : peerMembers;
+    public Set<String> membersOf(Site target) {
+        return (target == Site.DR) == (site == Site.DR) ? ownMembers : peerMembers;
     }
 
     /** Returns how many of this site's members must promise for a promotion: 1 of 1, 2 of 2, 2 of 3. */

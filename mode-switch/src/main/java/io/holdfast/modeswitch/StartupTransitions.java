@@ -10,150 +10,155 @@ import java.util.TreeSet;
 final class StartupTransitions {
     private StartupTransitions() {}
 
-    static void booted(SiteStateBuilder d, SiteEvent.Booted e) {
-        if (d.role != SiteRole.BOOT) {
-            throw new IllegalStateException("Booted in " + d.role + "; only BOOT can boot");
+    static void onBooted(SiteStateBuilder state, SiteEvent.Booted event) {
+        if (state.role != SiteRole.BOOT) {
+            throw new IllegalStateException("Booted in " + state.role + "; only BOOT can boot");
         }
-        if (e.promise().compareTo(e.epoch()) < 0) {
+        if (event.promise().compareTo(event.epoch()) < 0) {
             throw new IllegalStateException(
-                    "durable promise " + e.promise() + " below durable epoch " + e.epoch());
+                    "durable promise " + event.promise() + " below durable epoch " + event.epoch());
         }
-        d.epoch = e.epoch();
-        d.lineage = e.lineage();
-        d.promise = e.promise();
-        d.promisedTo = e.promisedTo();
-        d.seen = SiteStateBuilder.max(d.seen, d.promise);
-        d.round = e.round();
-        if (d.config.site() != Site.WITNESS
-                && e.role() == SiteRole.ACTIVE
-                && d.promise.equals(d.epoch)) {
-            d.become(SiteRole.AWAIT_CONFIRM);
-            if (d.rules.has(ProtocolRule.CONFIRM_AFTER_BOOT)) {
-                d.effects.add(new SiteEffect.AskConfirmation(others(d), d.round));
+        state.epoch = event.epoch();
+        state.lineage = event.lineage();
+        state.promise = event.promise();
+        state.promisedTo = event.promisedTo();
+        state.highestSeen = SiteStateBuilder.max(state.highestSeen, state.promise);
+        state.round = event.round();
+        if (state.config.site() != Site.WITNESS
+                && event.role() == SiteRole.ACTIVE
+                && state.promise.equals(state.epoch)) {
+            state.become(SiteRole.AWAIT_CONFIRM);
+            if (state.rules.isEnabled(ProtocolRule.CONFIRM_AFTER_BOOT)) {
+                state.effects.add(new SiteEffect.AskConfirmation(otherMembers(state), state.round));
             } else {
-                resume(d);
+                resumeActive(state);
             }
             return;
         }
         boolean promotes =
-                e.role() == SiteRole.SEALING
-                        && d.promise.compareTo(d.epoch) > 0
-                        && d.promise.site() == d.config.site()
-                        && d.promisedTo.equals(d.config.self());
-        if (promotes && d.rules.has(ProtocolRule.FINISH_MOVE)) {
-            ask(d);
+                event.role() == SiteRole.SEALING
+                        && state.promise.compareTo(state.epoch) > 0
+                        && state.promise.site() == state.config.site()
+                        && state.promisedTo.equals(state.config.self());
+        if (promotes && state.rules.isEnabled(ProtocolRule.FINISH_MOVE)) {
+            requestConfirmation(state);
             return;
         }
-        if (d.config.site() != Site.WITNESS
-                && !d.config.profile().isP3()
-                && e.role() == SiteRole.ACTIVE
-                && d.promise.site() == d.config.site().peer()) {
-            if (SwitchoverTransitions.handsOver(d)) {
-                SwitchoverTransitions.interrupted(d);
+        if (state.config.site() != Site.WITNESS
+                && !state.config.profile().hasWitness()
+                && event.role() == SiteRole.ACTIVE
+                && state.promise.site() == state.config.site().peer()) {
+            if (SwitchoverTransitions.isHandingOver(state)) {
+                SwitchoverTransitions.onInterruptedHandover(state);
             } else {
-                FenceTransitions.overtaken(d);
+                FenceTransitions.fenceAtStartup(state);
             }
             return;
         }
-        SiteRole rest = d.config.site() == Site.WITNESS ? SiteRole.WITNESS : SiteRole.STANDBY;
-        d.become(e.role() == SiteRole.FENCED ? SiteRole.FENCED : rest);
-        if (e.role() != d.role) {
-            d.persistRole(d.role);
+        SiteRole rest = state.config.site() == Site.WITNESS ? SiteRole.WITNESS : SiteRole.STANDBY;
+        state.become(event.role() == SiteRole.FENCED ? SiteRole.FENCED : rest);
+        if (event.role() != state.role) {
+            state.persistRole(state.role);
         }
     }
 
     /** Asks all other members whether they know a higher epoch (T2, T8d). */
-    static void ask(SiteStateBuilder d) {
-        d.attempt = Optional.empty();
-        d.confirmations = Set.of();
-        d.become(SiteRole.AWAIT_CONFIRM);
-        d.effects.add(new SiteEffect.AskConfirmation(others(d), d.round));
+    static void requestConfirmation(SiteStateBuilder state) {
+        state.attempt = Optional.empty();
+        state.confirmations = Set.of();
+        state.become(SiteRole.AWAIT_CONFIRM);
+        state.effects.add(new SiteEffect.AskConfirmation(otherMembers(state), state.round));
     }
 
-    static void resume(SiteStateBuilder d) {
-        d.become(SiteRole.ACTIVE);
-        d.startServices();
+    static void resumeActive(SiteStateBuilder state) {
+        state.become(SiteRole.ACTIVE);
+        state.startServices();
     }
 
-    static void peerReport(SiteStateBuilder d, SiteEvent.PeerReport e) {
-        if (d.config.profile().isP3()) {
-            StretchedClusterTransitions.heardOf(d, e.member());
+    static void onPeerReport(SiteStateBuilder state, SiteEvent.PeerReport event) {
+        if (state.config.profile().hasWitness()) {
+            StretchedClusterTransitions.onContact(state, event.member());
         }
-        boolean sameLineage = d.group.stretched() && e.lineage().equals(d.lineage);
+        boolean sameLineage = state.group.stretched() && event.lineage().equals(state.lineage);
         // In P3, this member may have been elected in the lineage that it has yet to join, while
         // fenced or having promised. The active site then waits for leadership in AWAIT_CONFIRM, so
         // no ACTIVE member would ever report.
         boolean outside =
-                d.role == SiteRole.FENCED
-                        || (d.role == SiteRole.STANDBY && e.epoch().equals(d.promise));
+                state.role == SiteRole.FENCED
+                        || (state.role == SiteRole.STANDBY && event.epoch().equals(state.promise));
         boolean awaited =
-                outside && d.config.profile().isP3() && e.role() == SiteRole.AWAIT_CONFIRM;
+                outside
+                        && state.config.profile().hasWitness()
+                        && event.role() == SiteRole.AWAIT_CONFIRM;
         boolean activeAbove =
-                (e.role() == SiteRole.ACTIVE || awaited)
-                        && e.epoch().compareTo(d.epoch) > 0
-                        && e.epoch().compareTo(d.promise) >= 0;
+                (event.role() == SiteRole.ACTIVE || awaited)
+                        && event.epoch().compareTo(state.epoch) > 0
+                        && event.epoch().compareTo(state.promise) >= 0;
         if (activeAbove && !sameLineage) {
-            FenceTransitions.reconcile(d, e.epoch(), e.lineage());
+            FenceTransitions.reconcile(state, event.epoch(), event.lineage());
             return;
         }
-        if (d.role == SiteRole.FENCED
+        if (state.role == SiteRole.FENCED
                 && !sameLineage
-                && e.role() == SiteRole.ACTIVE
-                && e.epoch().equals(d.epoch)
-                && d.promise.equals(d.epoch)) {
-            FenceTransitions.reconcile(d, d.epoch, e.lineage());
+                && event.role() == SiteRole.ACTIVE
+                && event.epoch().equals(state.epoch)
+                && state.promise.equals(state.epoch)) {
+            FenceTransitions.reconcile(state, state.epoch, event.lineage());
             return;
         }
-        FenceTransitions.higher(d, SiteStateBuilder.max(e.promise(), e.epoch()), e.member());
-        boolean asked = e.round() == d.round || !d.rules.has(ProtocolRule.FRESH_REPORTS);
-        if (d.role == SiteRole.AWAIT_CONFIRM
-                && !d.group.stretched()
+        FenceTransitions.onHigherEpoch(
+                state, SiteStateBuilder.max(event.promise(), event.epoch()), event.member());
+        boolean asked =
+                event.round() == state.round || !state.rules.isEnabled(ProtocolRule.FRESH_REPORTS);
+        if (state.role == SiteRole.AWAIT_CONFIRM
+                && !state.group.stretched()
                 && asked
-                && e.promise().compareTo(d.promise) <= 0) {
-            d.confirmations = SiteStateBuilder.plus(d.confirmations, e.member());
-            goOnIfConfirmed(d);
+                && event.promise().compareTo(state.promise) <= 0) {
+            state.confirmations = SiteStateBuilder.plus(state.confirmations, event.member());
+            proceedIfConfirmed(state);
         }
     }
 
     /** Repeats the confirmation request in AWAIT_CONFIRM. The sole member of a single site needs no answer. */
-    static void tick(SiteStateBuilder d) {
-        d.effects.add(new SiteEffect.AskConfirmation(others(d), d.round));
-        if (others(d).isEmpty()) {
-            goOnIfConfirmed(d);
+    static void tick(SiteStateBuilder state) {
+        state.effects.add(new SiteEffect.AskConfirmation(otherMembers(state), state.round));
+        if (otherMembers(state).isEmpty()) {
+            proceedIfConfirmed(state);
         }
     }
 
-    private static void goOnIfConfirmed(SiteStateBuilder d) {
-        if (!confirmed(d)) {
+    private static void proceedIfConfirmed(SiteStateBuilder state) {
+        if (!isConfirmed(state)) {
             return;
         }
-        if (d.promise.equals(d.epoch)) {
-            resume(d);
+        if (state.promise.equals(state.epoch)) {
+            resumeActive(state);
         } else {
             // A timed-out attempt's epoch may have been promised to another candidate. No higher
             // one is known, so take the next.
-            boolean late = d.waitMillis >= d.config.attemptMillis();
-            Epoch next = late ? d.next(d.config.site()) : d.promise;
-            PromoteTransitions.seal(d, next, EpochChangeKind.PLANNED);
+            boolean late = state.waitMillis >= state.config.attemptMillis();
+            Epoch next = late ? state.nextEpoch(state.config.site()) : state.promise;
+            PromoteTransitions.beginSealing(state, next, EpochChangeKind.PLANNED);
         }
     }
 
     /** Requires a quorum of each site, which intersects any quorum that could have sealed a higher epoch. */
-    private static boolean confirmed(SiteStateBuilder d) {
+    private static boolean isConfirmed(SiteStateBuilder state) {
         int peers = 0;
         int own = 1;
-        for (String member : d.confirmations) {
-            peers += d.config.peerMembers().contains(member) ? 1 : 0;
-            own += d.config.ownMembers().contains(member) ? 1 : 0;
+        for (String member : state.confirmations) {
+            peers += state.config.peerMembers().contains(member) ? 1 : 0;
+            own += state.config.ownMembers().contains(member) ? 1 : 0;
         }
-        return (peers >= d.config.peerQuorum() || d.config.peerMembers().isEmpty())
-                && (own >= d.config.ownQuorum() || !d.rules.has(ProtocolRule.CONFIRM_ASKS_OWN));
+        return (peers >= state.config.peerQuorum() || state.config.peerMembers().isEmpty())
+                && (own >= state.config.ownQuorum()
+                        || !state.rules.isEnabled(ProtocolRule.CONFIRM_ASKS_OWN));
     }
 
-    private static Set<String> others(SiteStateBuilder d) {
-        Set<String> others = new TreeSet<>(d.config.ownMembers());
-        others.addAll(d.config.peerMembers());
-        others.remove(d.config.self());
+    private static Set<String> otherMembers(SiteStateBuilder state) {
+        Set<String> others = new TreeSet<>(state.config.ownMembers());
+        others.addAll(state.config.peerMembers());
+        others.remove(state.config.self());
         return others;
     }
 }

@@ -7,43 +7,44 @@ package io.holdfast.modeswitch;
 final class StorageNodeTransitions {
     private StorageNodeTransitions() {}
 
-    static void on(SiteStateBuilder d, SiteEvent event) {
+    static void dispatch(SiteStateBuilder state, SiteEvent event) {
         if (event instanceof SiteEvent.Booted e) {
-            d.epoch = e.epoch();
-            d.lineage = e.lineage();
-            d.promise = e.promise();
-            d.become(SiteRole.STANDBY);
-        } else if (d.role == SiteRole.BOOT) {
-            d.ignore(event);
+            state.epoch = e.epoch();
+            state.lineage = e.lineage();
+            state.promise = e.promise();
+            state.become(SiteRole.STANDBY);
+        } else if (state.role == SiteRole.BOOT) {
+            state.ignore(event);
         } else {
-            running(d, event);
+            dispatchAfterBoot(state, event);
         }
     }
 
-    private static void running(SiteStateBuilder d, SiteEvent event) {
+    private static void dispatchAfterBoot(SiteStateBuilder state, SiteEvent event) {
         switch (event) {
-            case SiteEvent.PeerReport e when isNews(d, e) -> {
-                d.raisePromise(e.epoch(), "");
-                d.epoch = e.epoch();
-                d.lineage = e.lineage();
-                d.effects.add(new SiteEffect.JoinLineage(d.epoch, d.lineage));
-                d.persistRole(SiteRole.STANDBY);
+            case SiteEvent.PeerReport e when reportsNewActiveEpoch(state, e) -> {
+                state.raisePromise(e.epoch(), "");
+                state.epoch = e.epoch();
+                state.lineage = e.lineage();
+                state.effects.add(new SiteEffect.JoinLineage(state.epoch, state.lineage));
+                state.persistRole(SiteRole.STANDBY);
             }
-            case SiteEvent.HigherEpochSeen e when e.by().equals(d.config.self()) ->
-                    d.raisePromise(e.epoch(), "");
-            case SiteEvent.SitesChanged e -> d.config = e.config();
+            case SiteEvent.HigherEpochSeen e when e.by().equals(state.config.self()) ->
+                    state.raisePromise(e.epoch(), "");
+            case SiteEvent.SitesChanged e -> state.config = e.config();
             case SiteEvent.PromiseAsked e ->
-                    d.effects.add(new SiteEffect.RefusePromise(e.candidate(), d.promise));
+                    state.effects.add(new SiteEffect.RefusePromise(e.candidate(), state.promise));
             case SiteEvent.OperatorFailover _, SiteEvent.OperatorSwitchover _ ->
-                    d.refuse("this is a storage node. Use another node; see: holdfast node list");
-            default -> d.ignore(event);
+                    state.refuse(
+                            "this is a storage node. Use another node; see: holdfast node list");
+            default -> state.ignore(event);
         }
     }
 
-    private static boolean isNews(SiteStateBuilder d, SiteEvent.PeerReport e) {
-        return d.isMember(e.member())
+    private static boolean reportsNewActiveEpoch(SiteStateBuilder state, SiteEvent.PeerReport e) {
+        return state.isMember(e.member())
                 && e.role() == SiteRole.ACTIVE
-                && e.epoch().compareTo(d.promise) >= 0
-                && !(e.epoch().equals(d.epoch) && e.lineage().equals(d.lineage));
+                && e.epoch().compareTo(state.promise) >= 0
+                && !(e.epoch().equals(state.epoch) && e.lineage().equals(state.lineage));
     }
 }

@@ -15,147 +15,158 @@ final class StretchedClusterTransitions {
 
     // Leadership
 
-    static void shape(SiteStateBuilder d, SiteEvent.GroupShape e) {
-        if (!d.config.profile().isP3() || e.stretched() == d.group.stretched()) {
+    static void onGroupShape(SiteStateBuilder state, SiteEvent.GroupShape event) {
+        if (!state.config.profile().hasWitness() || event.stretched() == state.group.stretched()) {
             return;
         }
         // The leader has just committed this configuration with a majority, so its lease starts
         // now.
-        boolean commands = d.role == SiteRole.ACTIVE || d.role == SiteRole.DRAINING;
-        boolean leads = d.group.leading();
-        d.group =
-                d.group.shaped(
-                        e.stretched(), leads && commands ? d.config.profile().leaseMillis() : 0);
-        if (e.stretched() && commands && !leads) {
-            stepDown(d);
+        boolean commands = state.role == SiteRole.ACTIVE || state.role == SiteRole.DRAINING;
+        boolean leads = state.group.isLeading();
+        state.group =
+                state.group.withShape(
+                        event.stretched(),
+                        leads && commands ? state.config.profile().leaseMillis() : 0);
+        if (event.stretched() && commands && !leads) {
+            stepDown(state);
         }
     }
 
-    static void leading(SiteStateBuilder d, SiteEvent.RaftLeading e) {
-        if (!d.group.stretched() && d.role == SiteRole.ACTIVE) {
+    static void onRaftLeading(SiteStateBuilder state, SiteEvent.RaftLeading event) {
+        if (!state.group.stretched() && state.role == SiteRole.ACTIVE) {
             // A new leader must commit the replication state itself before relying on it.
-            SyncModeTransitions.begin(d);
+            SyncModeTransitions.restartAsAsync(state);
         }
-        if (!d.config.profile().isP3() || d.group.term() == e.term()) {
+        if (!state.config.profile().hasWitness() || state.group.term() == event.term()) {
             return;
         }
-        d.group = d.group.led(e.term(), d.config.self());
-        if (d.config.site() == Site.WITNESS) {
-            Site active = d.epoch.site();
-            d.effects.add(new SiteEffect.PreferSite(hasLost(d, active) ? active.peer() : active));
-        } else if (d.epoch.site() != d.config.site()
-                && d.group.silenceMillis(d.config.peerMembers())
-                        < d.config.profile().downMillis()) {
-            d.effects.add(new SiteEffect.PreferSite(d.epoch.site()));
+        state.group = state.group.withLeader(event.term(), state.config.self());
+        if (state.config.site() == Site.WITNESS) {
+            Site active = state.epoch.site();
+            state.effects.add(
+                    new SiteEffect.PreferSite(isSiteDown(state, active) ? active.peer() : active));
+        } else if (state.epoch.site() != state.config.site()
+                && state.group.silenceMillis(state.config.peerMembers())
+                        < state.config.profile().downMillis()) {
+            state.effects.add(new SiteEffect.PreferSite(state.epoch.site()));
         }
     }
 
-    private static boolean hasLost(SiteStateBuilder d, Site site) {
-        return d.group.silenceMillis(d.config.membersOf(site)) >= d.config.profile().downMillis();
+    private static boolean isSiteDown(SiteStateBuilder state, Site site) {
+        return state.group.silenceMillis(state.config.membersOf(site))
+                >= state.config.profile().downMillis();
     }
 
     /** Records a contact, and hands leadership back to the active site if that was unreachable until now. */
-    static void heardOf(SiteStateBuilder d, String member) {
-        boolean beside =
-                d.role == SiteRole.WITNESS
-                        || (d.role == SiteRole.STANDBY && d.epoch.site() != d.config.site());
+    static void onContact(SiteStateBuilder state, String member) {
+        boolean passive =
+                state.role == SiteRole.WITNESS
+                        || (state.role == SiteRole.STANDBY
+                                && state.epoch.site() != state.config.site());
         boolean missed =
-                beside && d.group.stretched() && d.group.leading() && hasLost(d, d.epoch.site());
-        d.group = d.group.heardOf(member);
-        if (missed && !hasLost(d, d.epoch.site()) && d.rules.has(ProtocolRule.LEAD_GOES_BACK)) {
-            d.effects.add(new SiteEffect.PreferSite(d.epoch.site()));
+                passive
+                        && state.group.stretched()
+                        && state.group.isLeading()
+                        && isSiteDown(state, state.epoch.site());
+        state.group = state.group.withContact(member);
+        if (missed
+                && !isSiteDown(state, state.epoch.site())
+                && state.rules.isEnabled(ProtocolRule.LEAD_GOES_BACK)) {
+            state.effects.add(new SiteEffect.PreferSite(state.epoch.site()));
         }
     }
 
-    static void majority(SiteStateBuilder d, SiteEvent.RaftMajority e) {
-        if (d.group.term() != e.term()) {
-            d.ignore(e);
+    static void onRaftMajority(SiteStateBuilder state, SiteEvent.RaftMajority event) {
+        if (state.group.term() != event.term()) {
+            state.ignore(event);
             return;
         }
-        d.group = d.group.leased(d.config.profile().leaseMillis() - e.ageMillis());
-        resumeIfOurs(d);
+        state.group =
+                state.group.withExtendedLease(
+                        state.config.profile().leaseMillis() - event.ageMillis());
+        resumeIfEpochOwner(state);
     }
 
     /** Becomes ACTIVE (T3) if this member holds the lease and its site owns the epoch. */
-    private static void resumeIfOurs(SiteStateBuilder d) {
-        if (d.role == SiteRole.AWAIT_CONFIRM
-                && d.group.stretched()
-                && d.group.leading()
-                && d.group.leaseLeftMillis() > 0
-                && d.epoch.site() == d.config.site()
-                && d.promise.equals(d.epoch)) {
-            StartupTransitions.resume(d);
+    private static void resumeIfEpochOwner(SiteStateBuilder state) {
+        if (state.role == SiteRole.AWAIT_CONFIRM
+                && state.group.stretched()
+                && state.group.isLeading()
+                && state.group.leaseLeftMillis() > 0
+                && state.epoch.site() == state.config.site()
+                && state.promise.equals(state.epoch)) {
+            StartupTransitions.resumeActive(state);
         }
     }
 
-    static void following(SiteStateBuilder d, SiteEvent.RaftFollowing e) {
-        boolean led = d.group.leading();
-        d.group = d.group.led(0, e.leader());
-        if (!led || !d.group.stretched()) {
+    static void onRaftFollowing(SiteStateBuilder state, SiteEvent.RaftFollowing event) {
+        boolean led = state.group.isLeading();
+        state.group = state.group.withLeader(0, event.leader());
+        if (!led || !state.group.stretched()) {
             return;
         }
-        stepDown(d);
-        if (d.at(Stage.WITNESS)) {
-            d.attempt = Optional.empty();
-        } else if (d.at(Stage.LEASE) || d.at(Stage.TAKEOVER)) {
-            PromoteTransitions.giveUp(d, "this node is no longer the leader");
+        stepDown(state);
+        if (state.isAtStage(Stage.WITNESS)) {
+            state.attempt = Optional.empty();
+        } else if (state.isAtStage(Stage.LEASE) || state.isAtStage(Stage.TAKEOVER)) {
+            PromoteTransitions.abortPromotion(state, "this node is no longer the leader");
         }
     }
 
     /** T11: back to AWAIT_CONFIRM; the durable role stays ACTIVE. */
-    private static void stepDown(SiteStateBuilder d) {
-        if (!d.rules.has(ProtocolRule.SELF_FENCE)) {
+    private static void stepDown(SiteStateBuilder state) {
+        if (!state.rules.isEnabled(ProtocolRule.SELF_FENCE)) {
             return;
         }
-        if (d.role == SiteRole.ACTIVE || d.role == SiteRole.DRAINING) {
-            d.stopServices();
-            d.attempt = Optional.empty();
-            d.confirmations = Set.of();
-            d.become(SiteRole.AWAIT_CONFIRM);
+        if (state.role == SiteRole.ACTIVE || state.role == SiteRole.DRAINING) {
+            state.stopServices();
+            state.attempt = Optional.empty();
+            state.confirmations = Set.of();
+            state.become(SiteRole.AWAIT_CONFIRM);
         }
     }
 
     // Epoch changes
 
-    static void epochApplied(SiteStateBuilder d, SiteEvent.EpochApplied e) {
-        if (e.epoch().compareTo(d.epoch) <= 0 || d.role == SiteRole.RECONCILING) {
-            d.ignore(e);
+    static void onEpochApplied(SiteStateBuilder state, SiteEvent.EpochApplied event) {
+        if (event.epoch().compareTo(state.epoch) <= 0 || state.role == SiteRole.RECONCILING) {
+            state.ignore(event);
             return;
         }
-        d.stopServices();
-        if (d.attempt.filter(a -> a.epoch().compareTo(e.epoch()) > 0).isEmpty()) {
-            d.attempt = Optional.empty();
+        state.stopServices();
+        if (state.attempt.filter(a -> a.epoch().compareTo(event.epoch()) > 0).isEmpty()) {
+            state.attempt = Optional.empty();
         }
-        d.epoch = e.epoch();
-        d.seen = SiteStateBuilder.max(d.seen, d.epoch);
-        d.raisePromise(d.epoch, e.coordinator());
-        if (d.promise.equals(d.epoch)) {
-            d.effects.add(new SiteEffect.OpenAckGate(d.lineage));
+        state.epoch = event.epoch();
+        state.highestSeen = SiteStateBuilder.max(state.highestSeen, state.epoch);
+        state.raisePromise(state.epoch, event.coordinator());
+        if (state.promise.equals(state.epoch)) {
+            state.effects.add(new SiteEffect.OpenAckGate(state.lineage));
         }
-        if (d.config.site() == Site.WITNESS) {
-            rest(d, SiteRole.WITNESS);
-        } else if (d.epoch.site() == d.config.site() && d.promise.equals(d.epoch)) {
-            if (d.role == SiteRole.AWAIT_CONFIRM) {
-                d.persistRole(SiteRole.ACTIVE);
+        if (state.config.site() == Site.WITNESS) {
+            enterPassiveRole(state, SiteRole.WITNESS);
+        } else if (state.epoch.site() == state.config.site() && state.promise.equals(state.epoch)) {
+            if (state.role == SiteRole.AWAIT_CONFIRM) {
+                state.persistRole(SiteRole.ACTIVE);
             } else {
-                d.settle(SiteRole.AWAIT_CONFIRM, SiteRole.ACTIVE);
+                state.becomeAndPersist(SiteRole.AWAIT_CONFIRM, SiteRole.ACTIVE);
             }
-            resumeIfOurs(d);
-        } else if (d.attempt.isPresent()) {
-            d.persistRole(SiteRole.STANDBY);
+            resumeIfEpochOwner(state);
+        } else if (state.attempt.isPresent()) {
+            state.persistRole(SiteRole.STANDBY);
         } else {
-            rest(d, SiteRole.STANDBY);
-            if (d.group.leading()) {
-                d.effects.add(new SiteEffect.PreferSite(d.epoch.site()));
+            enterPassiveRole(state, SiteRole.STANDBY);
+            if (state.group.isLeading()) {
+                state.effects.add(new SiteEffect.PreferSite(state.epoch.site()));
             }
         }
     }
 
-    private static void rest(SiteStateBuilder d, SiteRole role) {
-        if (d.role == role) {
-            d.persistRole(role);
+    private static void enterPassiveRole(SiteStateBuilder state, SiteRole role) {
+        if (state.role == role) {
+            state.persistRole(role);
         } else {
-            d.settle(role, role);
+            state.becomeAndPersist(role, role);
         }
     }
 
@@ -164,159 +175,172 @@ final class StretchedClusterTransitions {
      *
      * @return true if the failover was started or refused; false if the caller must fork a new lineage
      */
-    static boolean operatorTakesOver(SiteStateBuilder d, SiteEvent.OperatorFailover e) {
-        if (!d.group.stretched()) {
+    static boolean tryTakeoverInLineage(SiteStateBuilder state, SiteEvent.OperatorFailover event) {
+        if (!state.group.stretched()) {
             return false;
         }
-        if (!d.group.leading()) {
-            boolean ours = d.config.ownMembers().contains(d.group.leader());
+        if (!state.group.isLeading()) {
+            boolean ours = state.config.ownMembers().contains(state.group.leader());
             if (ours) {
-                d.refuse("Raft's leader is " + d.group.leader() + ": run failover there.");
-            } else if (!d.group.leader().isEmpty()
-                    && PromoteTransitions.mustForce(d, e, ProtocolRule.FORCE_BESIDE_LEADER)) {
-                d.refuse(
+                state.refuse("Raft's leader is " + state.group.leader() + ": run failover there.");
+            } else if (!state.group.leader().isEmpty()
+                    && PromoteTransitions.isForceMissing(
+                            state, event, ProtocolRule.FORCE_BESIDE_LEADER)) {
+                state.refuse(
                         "Raft still has a leader, "
-                                + d.group.leader()
+                                + state.group.leader()
                                 + ": wait until this site leads, or use --force to continue alone.");
             } else {
                 return false;
             }
             return true;
         }
-        if (d.role == SiteRole.AWAIT_CONFIRM && d.promise.equals(d.epoch)) {
-            d.refuse("this site leads in epoch " + d.epoch + " and continues automatically.");
+        if (state.role == SiteRole.AWAIT_CONFIRM && state.promise.equals(state.epoch)) {
+            state.refuse(
+                    "this site leads in epoch " + state.epoch + " and continues automatically.");
             return true;
         }
-        d.become(SiteRole.PROMOTING);
-        d.waitMillis = 0;
-        d.attempt = Optional.of(takeover(d, EpochChangeKind.FORCED, Stage.LEASE));
-        afterLease(d);
+        state.become(SiteRole.PROMOTING);
+        state.waitMillis = 0;
+        state.attempt = Optional.of(newTakeover(state, EpochChangeKind.FORCED, Stage.LEASE));
+        changeEpochAfterLease(state);
         return true;
     }
 
-    private static Attempt takeover(SiteStateBuilder d, EpochChangeKind kind, Stage stage) {
-        return new Attempt(d.next(d.config.site()), kind, d.config.self(), stage);
+    private static Attempt newTakeover(SiteStateBuilder state, EpochChangeKind kind, Stage stage) {
+        return new Attempt(state.nextEpoch(state.config.site()), kind, state.config.self(), stage);
     }
 
     /** The wait for the old leader's lease starts when this member becomes leader. */
-    private static boolean leaseOver(SiteStateBuilder d) {
-        FailoverProfile profile = d.config.profile();
+    private static boolean hasOldLeaseExpired(SiteStateBuilder state) {
+        FailoverProfile profile = state.config.profile();
         long wait =
-                d.rules.has(ProtocolRule.LEASE_DRIFT)
+                state.rules.isEnabled(ProtocolRule.LEASE_DRIFT)
                         ? profile.takeoverMillis()
                         : profile.leaseMillis();
-        return d.group.leadingMillis() >= wait || !d.rules.has(ProtocolRule.LEASE_WAIT);
+        return state.group.leadingMillis() >= wait
+                || !state.rules.isEnabled(ProtocolRule.LEASE_WAIT);
     }
 
-    private static void afterLease(SiteStateBuilder d) {
-        if (d.at(Stage.LEASE) && leaseOver(d)) {
-            changeEpoch(d, d.attempt.orElseThrow());
+    private static void changeEpochAfterLease(SiteStateBuilder state) {
+        if (state.isAtStage(Stage.LEASE) && hasOldLeaseExpired(state)) {
+            changeEpoch(state, state.attempt.orElseThrow());
         }
     }
 
-    private static void changeEpoch(SiteStateBuilder d, Attempt current) {
-        d.attempt = Optional.of(current.with(Stage.TAKEOVER));
-        d.effects.add(
+    private static void changeEpoch(SiteStateBuilder state, Attempt current) {
+        state.attempt = Optional.of(current.withStage(Stage.TAKEOVER));
+        state.effects.add(
                 new SiteEffect.ChangeEpoch(
-                        current.epoch(), d.epoch, current.kind(), current.coordinator()));
+                        current.epoch(), state.epoch, current.kind(), current.coordinator()));
     }
 
     // Automatic failover
 
-    private static boolean autoGuards(SiteStateBuilder d) {
-        FailoverProfile profile = d.config.profile();
+    private static boolean canAutoFailover(SiteStateBuilder state) {
+        FailoverProfile profile = state.config.profile();
         return profile.autoFailover()
-                && d.config.leaving().isEmpty()
-                && d.role == SiteRole.STANDBY
-                && d.group.stretched()
-                && d.group.leading()
-                && d.epoch.site() != d.config.site()
-                && leaseOver(d)
-                && (d.group.silenceMillis(d.config.peerMembers()) >= profile.downMillis()
-                        || !d.rules.has(ProtocolRule.DOWN_TIME))
+                && state.config.leaving().isEmpty()
+                && state.role == SiteRole.STANDBY
+                && state.group.stretched()
+                && state.group.isLeading()
+                && state.epoch.site() != state.config.site()
+                && hasOldLeaseExpired(state)
+                && (state.group.silenceMillis(state.config.peerMembers()) >= profile.downMillis()
+                        || !state.rules.isEnabled(ProtocolRule.DOWN_TIME))
                 && (profile.requires() == FailoverProfile.Requires.METADATA
-                        || d.group.backupsProtected()
-                        || !d.rules.has(ProtocolRule.AUTO_REQUIRES));
+                        || state.group.backupsProtected()
+                        || !state.rules.isEnabled(ProtocolRule.AUTO_REQUIRES));
     }
 
-    private static void autoTick(SiteStateBuilder d) {
-        if (!autoGuards(d)) {
-            if (d.at(Stage.WITNESS)) {
-                d.attempt = Optional.empty();
+    private static void tickAutoFailover(SiteStateBuilder state) {
+        if (!canAutoFailover(state)) {
+            if (state.isAtStage(Stage.WITNESS)) {
+                state.attempt = Optional.empty();
             }
             return;
         }
-        if (d.attempt.isEmpty()) {
-            d.group = d.group.asking();
-            d.attempt = Optional.of(takeover(d, EpochChangeKind.AUTOMATIC, Stage.WITNESS));
+        if (state.attempt.isEmpty()) {
+            state.group = state.group.withNextQuestion();
+            state.attempt =
+                    Optional.of(newTakeover(state, EpochChangeKind.AUTOMATIC, Stage.WITNESS));
         }
-        if (d.rules.has(ProtocolRule.WITNESS_AGREES)) {
-            d.effects.add(
+        if (state.rules.isEnabled(ProtocolRule.WITNESS_AGREES)) {
+            state.effects.add(
                     new SiteEffect.AskWitness(
-                            d.config.profile().witness(),
-                            d.config.peerMembers(),
-                            d.group.term(),
-                            d.group.question()));
+                            state.config.profile().witness(),
+                            state.config.peerMembers(),
+                            state.group.term(),
+                            state.group.question()));
         } else {
-            take(d);
+            startTakeover(state);
         }
     }
 
-    private static void take(SiteStateBuilder d) {
-        d.become(SiteRole.PROMOTING);
-        d.waitMillis = 0;
-        changeEpoch(d, d.attempt.orElseThrow());
+    private static void startTakeover(SiteStateBuilder state) {
+        state.become(SiteRole.PROMOTING);
+        state.waitMillis = 0;
+        changeEpoch(state, state.attempt.orElseThrow());
     }
 
-    static void witnessAnswered(SiteStateBuilder d, SiteEvent.WitnessAnswered e) {
+    static void onWitnessAnswered(SiteStateBuilder state, SiteEvent.WitnessAnswered event) {
         boolean ours =
-                (e.term() == d.group.term() && e.question() == d.group.question())
-                        || !d.rules.has(ProtocolRule.FRESH_AGREEMENT);
-        if (!d.at(Stage.WITNESS) || !ours || !autoGuards(d)) {
-            d.ignore(e);
-        } else if (e.lost()) {
-            take(d);
+                (event.term() == state.group.term() && event.question() == state.group.question())
+                        || !state.rules.isEnabled(ProtocolRule.FRESH_AGREEMENT);
+        if (!state.isAtStage(Stage.WITNESS) || !ours || !canAutoFailover(state)) {
+            state.ignore(event);
+        } else if (event.lost()) {
+            startTakeover(state);
         } else {
-            d.attempt = Optional.empty();
+            state.attempt = Optional.empty();
         }
     }
 
     /** Answers, as the witness, whether the given members are unreachable from here too. */
-    static void witnessAsked(SiteStateBuilder d, SiteEvent.WitnessAsked e) {
-        if (d.role != SiteRole.WITNESS) {
-            d.ignore(e);
+    static void onWitnessAsked(SiteStateBuilder state, SiteEvent.WitnessAsked event) {
+        if (state.role != SiteRole.WITNESS) {
+            state.ignore(event);
             return;
         }
-        boolean lost = d.group.silenceMillis(e.lost()) >= d.config.profile().downMillis();
-        d.effects.add(new SiteEffect.AnswerWitness(e.candidate(), lost, e.term(), e.question()));
+        boolean lost =
+                state.group.silenceMillis(event.lost()) >= state.config.profile().downMillis();
+        state.effects.add(
+                new SiteEffect.AnswerWitness(
+                        event.candidate(), lost, event.term(), event.question()));
     }
 
     /** Applies the automatic failover setting. Turning it off cancels an attempt that is waiting for the witness. */
-    static void autoFailover(SiteStateBuilder d, SiteEvent.AutoFailover e) {
-        d.config = d.config.with(d.config.profile().auto(e.on(), e.requires()));
-        if (!e.on() && d.at(Stage.WITNESS)) {
-            d.attempt = Optional.empty();
+    static void onAutoFailoverSetting(SiteStateBuilder state, SiteEvent.AutoFailover event) {
+        state.config =
+                state.config.withProfile(
+                        state.config.profile().withAutoFailover(event.on(), event.requires()));
+        if (!event.on() && state.isAtStage(Stage.WITNESS)) {
+            state.attempt = Optional.empty();
         }
     }
 
-    static void tick(SiteStateBuilder d, long elapsedMillis) {
-        boolean witness = d.config.site() == Site.WITNESS;
-        boolean before = witness && hasLost(d, d.epoch.site());
-        d.group = d.group.ticked(elapsedMillis, d.rules.has(ProtocolRule.LATE_TICK));
-        if (!d.group.stretched()) {
+    static void tick(SiteStateBuilder state, long elapsedMillis) {
+        boolean witness = state.config.site() == Site.WITNESS;
+        boolean before = witness && isSiteDown(state, state.epoch.site());
+        state.group =
+                state.group.afterTick(elapsedMillis, state.rules.isEnabled(ProtocolRule.LATE_TICK));
+        if (!state.group.stretched()) {
             return;
         }
-        if (witness && d.group.leading() && !before && hasLost(d, d.epoch.site())) {
+        if (witness
+                && state.group.isLeading()
+                && !before
+                && isSiteDown(state, state.epoch.site())) {
             // The witness was elected when the active site failed, and could not hand leadership
             // back.
-            d.effects.add(new SiteEffect.PreferSite(d.epoch.site().peer()));
+            state.effects.add(new SiteEffect.PreferSite(state.epoch.site().peer()));
         }
         // Do not step down during a handover: the next term may still commit the proposed
         // EpochChange.
-        if (d.group.leaseLeftMillis() == 0 && !d.at(Stage.HANDOVER)) {
-            stepDown(d);
+        if (state.group.leaseLeftMillis() == 0 && !state.isAtStage(Stage.HANDOVER)) {
+            stepDown(state);
         }
-        afterLease(d);
-        autoTick(d);
+        changeEpochAfterLease(state);
+        tickAutoFailover(state);
     }
 }

@@ -9,153 +9,155 @@ import java.util.TreeSet;
 final class SwitchoverTransitions {
     private SwitchoverTransitions() {}
 
-    static void operatorSwitchover(SiteStateBuilder d, SiteEvent.OperatorSwitchover e) {
-        if (d.role != SiteRole.ACTIVE) {
-            d.refuse("this site is " + d.role + "; run switchover where it is ACTIVE.");
-        } else if (d.config.peerMembers().isEmpty()) {
-            d.refuse("this cluster has one site. Add another: holdfast site add dr --host HOST");
-        } else if (d.config.leaving().isPresent()) {
-            d.refuse(
+    static void onOperatorSwitchover(SiteStateBuilder state, SiteEvent.OperatorSwitchover event) {
+        if (state.role != SiteRole.ACTIVE) {
+            state.refuse("this site is " + state.role + "; run switchover where it is ACTIVE.");
+        } else if (state.config.peerMembers().isEmpty()) {
+            state.refuse(
+                    "this cluster has one site. Add another: holdfast site add dr --host HOST");
+        } else if (state.config.leaving().isPresent()) {
+            state.refuse(
                     "site "
-                            + d.config.leaving().get().word()
+                            + state.config.leaving().get().word()
                             + " is being removed; wait until that is done.");
-        } else if (!d.config.peerMembers().contains(e.coordinator())) {
-            d.refuse(
+        } else if (!state.config.peerMembers().contains(event.coordinator())) {
+            state.refuse(
                     "no node of site "
-                            + d.config.site().peer().word()
+                            + state.config.site().peer().word()
                             + " is ready to take over. Start "
-                            + String.join(", ", new TreeSet<>(d.config.peerMembers()))
+                            + String.join(", ", new TreeSet<>(state.config.peerMembers()))
                             + " and wait until status shows STANDBY.");
-        } else if (d.replication != ReplicationState.SYNC
-                && d.rules.has(ProtocolRule.MOVE_FROM_SYNC)) {
-            d.refuse(
+        } else if (state.replication != ReplicationState.SYNC
+                && state.rules.isEnabled(ProtocolRule.MOVE_FROM_SYNC)) {
+            state.refuse(
                     "replication is "
-                            + d.replication
+                            + state.replication
                             + ", but a switchover requires SYNC. Wait for replication to catch up.");
-        } else if (!e.lagBounded()) {
-            d.refuse("chunks or catalog lag too far behind; wait for replication to catch up.");
-        } else if (!e.silentMembers().isEmpty() && !d.group.stretched()) {
-            d.refuse(
+        } else if (!event.lagBounded()) {
+            state.refuse("chunks or catalog lag too far behind; wait for replication to catch up.");
+        } else if (!event.silentMembers().isEmpty() && !state.group.stretched()) {
+            state.refuse(
                     "nodes of this site do not answer: "
-                            + new TreeSet<>(e.silentMembers())
+                            + new TreeSet<>(event.silentMembers())
                             + ". Start them. One that is permanently lost is"
                             + " replaced at its address; see: holdfast readmit --help");
         } else {
-            d.become(SiteRole.DRAINING);
-            d.attempt =
+            state.become(SiteRole.DRAINING);
+            state.attempt =
                     Optional.of(
                             new Attempt(
-                                    d.next(d.config.site().peer()),
+                                    state.nextEpoch(state.config.site().peer()),
                                     EpochChangeKind.PLANNED,
-                                    e.coordinator(),
+                                    event.coordinator(),
                                     Stage.JOBS));
-            d.effects.add(new SiteEffect.Drain(d.attempt.orElseThrow().epoch()));
+            state.effects.add(new SiteEffect.Drain(state.attempt.orElseThrow().epoch()));
         }
     }
 
-    static void drained(SiteStateBuilder d, SiteEvent.Drained e) {
-        if (d.role != SiteRole.DRAINING || !d.at(Stage.JOBS)) {
-            d.ignore(e);
+    static void onDrained(SiteStateBuilder state, SiteEvent.Drained event) {
+        if (state.role != SiteRole.DRAINING || !state.isAtStage(Stage.JOBS)) {
+            state.ignore(event);
             return;
         }
-        d.attempt = d.attempt.map(a -> a.with(Stage.BARRIER));
-        if (d.rules.has(ProtocolRule.BARRIER_BEFORE_HANDOVER)) {
-            d.effects.add(new SiteEffect.AwaitBarrier(d.attempt.orElseThrow().epoch()));
+        state.attempt = state.attempt.map(a -> a.withStage(Stage.BARRIER));
+        if (state.rules.isEnabled(ProtocolRule.BARRIER_BEFORE_HANDOVER)) {
+            state.effects.add(new SiteEffect.AwaitBarrier(state.attempt.orElseThrow().epoch()));
         } else {
-            passed(d);
+            beginHandover(state);
         }
     }
 
-    static void barrierReached(SiteStateBuilder d, SiteEvent.BarrierReached e) {
-        if (d.role != SiteRole.DRAINING || !d.at(Stage.BARRIER)) {
-            d.ignore(e);
+    static void onBarrierReached(SiteStateBuilder state, SiteEvent.BarrierReached event) {
+        if (state.role != SiteRole.DRAINING || !state.isAtStage(Stage.BARRIER)) {
+            state.ignore(event);
             return;
         }
-        passed(d);
+        beginHandover(state);
     }
 
-    private static void passed(SiteStateBuilder d) {
-        Attempt current = d.attempt.orElseThrow();
-        if (d.group.stretched()) {
-            d.stopServices();
-            d.attempt = Optional.of(current.with(Stage.HANDOVER));
-            d.effects.add(
+    private static void beginHandover(SiteStateBuilder state) {
+        Attempt current = state.attempt.orElseThrow();
+        if (state.group.stretched()) {
+            state.stopServices();
+            state.attempt = Optional.of(current.withStage(Stage.HANDOVER));
+            state.effects.add(
                     new SiteEffect.ChangeEpoch(
-                            current.epoch(), d.epoch, current.kind(), current.coordinator()));
-        } else if (d.rules.has(ProtocolRule.SEAL_BEFORE_HANDOVER)) {
-            d.stopServices();
-            d.attempt = Optional.of(current.with(Stage.SEAL));
-            d.waitMillis = 0;
-            d.raisePromise(current.epoch(), d.config.self());
-            PromoteTransitions.askOthers(d, current.epoch());
+                            current.epoch(), state.epoch, current.kind(), current.coordinator()));
+        } else if (state.rules.isEnabled(ProtocolRule.SEAL_BEFORE_HANDOVER)) {
+            state.stopServices();
+            state.attempt = Optional.of(current.withStage(Stage.SEAL));
+            state.waitMillis = 0;
+            state.raisePromise(current.epoch(), state.config.self());
+            PromoteTransitions.requestPromises(state, current.epoch());
         } else {
-            handOver(d, current);
+            commitHandover(state, current);
         }
     }
 
     /** Commits the EpochChange to a new lineage, once every member of this site has promised. */
-    static void handOver(SiteStateBuilder d, Attempt current) {
-        d.attempt = Optional.of(current.with(Stage.HANDOVER));
-        d.effects.add(
+    static void commitHandover(SiteStateBuilder state, Attempt current) {
+        state.attempt = Optional.of(current.withStage(Stage.HANDOVER));
+        state.effects.add(
                 new SiteEffect.CommitEpochChange(
-                        current.epoch(), d.epoch, current.kind(), current.coordinator()));
+                        current.epoch(), state.epoch, current.kind(), current.coordinator()));
     }
 
-    static void barrierTimeout(SiteStateBuilder d, SiteEvent.BarrierTimeout e) {
-        if (d.role != SiteRole.DRAINING || !(d.at(Stage.JOBS) || d.at(Stage.BARRIER))) {
-            d.ignore(e);
+    static void onBarrierTimeout(SiteStateBuilder state, SiteEvent.BarrierTimeout event) {
+        if (state.role != SiteRole.DRAINING
+                || !(state.isAtStage(Stage.JOBS) || state.isAtStage(Stage.BARRIER))) {
+            state.ignore(event);
             return;
         }
-        d.become(SiteRole.ACTIVE);
-        d.attempt = Optional.empty();
-        d.effects.add(new SiteEffect.AbortDrain(d.epoch));
+        state.become(SiteRole.ACTIVE);
+        state.attempt = Optional.empty();
+        state.effects.add(new SiteEffect.AbortDrain(state.epoch));
     }
 
     /**
      * Follows the log's decision on which site continues (P2): the other, or this one after a rollback. If this member is the
      * coordinator, it promotes its site.
      */
-    static void switchoverApplied(SiteStateBuilder d, SiteEvent.SwitchoverApplied e) {
+    static void onSwitchoverApplied(SiteStateBuilder state, SiteEvent.SwitchoverApplied event) {
         boolean ours =
-                d.rules.has(ProtocolRule.EPOCH_CARRIES_SITE)
-                        ? e.epoch().site() == d.config.site()
-                        : d.config.ownMembers().contains(e.coordinator());
+                state.rules.isEnabled(ProtocolRule.EPOCH_CARRIES_SITE)
+                        ? event.epoch().site() == state.config.site()
+                        : state.config.ownMembers().contains(event.coordinator());
         boolean named =
                 ours
-                        && e.epoch().equals(d.promise)
-                        && e.epoch().compareTo(d.epoch) > 0
-                        && e.coordinator().equals(d.config.self())
-                        && d.role == SiteRole.STANDBY;
-        if (named && (d.promisedTo.isEmpty() || d.promisedTo.equals(d.config.self()))) {
+                        && event.epoch().equals(state.promise)
+                        && event.epoch().compareTo(state.epoch) > 0
+                        && event.coordinator().equals(state.config.self())
+                        && state.role == SiteRole.STANDBY;
+        if (named && (state.promisedTo.isEmpty() || state.promisedTo.equals(state.config.self()))) {
             // The member had adopted this epoch from an incoming call, and restarted before it got
             // this event.
-            PromoteTransitions.seal(d, e.epoch(), EpochChangeKind.PLANNED);
+            PromoteTransitions.beginSealing(state, event.epoch(), EpochChangeKind.PLANNED);
             return;
         }
-        if (e.epoch().compareTo(d.promise) <= 0) {
-            if (e.epoch().equals(d.promise) && handsOver(d)) {
+        if (event.epoch().compareTo(state.promise) <= 0) {
+            if (event.epoch().equals(state.promise) && isHandingOver(state)) {
                 // The handover is committed, so there is nothing to roll back.
-                d.waitMillis = 0;
+                state.waitMillis = 0;
             } else {
-                d.ignore(e);
+                state.ignore(event);
             }
             return;
         }
-        d.seen = SiteStateBuilder.max(d.seen, e.epoch());
+        state.highestSeen = SiteStateBuilder.max(state.highestSeen, event.epoch());
         if (!ours) {
-            PromoteTransitions.giveWay(d, e.epoch(), e.coordinator());
-        } else if (e.coordinator().equals(d.config.self())) {
-            if (d.role == SiteRole.STANDBY) {
-                PromoteTransitions.seal(d, e.epoch(), EpochChangeKind.PLANNED);
+            PromoteTransitions.yieldTo(state, event.epoch(), event.coordinator());
+        } else if (event.coordinator().equals(state.config.self())) {
+            if (state.role == SiteRole.STANDBY) {
+                PromoteTransitions.beginSealing(state, event.epoch(), EpochChangeKind.PLANNED);
             } else {
-                d.ignore(e);
+                state.ignore(event);
             }
-        } else if (d.role == SiteRole.ACTIVE
-                || d.role == SiteRole.DRAINING
-                || d.role == SiteRole.AWAIT_CONFIRM) {
-            PromoteTransitions.giveWay(d, e.epoch(), e.coordinator());
+        } else if (state.role == SiteRole.ACTIVE
+                || state.role == SiteRole.DRAINING
+                || state.role == SiteRole.AWAIT_CONFIRM) {
+            PromoteTransitions.yieldTo(state, event.epoch(), event.coordinator());
         } else {
-            d.ignore(e);
+            state.ignore(event);
         }
     }
 
@@ -165,33 +167,35 @@ final class SwitchoverTransitions {
      * Whether this site was active, and has promised the other site's epoch to one of its own members for a switchover. That
      * member may since have failed.
      */
-    static boolean handsOver(SiteStateBuilder d) {
-        return !d.group.stretched()
-                && d.epoch.site() == d.config.site()
-                && d.promise.compareTo(d.epoch) > 0
-                && d.promise.site() == d.config.site().peer()
-                && d.config.ownMembers().contains(d.promisedTo);
+    static boolean isHandingOver(SiteStateBuilder state) {
+        return !state.group.stretched()
+                && state.epoch.site() == state.config.site()
+                && state.promise.compareTo(state.epoch) > 0
+                && state.promise.site() == state.config.site().peer()
+                && state.config.ownMembers().contains(state.promisedTo);
     }
 
     /** Handles a restart during a handover, by making the next tick attempt the rollback at once. */
-    static void interrupted(SiteStateBuilder d) {
-        d.settle(SiteRole.STANDBY, SiteRole.STANDBY);
-        d.waitMillis = d.config.attemptMillis();
+    static void onInterruptedHandover(SiteStateBuilder state) {
+        state.becomeAndPersist(SiteRole.STANDBY, SiteRole.STANDBY);
+        state.waitMillis = state.config.attemptMillis();
     }
 
     /** Attempts to roll back a handover that has exceeded its time limit (in DRAINING or STANDBY). */
-    static void tick(SiteStateBuilder d, long elapsedMillis) {
-        if (!handsOver(d) || !d.rules.has(ProtocolRule.TAKE_BACK)) {
+    static void tick(SiteStateBuilder state, long elapsedMillis) {
+        if (!isHandingOver(state) || !state.rules.isEnabled(ProtocolRule.TAKE_BACK)) {
             return;
         }
-        d.waitMillis += elapsedMillis;
-        if (d.waitMillis < d.config.attemptMillis()) {
+        state.waitMillis += elapsedMillis;
+        if (state.waitMillis < state.config.attemptMillis()) {
             return;
         }
-        if (d.role == SiteRole.DRAINING) {
-            d.attempt = Optional.empty();
-            d.settle(SiteRole.STANDBY, SiteRole.STANDBY);
+        if (state.role == SiteRole.DRAINING) {
+            state.attempt = Optional.empty();
+            state.becomeAndPersist(SiteRole.STANDBY, SiteRole.STANDBY);
         }
-        d.effects.add(new SiteEffect.TakeBack(d.next(d.config.site()), d.epoch, d.config.self()));
+        state.effects.add(
+                new SiteEffect.TakeBack(
+                        state.nextEpoch(state.config.site()), state.epoch, state.config.self()));
     }
 }

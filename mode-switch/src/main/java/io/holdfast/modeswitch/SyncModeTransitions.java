@@ -4,82 +4,85 @@ package io.holdfast.modeswitch;
 final class SyncModeTransitions {
     private SyncModeTransitions() {}
 
-    static void begin(SiteStateBuilder d) {
-        d.replication = ReplicationState.ASYNC_WAIT;
-        d.caughtUp = false;
-        d.silentMillis = 0;
-        d.waitMillis = 0;
-        commitAsync(d);
+    static void restartAsAsync(SiteStateBuilder state) {
+        state.replication = ReplicationState.ASYNC_WAIT;
+        state.caughtUp = false;
+        state.silentMillis = 0;
+        state.waitMillis = 0;
+        commitAsync(state);
     }
 
-    private static void commitAsync(SiteStateBuilder d) {
-        d.replication = ReplicationState.ASYNC_WAIT;
-        d.effects.add(new SiteEffect.CommitReplication(ReplicationState.ASYNC));
-        if (!d.rules.has(ProtocolRule.COMMIT_BEFORE_UNPROTECTED)) {
-            d.replication = ReplicationState.ASYNC;
+    private static void commitAsync(SiteStateBuilder state) {
+        state.replication = ReplicationState.ASYNC_WAIT;
+        state.effects.add(new SiteEffect.CommitReplication(ReplicationState.ASYNC));
+        if (!state.rules.isEnabled(ProtocolRule.COMMIT_BEFORE_UNPROTECTED)) {
+            state.replication = ReplicationState.ASYNC;
         }
     }
 
-    static void peerInTime(SiteStateBuilder d) {
-        d.silentMillis = 0;
-        if (d.role == SiteRole.ACTIVE && d.replication == ReplicationState.ASYNC) {
-            d.replication = ReplicationState.CATCHUP;
-            d.caughtUp = false;
-            d.waitMillis = 0;
-            d.effects.add(new SiteEffect.CaptureBarrier());
+    static void onPeerInTime(SiteStateBuilder state) {
+        state.silentMillis = 0;
+        if (state.role == SiteRole.ACTIVE && state.replication == ReplicationState.ASYNC) {
+            state.replication = ReplicationState.CATCHUP;
+            state.caughtUp = false;
+            state.waitMillis = 0;
+            state.effects.add(new SiteEffect.CaptureBarrier());
         }
     }
 
-    static void caughtUp(SiteStateBuilder d) {
-        if (d.role == SiteRole.ACTIVE && d.replication == ReplicationState.CATCHUP && !d.caughtUp) {
-            d.caughtUp = true;
-            d.waitMillis = 0;
+    static void onCaughtUp(SiteStateBuilder state) {
+        if (state.role == SiteRole.ACTIVE
+                && state.replication == ReplicationState.CATCHUP
+                && !state.caughtUp) {
+            state.caughtUp = true;
+            state.waitMillis = 0;
         }
     }
 
-    static void committed(SiteStateBuilder d, SiteEvent.ReplicationCommitted e) {
-        if (d.role == SiteRole.ACTIVE
-                && d.replication == ReplicationState.ASYNC_WAIT
-                && e.state() == ReplicationState.ASYNC) {
-            d.replication = ReplicationState.ASYNC;
-            d.effects.add(new SiteEffect.AllowUnprotectedAcks());
-        } else if (d.role == SiteRole.ACTIVE
-                && d.replication == ReplicationState.CATCHUP
-                && level(d)
-                && e.state() == ReplicationState.SYNC) {
-            d.replication = ReplicationState.SYNC;
+    static void onReplicationCommitted(
+            SiteStateBuilder state, SiteEvent.ReplicationCommitted event) {
+        if (state.role == SiteRole.ACTIVE
+                && state.replication == ReplicationState.ASYNC_WAIT
+                && event.state() == ReplicationState.ASYNC) {
+            state.replication = ReplicationState.ASYNC;
+            state.effects.add(new SiteEffect.AllowUnprotectedAcks());
+        } else if (state.role == SiteRole.ACTIVE
+                && state.replication == ReplicationState.CATCHUP
+                && isCaughtUp(state)
+                && event.state() == ReplicationState.SYNC) {
+            state.replication = ReplicationState.SYNC;
         } else {
-            d.ignore(e);
+            state.ignore(event);
         }
     }
 
-    private static boolean level(SiteStateBuilder d) {
-        return d.caughtUp || !d.rules.has(ProtocolRule.CATCHUP_BARRIER);
+    private static boolean isCaughtUp(SiteStateBuilder state) {
+        return state.caughtUp || !state.rules.isEnabled(ProtocolRule.CATCHUP_BARRIER);
     }
 
-    private static long stableMillis(SiteStateBuilder d) {
-        return d.rules.has(ProtocolRule.CATCHUP_STABLE) ? d.config.stableMillis() : 1;
+    private static long stableMillis(SiteStateBuilder state) {
+        return state.rules.isEnabled(ProtocolRule.CATCHUP_STABLE) ? state.config.stableMillis() : 1;
     }
 
     /** While ACTIVE, degrades to ASYNC if the peer is silent, and proposes SYNC once it has stayed caught up. */
-    static void tick(SiteStateBuilder d, long elapsedMillis) {
-        d.silentMillis += elapsedMillis;
-        boolean silent = d.silentMillis >= d.config.degradeMillis();
-        switch (d.replication) {
+    static void tick(SiteStateBuilder state, long elapsedMillis) {
+        state.silentMillis += elapsedMillis;
+        boolean silent = state.silentMillis >= state.config.degradeMillis();
+        switch (state.replication) {
             case SYNC -> {
                 if (silent) {
-                    commitAsync(d);
+                    commitAsync(state);
                 }
             }
             case CATCHUP -> {
                 if (silent) {
-                    commitAsync(d);
-                } else if (level(d)) {
-                    long stable = stableMillis(d);
-                    boolean before = d.waitMillis < stable;
-                    d.waitMillis += elapsedMillis;
-                    if (before && d.waitMillis >= stable) {
-                        d.effects.add(new SiteEffect.CommitReplication(ReplicationState.SYNC));
+                    commitAsync(state);
+                } else if (isCaughtUp(state)) {
+                    long stable = stableMillis(state);
+                    boolean before = state.waitMillis < stable;
+                    state.waitMillis += elapsedMillis;
+                    if (before && state.waitMillis >= stable) {
+                        state.effects.add(new SiteEffect.CommitReplication(ReplicationState.SYNC));
                     }
                 }
             }

@@ -39,19 +39,19 @@ public final class TopologyChangeSteps {
      * @param reports by member, without unreachable ones
      * @param includeOtherSite false while that site is being added, or is declared lost
      */
-    public static Set<String> behind(
+    public static Set<String> laggingMembers(
             SiteState leader,
             long revision,
-            Map<String, MemberReport> heard,
-            boolean otherSiteToo) {
+            Map<String, MemberReport> reports,
+            boolean includeOtherSite) {
         SiteStateMachineConfig config = leader.config();
         Set<String> behind = new TreeSet<>(config.ownMembers());
-        if (otherSiteToo) {
+        if (includeOtherSite) {
             behind.addAll(config.peerMembers());
         }
-        MemberReport level = new MemberReport(revision, leader.epoch());
+        MemberReport upToDate = new MemberReport(revision, leader.epoch());
         MemberReport own = new MemberReport(config.revision(), leader.promise());
-        behind.removeIf(m -> level.equals(m.equals(config.self()) ? own : heard.get(m)));
+        behind.removeIf(m -> upToDate.equals(m.equals(config.self()) ? own : reports.get(m)));
         return behind;
     }
 
@@ -63,27 +63,28 @@ public final class TopologyChangeSteps {
      * @param applied the epoch of the MBR just applied; lower than the file's
      * @param isNewer whether its revision is higher than the file's
      */
-    public static boolean hasLost(Epoch file, Epoch applied, boolean isNewer, Epoch promise) {
+    public static boolean isMbrFileSuperseded(
+            Epoch file, Epoch applied, boolean isNewer, Epoch promise) {
         return applied.equals(promise)
                 && !applied.equals(file)
                 && (applied.n() == file.n() || isNewer);
     }
 
-    static void changed(SiteStateBuilder d, SiteStateMachineConfig next) {
-        SiteStateMachineConfig before = d.config;
+    static void onSitesChanged(SiteStateBuilder state, SiteStateMachineConfig next) {
+        SiteStateMachineConfig before = state.config;
         // Keep the automatic failover setting, which comes from the cluster state in a separate
         // event.
-        d.config =
-                next.with(
+        state.config =
+                next.withProfile(
                         next.profile()
-                                .auto(
+                                .withAutoFailover(
                                         before.profile().autoFailover(),
                                         before.profile().requires()));
-        if (before.profile().isP3() != next.profile().isP3()) {
-            d.group = RaftGroupView.NONE; // GroupShape reports when the group is stretched
+        if (before.profile().hasWitness() != next.profile().hasWitness()) {
+            state.group = RaftGroupView.NONE; // GroupShape reports when the group is stretched
         }
-        if (d.role == SiteRole.ACTIVE && !before.peerMembers().equals(next.peerMembers())) {
-            SyncModeTransitions.begin(d);
+        if (state.role == SiteRole.ACTIVE && !before.peerMembers().equals(next.peerMembers())) {
+            SyncModeTransitions.restartAsAsync(state);
         }
     }
 }

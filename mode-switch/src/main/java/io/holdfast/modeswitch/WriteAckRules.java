@@ -57,7 +57,7 @@ public enum WriteAckRules {
      * @param policy the ack policy in force
      * @param waitedMillis the time since the write was committed
      */
-    public static WriteAckRules of(
+    public static WriteAckRules decide(
             boolean acknowledged,
             Lead lead,
             ReplicationState replication,
@@ -73,12 +73,14 @@ public enum WriteAckRules {
         if (lead == Lead.LAPSED) {
             return waitedMillis < limits.limitMillis() ? WAIT : UNKNOWN;
         }
-        boolean alone = policy == AckPolicy.AVAILABILITY;
+        boolean allowUnprotected = policy == AckPolicy.AVAILABILITY;
         WriteAckRules answer =
                 switch (replication) {
-                    case ASYNC -> alone ? UNPROTECTED : UNKNOWN;
+                    case ASYNC -> allowUnprotected ? UNPROTECTED : UNKNOWN;
                     case CATCHUP ->
-                            alone && waitedMillis >= limits.syncMillis() ? UNPROTECTED : WAIT;
+                            allowUnprotected && waitedMillis >= limits.syncMillis()
+                                    ? UNPROTECTED
+                                    : WAIT;
                     case SYNC, ASYNC_WAIT -> WAIT;
                 };
         return answer == WAIT && waitedMillis >= limits.limitMillis() ? UNKNOWN : answer;

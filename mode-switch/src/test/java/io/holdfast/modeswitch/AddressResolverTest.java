@@ -40,7 +40,7 @@ class AddressResolverTest {
 
     private static AddressResolution atDr(String identifier) {
         return AddressResolver.resolve(
-                Identifier.parse(identifier), EndpointSiteMap.at(Site.DR), SEED);
+                Identifier.parse(identifier), EndpointSiteMap.allAt(Site.DR), SEED);
     }
 
     private static String physical(String identifier) {
@@ -107,7 +107,7 @@ class AddressResolverTest {
     @Test
     void localIsTheIdentityAndOverridesPlaceSingleEndpoints() {
         Identifier id = Identifier.parse("10.10.11.44:6543?WRITE:IP:10.10.11.45,dedupe?/m");
-        assertThat(AddressResolver.resolve(id, EndpointSiteMap.at(Site.LOCAL), SEED))
+        assertThat(AddressResolver.resolve(id, EndpointSiteMap.allAt(Site.LOCAL), SEED))
                 .isEqualTo(new Resolved(id, List.of()));
         EndpointSiteMap storageLost =
                 new EndpointSiteMap(
@@ -139,7 +139,7 @@ class AddressResolverTest {
         Identifier id =
                 Identifier.parse(
                         "[2001:DB8:0::1]:1?READ:IP:NAS.acme.com,nas.acme.com,Disk1,v1.2?/x");
-        assertThat(AddressResolver.resolve(id, EndpointSiteMap.at(Site.DR), table))
+        assertThat(AddressResolver.resolve(id, EndpointSiteMap.allAt(Site.DR), table))
                 .isInstanceOfSatisfying(
                         Resolved.class,
                         r ->
@@ -171,12 +171,14 @@ class AddressResolverTest {
             for (int i = 0; i < 10; i++) {
                 Identifier id = identifier(random);
                 AddressResolution once =
-                        AddressResolver.resolve(id, EndpointSiteMap.at(Site.DR), table);
+                        AddressResolver.resolve(id, EndpointSiteMap.allAt(Site.DR), table);
                 if (once instanceof Resolved first) {
                     resolved++;
                     assertThat(
                                     AddressResolver.resolve(
-                                            first.identifier(), EndpointSiteMap.at(Site.DR), table))
+                                            first.identifier(),
+                                            EndpointSiteMap.allAt(Site.DR),
+                                            table))
                             .as("seed %d: %s by %s", seed, id, table)
                             .isEqualTo(new Resolved(first.identifier(), List.of()));
                     assertThat(table.rows())

@@ -591,7 +591,7 @@ final class SimChecks {
             for (SimMember m : world.members) {
                 if (dr.site() == Site.DR
                         && dr.enrolled
-                        && !dr.config.leaves()
+                        && !dr.config.isOwnSiteLeaving()
                         && m.config.peerMembers().isEmpty()) {
                     throw new SimViolation(
                             "sites: "
@@ -639,7 +639,7 @@ final class SimChecks {
     /** Why nobody is active before an operator says who shall be; empty when some site must be by itself. */
     String operatorIsNeeded() {
         for (SimMember m : world.members) {
-            if (!isListedAtLocal(m) && (!m.enrolled || m.config.leaves())) {
+            if (!isListedAtLocal(m) && (!m.enrolled || m.config.isOwnSiteLeaving())) {
                 continue;
             }
             if (!m.enrolled && m.site() == Site.DR) {

@@ -203,7 +203,8 @@ final class SimOperator {
     /** A DR site that is being removed is no second site: without one, only {@code recover} helps, which is not simulated. */
     private boolean wholeElsewhere(Site site) {
         for (SimMember m : world.members) {
-            if (m.site() != site && (!m.admitted || (m.site() == Site.DR && m.config.leaves()))) {
+            if (m.site() != site
+                    && (!m.admitted || (m.site() == Site.DR && m.config.isOwnSiteLeaving()))) {
                 return false;
             }
         }
@@ -289,10 +290,10 @@ final class SimOperator {
     /** A node names only one that answers, and stands by. */
     private boolean standsBy(String id, SimMember mover) {
         SimMember o = world.member(id);
-        SimMember judge = world.rules.has(ProtocolRule.COORDINATOR_FOLLOWS) ? mover : o;
+        SimMember judge = world.rules.isEnabled(ProtocolRule.COORDINATOR_FOLLOWS) ? mover : o;
         return o.running()
                 && new SiteEvent.Sight(id, o.state.role(), o.state.epoch())
-                        .standsByIn(judge.state.epoch());
+                        .isStandbyIn(judge.state.epoch());
     }
 
     private SiteEvent switchover(SimMember m, String coordinator) {

@@ -330,7 +330,7 @@ final class SimPlan {
                 160,
                 () -> {
                     for (SimMember m : peers) {
-                        if (m.running() && m.state.group().leading()) {
+                        if (m.running() && m.state.group().isLeading()) {
                             return force(m);
                         }
                     }
@@ -373,8 +373,8 @@ final class SimPlan {
                 0,
                 () -> {
                     for (SimMember m : peers) {
-                        boolean heard = m.state.seen().compareTo(m.state.promise()) > 0;
-                        if (heard && m.running() && m.state.group().leading()) {
+                        boolean heard = m.state.highestSeen().compareTo(m.state.promise()) > 0;
+                        if (heard && m.running() && m.state.group().isLeading()) {
                             return force(m);
                         }
                     }

@@ -89,7 +89,7 @@ final class SimRaft {
             stepDown(m, -1);
             return;
         }
-        if (m.ready && m.config.profile().isP3()) {
+        if (m.ready && m.config.profile().hasWitness()) {
             world.step(m, new SiteEvent.RaftMajority(m.leadTerm, clock(m, world.now) - majority));
         }
         if (!m.leads || m.log != log) {
@@ -118,7 +118,7 @@ final class SimRaft {
     private boolean stands(SimMember m, SimGroup group) {
         return group.stretched
                 || group.home == m.site()
-                || m.config.leaves()
+                || m.config.isOwnSiteLeaving()
                 || (world.calm && world.now - m.heardLeaderAt > PASSIVE_ELECTION_MILLIS);
     }
 
@@ -236,7 +236,7 @@ final class SimRaft {
         m.dropLead();
         m.leader = leader;
         m.heardLeaderAt = world.now;
-        if (m.config.profile().isP3() && m.running()) {
+        if (m.config.profile().hasWitness() && m.running()) {
             world.step(m, new SiteEvent.RaftFollowing(leader < 0 ? "" : world.members[leader].id));
         }
     }
@@ -315,7 +315,7 @@ final class SimRaft {
         }
         if (m.leader != from) {
             m.leader = from;
-            if (m.config.profile().isP3() && m.running()) {
+            if (m.config.profile().hasWitness() && m.running()) {
                 world.step(m, new SiteEvent.RaftFollowing(world.members[from].id));
             }
         }
@@ -453,7 +453,7 @@ final class SimRaft {
             o.diskPromise = m.state.epoch();
             o.diskPromisedTo = "";
             o.gate = group.fork;
-            if (!world.rules.has(ProtocolRule.READ_ADMITTED)) {
+            if (!world.rules.isEnabled(ProtocolRule.READ_ADMITTED)) {
                 world.shell.admitted(o, m.state.epoch(), m.state.lineage());
             }
             return;
@@ -472,7 +472,7 @@ final class SimRaft {
         }
         if (group.voter[o.index] >= 0 || o.site() == m.site()) {
             group.voter[o.index] = o.incarnation;
-        } else if (!m.config.profile().isP3()) {
+        } else if (!m.config.profile().hasWitness()) {
             int active = 0;
             int passive = 0;
             for (SimMember p : world.members) {

@@ -186,11 +186,11 @@ final class SimShell {
     /** The tail with which a member takes part in a promotion; null when it has nothing whole. */
     @Nullable Read tail(SimMember m) {
         SimLog now = m.log;
-        if (now != null && !world.rules.has(ProtocolRule.READ_ADMITTED)) {
+        if (now != null && !world.rules.isEnabled(ProtocolRule.READ_ADMITTED)) {
             return read(m, now);
         }
         boolean stands = now != null && now.whole() && now.group.fork.equals(m.diskLineage);
-        if (now != null && stands && world.rules.has(ProtocolRule.STANDS_IN_LINEAGE)) {
+        if (now != null && stands && world.rules.isEnabled(ProtocolRule.STANDS_IN_LINEAGE)) {
             return read(m, now);
         }
         List<Read> whole = new ArrayList<>();
@@ -210,7 +210,7 @@ final class SimShell {
 
     private Read read(SimMember m, SimLog log) {
         Epoch known = log.group.fork;
-        if (world.rules.has(ProtocolRule.STANDS_IN_LINEAGE)) {
+        if (world.rules.isEnabled(ProtocolRule.STANDS_IN_LINEAGE)) {
             known = log.known();
             known =
                     log.group.fork.equals(m.diskLineage)
@@ -221,7 +221,7 @@ final class SimShell {
     }
 
     private @Nullable Read newest(List<Read> reads) {
-        if (!world.rules.has(ProtocolRule.NEWEST_LINEAGE_FIRST)) {
+        if (!world.rules.isEnabled(ProtocolRule.NEWEST_LINEAGE_FIRST)) {
             return reads.stream().max(Comparator.comparingLong(r -> r.key().index())).orElse(null);
         }
         return LogTailRank.newest(reads, Read::key).orElse(null);
@@ -432,7 +432,7 @@ final class SimShell {
     private boolean takesEpoch(SimLog log, Epoch epoch) {
         Epoch last = log.epochAt(log.length);
         return (last == null || epoch.compareTo(last) > 0)
-                && (!world.rules.has(ProtocolRule.HANDOVER_DRAINED)
+                && (!world.rules.isEnabled(ProtocolRule.HANDOVER_DRAINED)
                         || (log.draining() && openJobs(log, log.length) <= 0));
     }
 
@@ -472,7 +472,7 @@ final class SimShell {
             m.log = reopened(m, epoch);
         }
         m.shapeTold = false;
-        if (!world.rules.has(ProtocolRule.ARCHIVE_DIVERGENT)) {
+        if (!world.rules.isEnabled(ProtocolRule.ARCHIVE_DIVERGENT)) {
             world.checks.dropClosed(m);
         }
     }
@@ -492,7 +492,7 @@ final class SimShell {
 
     void tellShape(SimMember m) {
         SimLog log = m.log;
-        if (m.config.profile().isP3() && m.running()) {
+        if (m.config.profile().hasWitness() && m.running()) {
             boolean stretched =
                     log != null && log.group.stretched && log.group.fork.equals(m.state.lineage());
             if (m.state.group().stretched() != stretched) {
@@ -561,10 +561,10 @@ final class SimShell {
         if (book == null || log == null) {
             return;
         }
-        boolean counts = book.enter(a.ack(), log.length);
+        boolean counts = book.recordAck(a.ack(), log.length);
         SimMember o = world.members[from];
         if (!o.admitted) {
-            world.trace(m, "hears of unadmitted %s: %s, %s", o.id, a.ack(), book.standings());
+            world.trace(m, "hears of unadmitted %s: %s, %s", o.id, a.ack(), book.memberStatuses());
         }
         if (counts) {
             m.siteAckAt[from] = world.now;
@@ -722,7 +722,7 @@ final class SimShell {
             SiteAckTracker book = book(m);
             if (book != null) {
                 watchPeer(m, log, book);
-                if (book.waitsForEntry(log.length)) {
+                if (book.needsNoOpEntry(log.length)) {
                     propose(m, Kind.TOUCH);
                 }
                 if (m.state.role() == SiteRole.ACTIVE && log.draining()) {
@@ -732,7 +732,7 @@ final class SimShell {
                 committed(m, log);
             }
             if (m.leads
-                    && m.config.profile().isP3()
+                    && m.config.profile().hasWitness()
                     && m.state.role() == SiteRole.STANDBY
                     && m.config.profile().requires()
                             == FailoverProfile.Requires.PROTECTED_BACKUPS) {
@@ -745,7 +745,7 @@ final class SimShell {
             return;
         }
         if (m.leads && m.ready) {
-            if (m.config.profile().isP3() && !m.state.group().leading()) {
+            if (m.config.profile().hasWitness() && !m.state.group().isLeading()) {
                 // It forgot when it joined the lineage that it leads.
                 world.step(m, new SiteEvent.RaftLeading(m.leadTerm));
             }

@@ -52,7 +52,7 @@ final class SimSites {
     /** Whether a member takes another one for a member. */
     static boolean lists(SimMember m, SimMember other) {
         return other.site() == Site.WITNESS
-                ? m.config.profile().isP3()
+                ? m.config.profile().hasWitness()
                 : !m.config.membersOf(other.site()).isEmpty();
     }
 
@@ -74,7 +74,8 @@ final class SimSites {
                 c.attemptMillis(),
                 sites.places() == 3
                         ? witnessed
-                        : FailoverProfile.p2().auto(witnessed.autoFailover(), witnessed.requires()),
+                        : FailoverProfile.twoSites()
+                                .withAutoFailover(witnessed.autoFailover(), witnessed.requires()),
                 sites.revision(),
                 Optional.of(sites.last()).filter(_ -> sites.leaving()));
     }
@@ -111,10 +112,10 @@ final class SimSites {
         boolean older = order < 0 || (order == 0 && sites.revision() < m.config.revision());
         boolean isNewer = sites.revision() > m.config.revision();
         boolean yields =
-                world.rules.has(ProtocolRule.LOST_MBR_YIELDS)
-                        && TopologyChangeSteps.hasLost(
+                world.rules.isEnabled(ProtocolRule.LOST_MBR_YIELDS)
+                        && TopologyChangeSteps.isMbrFileSuperseded(
                                 m.configEpoch, epoch, isNewer, m.diskPromise);
-        if (older && world.rules.has(ProtocolRule.SITES_NEVER_GO_BACK) && !yields) {
+        if (older && world.rules.isEnabled(ProtocolRule.SITES_NEVER_GO_BACK) && !yields) {
             return;
         }
         m.configEpoch = epoch;
@@ -151,12 +152,13 @@ final class SimSites {
         }
 
         if (now.leaving()) {
-            if (isKnown(m, now, true) || !world.rules.has(ProtocolRule.KNOWN_BEFORE_REMOVAL)) {
+            if (isKnown(m, now, true)
+                    || !world.rules.isEnabled(ProtocolRule.KNOWN_BEFORE_REMOVAL)) {
                 remove(m, log, now);
             }
         } else if (Arrays.stream(world.members).anyMatch(o -> now.has(o) && !o.enrolled)) {
             if (isKnown(m, now, now.last() == Site.WITNESS)
-                    || !world.rules.has(ProtocolRule.KNOWN_BEFORE_JOIN)) {
+                    || !world.rules.isEnabled(ProtocolRule.KNOWN_BEFORE_JOIN)) {
                 enrol(m, now);
                 world.checks.drIsKnown();
             }
@@ -183,7 +185,8 @@ final class SimSites {
                                 o.state.config().revision(), o.diskPromise));
             }
         }
-        return TopologyChangeSteps.behind(m.state, now.revision(), heard, otherSiteToo).isEmpty();
+        return TopologyChangeSteps.laggingMembers(m.state, now.revision(), heard, otherSiteToo)
+                .isEmpty();
     }
 
     private void write(SimMember m, SimLog log, Listed next) {

@@ -105,7 +105,7 @@ final class Simulation {
 
     private FailoverProfile decides() {
         if (!profile.witness) {
-            return FailoverProfile.p2();
+            return FailoverProfile.twoSites();
         }
         return new FailoverProfile(
                 FailoverProfile.Kind.P3,
@@ -147,7 +147,7 @@ final class Simulation {
         openers.put(first, "init");
         Entry opening = epochEntry(group, 0, first, EpochChangeKind.FIRST, "");
         group.seedLength = 1;
-        group.stretched = members[0].config.profile().isP3();
+        group.stretched = members[0].config.profile().hasWitness();
         checks.first(first, opening);
         int passive = 0;
         for (SimMember m : members) {
@@ -226,9 +226,9 @@ final class Simulation {
                 + " --seed "
                 + seed
                 + " --trace"
-                + (rules.removed().isEmpty()
+                + (rules.disabled().isEmpty()
                         ? ""
-                        : " --without " + rules.removed().iterator().next());
+                        : " --without " + rules.disabled().iterator().next());
     }
 
     private SimViolation told(RuntimeException broken) {
@@ -343,7 +343,8 @@ final class Simulation {
                             && switch (m.state.role()) {
                                 case ACTIVE, STANDBY, WITNESS -> true;
                                 case AWAIT_CONFIRM ->
-                                        m.config.profile().isP3() && m.site() == leader.site();
+                                        m.config.profile().hasWitness()
+                                                && m.site() == leader.site();
                                 case BOOT, DRAINING, SEALING, PROMOTING, FENCED, RECONCILING ->
                                         false;
                             };
@@ -459,13 +460,13 @@ final class Simulation {
         if (!m.running() || m.pausedUntil > now) {
             return false;
         }
-        if (!m.config.profile().isP3()) {
+        if (!m.config.profile().hasWitness()) {
             return s.mayCommand();
         }
-        if (!m.leads && rules.has(ProtocolRule.SELF_FENCE)) {
+        if (!m.leads && rules.isEnabled(ProtocolRule.SELF_FENCE)) {
             return false;
         }
-        if (!rules.has(ProtocolRule.SELF_FENCE)) {
+        if (!rules.isEnabled(ProtocolRule.SELF_FENCE)) {
             return s.role() == SiteRole.ACTIVE;
         }
         long elapsed = (long) ((now - m.tickedAt) * m.clockRate);
@@ -584,7 +585,7 @@ final class Simulation {
     private void obey(SimMember from, SimShell.Command command) {
         long stands =
                 agents[command.agent()].command(
-                        command.epoch(), rules.has(ProtocolRule.AGENT_REMEMBERS));
+                        command.epoch(), rules.isEnabled(ProtocolRule.AGENT_REMEMBERS));
         if (stands == 0) {
             counts.commandsObeyed++;
         } else {

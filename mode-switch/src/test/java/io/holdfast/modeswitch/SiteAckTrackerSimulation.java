@@ -91,7 +91,8 @@ class SiteAckTrackerSimulation {
                             network.remove(message);
                         }
                         boolean counts =
-                                book.enter(message.ack(), lie == Lie.NO_BARRIER ? -1 : leaderLast);
+                                book.recordAck(
+                                        message.ack(), lie == Lie.NO_BARRIER ? -1 : leaderLast);
                         if (counts && message.incarnation() == message.from().incarnation) {
                             message.from().admitted = true;
                         }
@@ -154,7 +155,7 @@ class SiteAckTrackerSimulation {
     @Test
     void newEpochIsOutOfReach() {
         SiteAckTracker book = new SiteAckTracker(LINEAGE, OLD, Set.of("d1"), 1);
-        book.enter(new SiteAck(LINEAGE, NEW, 5, "d1", new UUID(0, 0), NEW), -1);
+        book.recordAck(new SiteAck(LINEAGE, NEW, 5, "d1", new UUID(0, 0), NEW), -1);
         assertThat(book.protectedIndex()).isEqualTo(-1);
     }
 }

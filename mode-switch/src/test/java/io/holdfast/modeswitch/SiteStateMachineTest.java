@@ -238,7 +238,7 @@ class SiteStateMachineTest {
                         .on(new SiteEvent.PromiseDurable("d2", E2))
                         .expect(SiteRole.PROMOTING, "ReadTails");
         assertThat(after.last).contains(new SiteEffect.ReadTails(E2, all));
-        after.on(new SiteEvent.Tick(SiteStateMachineConfig.ATTEMPT_MILLIS / 3))
+        after.on(new SiteEvent.Tick(SiteStateMachineConfig.DEFAULT_ATTEMPT_MILLIS / 3))
                 .expect(SiteRole.PROMOTING) // it takes as long as any log
                 .on(logs(all, Set.of("d1", "d2")))
                 .expect(SiteRole.PROMOTING, "CloseLineage", "OpenLineage");
@@ -275,13 +275,17 @@ class SiteStateMachineTest {
     void aPromotionThatTakesTooLongSaysWhatItWaitedFor() {
         assertThat(
                         oneLogOfTwo()
-                                .on(new SiteEvent.Tick(SiteStateMachineConfig.ATTEMPT_MILLIS))
+                                .on(
+                                        new SiteEvent.Tick(
+                                                SiteStateMachineConfig.DEFAULT_ATTEMPT_MILLIS))
                                 .refusal())
                 .contains("the logs of [d1, d3] were not read");
         assertThat(
                         oneLogOfTwo()
                                 .on(new SiteEvent.TailsRead(E2, Set.of("d1", "d3")))
-                                .on(new SiteEvent.Tick(SiteStateMachineConfig.ATTEMPT_MILLIS))
+                                .on(
+                                        new SiteEvent.Tick(
+                                                SiteStateMachineConfig.DEFAULT_ATTEMPT_MILLIS))
                                 .refusal())
                 .contains("its cluster state could not be opened");
     }
@@ -292,7 +296,7 @@ class SiteStateMachineTest {
                 new Driver(DR)
                         .booted(SiteRole.STANDBY, E1, E1)
                         .on(new SiteEvent.OperatorFailover(true, List.of()))
-                        .on(new SiteEvent.Tick(SiteStateMachineConfig.ATTEMPT_MILLIS))
+                        .on(new SiteEvent.Tick(SiteStateMachineConfig.DEFAULT_ATTEMPT_MILLIS))
                         .expect(SiteRole.STANDBY, "PersistRole", "Refuse");
         assertThat(dr.state.promise()).isEqualTo(E2);
         dr.on(new SiteEvent.OperatorFailover(true, List.of()))
@@ -418,7 +422,7 @@ class SiteStateMachineTest {
                 .expect(SiteRole.SEALING, "PersistRole", "PersistPromise", "CloseAckGate")
                 .on(new SiteEvent.PromiseDurable("d1", E2))
                 .expect(SiteRole.PROMOTING, "ReadTails")
-                .on(new SiteEvent.Tick(SiteStateMachineConfig.ATTEMPT_MILLIS))
+                .on(new SiteEvent.Tick(SiteStateMachineConfig.DEFAULT_ATTEMPT_MILLIS))
                 .expect(SiteRole.AWAIT_CONFIRM, "AskConfirmation");
         assertThat(dr.state.promise()).isEqualTo(E2);
     }
@@ -476,7 +480,7 @@ class SiteStateMachineTest {
         synced().on(new SiteEvent.OperatorSwitchover("d1", true, Set.of()))
                 .on(new SiteEvent.Drained())
                 .on(new SiteEvent.BarrierReached())
-                .on(new SiteEvent.Tick(SiteStateMachineConfig.ATTEMPT_MILLIS - 1))
+                .on(new SiteEvent.Tick(SiteStateMachineConfig.DEFAULT_ATTEMPT_MILLIS - 1))
                 .expect(SiteRole.DRAINING)
                 .on(new SiteEvent.Tick(1))
                 .expect(SiteRole.STANDBY, "PersistRole", "TakeBack");
@@ -535,7 +539,7 @@ class SiteStateMachineTest {
         activeLocal().on(new SiteEvent.HigherEpochSeen("d1", E1)).expect(SiteRole.ACTIVE);
         Driver standby = standbyDr().on(new SiteEvent.HigherEpochSeen("l1", E3));
         standby.expect(SiteRole.STANDBY);
-        assertThat(standby.state.seen()).isEqualTo(E3);
+        assertThat(standby.state.highestSeen()).isEqualTo(E3);
     }
 
     @Test

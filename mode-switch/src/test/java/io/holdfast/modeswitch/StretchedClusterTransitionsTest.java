@@ -19,7 +19,7 @@ class StretchedClusterTransitionsTest {
     /** A fork leaves the next number to an EpochChange in the old lineage. */
     private static final Epoch FORK = Epoch.parse("3.dr");
 
-    private static final FailoverProfile P3 = FailoverProfile.p3("w1");
+    private static final FailoverProfile P3 = FailoverProfile.withWitness("w1");
     private static final Set<String> LOCALS = Set.of("l1", "l2");
     private static final Set<String> DRS = Set.of("d1", "d2");
 
@@ -52,12 +52,13 @@ class StretchedClusterTransitionsTest {
     }
 
     private static Driver local() {
-        return new Driver(SiteStateMachineConfig.of(Site.LOCAL, "l1", LOCALS, DRS).with(P3))
+        return new Driver(SiteStateMachineConfig.of(Site.LOCAL, "l1", LOCALS, DRS).withProfile(P3))
                 .on(new SiteEvent.Booted(SiteRole.ACTIVE, E1, E1, E1, "", 7));
     }
 
     private static Driver dr(FailoverProfile profile) {
-        return new Driver(SiteStateMachineConfig.of(Site.DR, "d1", DRS, LOCALS).with(profile))
+        return new Driver(
+                        SiteStateMachineConfig.of(Site.DR, "d1", DRS, LOCALS).withProfile(profile))
                 .on(new SiteEvent.Booted(SiteRole.STANDBY, E1, E1, E1, "", 7));
     }
 
@@ -180,10 +181,11 @@ class StretchedClusterTransitionsTest {
 
     @Test
     void t5ObeysThePolicy() {
-        leads(dr(P3.auto(false, FailoverProfile.Requires.METADATA)))
+        leads(dr(P3.withAutoFailover(false, FailoverProfile.Requires.METADATA)))
                 .tick(60_000)
                 .expect(SiteRole.STANDBY);
-        Driver careful = leads(dr(P3.auto(true, FailoverProfile.Requires.PROTECTED_BACKUPS)));
+        Driver careful =
+                leads(dr(P3.withAutoFailover(true, FailoverProfile.Requires.PROTECTED_BACKUPS)));
         careful.tick(60_000).expect(SiteRole.STANDBY);
         careful.on(new SiteEvent.DataStanding(true))
                 .tick(300)
@@ -283,7 +285,8 @@ class StretchedClusterTransitionsTest {
     @Test
     void t10AFencedMemberJoinsWhoeverWaitsForItsLead() {
         Driver local =
-                new Driver(SiteStateMachineConfig.of(Site.LOCAL, "l1", LOCALS, DRS).with(P3));
+                new Driver(
+                        SiteStateMachineConfig.of(Site.LOCAL, "l1", LOCALS, DRS).withProfile(P3));
         local.on(new SiteEvent.Booted(SiteRole.FENCED, E1, E1, E3, "", 7))
                 .on(new SiteEvent.PeerReport("l2", E3, SiteRole.STANDBY, E3, E3, 0))
                 .expect(SiteRole.FENCED)
@@ -295,7 +298,8 @@ class StretchedClusterTransitionsTest {
     @Test
     void t10AMemberThatOnlyPromisedJoinsWhoeverWaitsForItsLead() {
         Driver local =
-                new Driver(SiteStateMachineConfig.of(Site.LOCAL, "l1", LOCALS, DRS).with(P3));
+                new Driver(
+                        SiteStateMachineConfig.of(Site.LOCAL, "l1", LOCALS, DRS).withProfile(P3));
         local.on(new SiteEvent.Booted(SiteRole.STANDBY, E1, E1, E3, "l2", 7))
                 .on(new SiteEvent.PeerReport("d1", E3, SiteRole.STANDBY, E3, E3, 0))
                 .expect(SiteRole.STANDBY)
@@ -344,7 +348,7 @@ class StretchedClusterTransitionsTest {
                         .on(new SiteEvent.PromiseDurable("d1", FORK))
                         .on(new SiteEvent.PromiseDurable("d2", FORK))
                         .on(new SiteEvent.TailsRead(FORK, Set.of("d1", "d2"), E1))
-                        .on(new SiteEvent.Tick(SiteStateMachineConfig.ATTEMPT_MILLIS))
+                        .on(new SiteEvent.Tick(SiteStateMachineConfig.DEFAULT_ATTEMPT_MILLIS))
                         .expect(SiteRole.STANDBY, "PersistRole", "Refuse")
                         .on(new SiteEvent.PeerReport("l1", e5, SiteRole.ACTIVE, e5, E1, 0));
         assertThat(dr.last).contains(new SiteEffect.CloseLineage(E1));

@@ -15,7 +15,7 @@ class WriteAckRulesTest {
 
     private static WriteAckRules unacknowledged(
             ReplicationState replication, AckPolicy policy, long waited) {
-        return WriteAckRules.of(false, Lead.COMMANDS, replication, policy, waited, LIMITS);
+        return WriteAckRules.decide(false, Lead.COMMANDS, replication, policy, waited, LIMITS);
     }
 
     @ParameterizedTest
@@ -24,10 +24,12 @@ class WriteAckRulesTest {
         for (AckPolicy policy : AckPolicy.values()) {
             for (long waited : new long[] {0, 1_999, 2_000, 19_999, 20_000, 1_000_000}) {
                 assertThat(
-                                WriteAckRules.of(
+                                WriteAckRules.decide(
                                         true, Lead.COMMANDS, replication, policy, waited, LIMITS))
                         .isEqualTo(WriteAckRules.PROTECTED);
-                assertThat(WriteAckRules.of(true, Lead.LOST, replication, policy, waited, LIMITS))
+                assertThat(
+                                WriteAckRules.decide(
+                                        true, Lead.LOST, replication, policy, waited, LIMITS))
                         .as("whoever leads now: the index is at both sites")
                         .isEqualTo(WriteAckRules.PROTECTED);
                 assertThat(unacknowledged(replication, policy, waited))
@@ -69,7 +71,7 @@ class WriteAckRulesTest {
     @EnumSource
     void whoeverLeadsNoMorePromisesNothing(ReplicationState replication) {
         for (AckPolicy policy : AckPolicy.values()) {
-            assertThat(WriteAckRules.of(false, Lead.LOST, replication, policy, 0, LIMITS))
+            assertThat(WriteAckRules.decide(false, Lead.LOST, replication, policy, 0, LIMITS))
                     .isEqualTo(WriteAckRules.UNKNOWN);
         }
     }
@@ -79,9 +81,13 @@ class WriteAckRulesTest {
     @EnumSource
     void aLeaderWhoseLeaseHasRunOutWaitsForItsMajority(ReplicationState replication) {
         for (AckPolicy policy : AckPolicy.values()) {
-            assertThat(WriteAckRules.of(false, Lead.LAPSED, replication, policy, 19_999, LIMITS))
+            assertThat(
+                            WriteAckRules.decide(
+                                    false, Lead.LAPSED, replication, policy, 19_999, LIMITS))
                     .isEqualTo(WriteAckRules.WAIT);
-            assertThat(WriteAckRules.of(false, Lead.LAPSED, replication, policy, 20_000, LIMITS))
+            assertThat(
+                            WriteAckRules.decide(
+                                    false, Lead.LAPSED, replication, policy, 20_000, LIMITS))
                     .isEqualTo(WriteAckRules.UNKNOWN);
         }
     }

@@ -34,48 +34,48 @@ final class ApiNodeSelector {
     private static final Logger LOG = LoggerFactory.getLogger(ApiNodeSelector.class);
 
     /** After this time, the nodes are ranked again in the background. */
-    private static final Duration FRESH = Duration.ofSeconds(5);
+    private static final Duration REFRESH_INTERVAL = Duration.ofSeconds(5);
 
     /** After this time, a request waits for the new ranking, since the active site may have changed. */
-    private static final Duration OLD = Duration.ofSeconds(60);
+    private static final Duration MAX_RANKING_AGE = Duration.ofSeconds(60);
 
-    private static final Duration PATIENCE = Duration.ofSeconds(20);
-    private static final int MOST_NODES = 20;
-    private static final long MOST_ANSWER_BYTES = 8 << 20;
+    private static final Duration PERMIT_TIMEOUT = Duration.ofSeconds(20);
+    private static final int MAX_NODES = 20;
+    private static final long MAX_RESPONSE_BYTES = 8 << 20;
 
-    private final Semaphore calls = new Semaphore(24, true);
+    private final Semaphore callPermits = new Semaphore(24, true);
 
     /** Limits calls without a session: password checks are slow, and must not use up all permits. */
-    private final Semaphore strangers = new Semaphore(4, true);
+    private final Semaphore anonymousPermits = new Semaphore(4, true);
 
     /** Limits session checks: anyone can send a cookie, and only a node can validate it. */
-    private final Semaphore unproven = new Semaphore(4, true);
+    private final Semaphore sessionCheckPermits = new Semaphore(4, true);
 
     /** Suppresses repeated warnings, since the job feed has the nodes probed all day. */
-    private final AtomicReference<@Nullable String> complaint = new AtomicReference<>();
+    private final AtomicReference<@Nullable String> lastWarning = new AtomicReference<>();
 
-    private final LargeResponseLimiter turns = new LargeResponseLimiter(PATIENCE);
-    private final List<Endpoint> configured;
-    private final NodeClient line;
-    private final LongSupplier nanos;
-    private volatile List<Endpoint> ranked;
-    private volatile String name = "";
-    private volatile String provider = "";
-    private CompletableFuture<?> looking = CompletableFuture.completedFuture("");
-    private long lookedNanos;
+    private final LargeResponseLimiter responseLimiter = new LargeResponseLimiter(PERMIT_TIMEOUT);
+    private final List<Endpoint> configuredNodes;
+    private final NodeClient nodeClient;
+    private final LongSupplier nanoClock;
+    private volatile List<Endpoint> rankedNodes;
+    private volatile String clusterName = "";
+    private volatile String ssoHost = "";
+    private CompletableFuture<?> pendingRefresh = CompletableFuture.completedFuture("");
+    private long lastRefreshNanos;
 
     /** Creates API clients for single nodes. */
     interface NodeClient {
         /** @param session the calling owner's session; may be empty */
-        <T> T to(Endpoint node, Class<T> api, String session);
+        <T> T apiAt(Endpoint node, Class<T> api, String session);
     }
 
-    ApiNodeSelector(List<Endpoint> configured, NodeClient line, LongSupplier nanos) {
-        this.configured = configured;
-        this.ranked = configured;
-        this.line = line;
-        this.nanos = nanos;
-        this.lookedNanos = nanos.getAsLong() - OLD.toNanos();
+    ApiNodeSelector(List<Endpoint> configuredNodes, NodeClient nodeClient, LongSupplier nanoClock) {
+        this.configuredNodes = configuredNodes;
+        this.rankedNodes = configuredNodes;
+        this.nodeClient = nodeClient;
+        this.nanoClock = nanoClock;
+        this.lastRefreshNanos = nanoClock.getAsLong() - MAX_RANKING_AGE.toNanos();
     }
 
     /** Creates a selector that calls the nodes over REST. */
@@ -84,9 +84,9 @@ final class ApiNodeSelector {
                 nodes,
                 new NodeClient() {
                     @Override
-                    public <T> T to(Endpoint node, Class<T> api, String session) {
+                    public <T> T apiAt(Endpoint node, Class<T> api, String session) {
                         return client.apply(node)
-                                .reading(MOST_ANSWER_BYTES)
+                                .reading(MAX_RESPONSE_BYTES)
                                 .within(session)
                                 .as(api);
                     }
@@ -95,14 +95,14 @@ final class ApiNodeSelector {
     }
 
     /** Returns the cluster's name; empty until a node has answered. */
-    String name() {
-        return name;
+    String clusterName() {
+        return clusterName;
     }
 
     /** The host at which owners sign in; empty without single sign-on. */
-    String provider() {
-        var _ = nodes();
-        return provider;
+    String ssoHost() {
+        var _ = currentRanking();
+        return ssoHost;
     }
 
     /**
@@ -111,105 +111,110 @@ final class ApiNodeSelector {
      * @param session the owner's session; may be empty
      * @param origin the browser's address, for the audit log
      */
-    <T> T as(Class<T> api, String session, Origin from) {
+    <T> T proxy(Class<T> api, String session, Origin origin) {
         return api.cast(
                 Proxy.newProxyInstance(
                         api.getClassLoader(),
                         new Class<?>[] {api},
                         (_, method, args) -> {
                             var call = new Apis.Call(method, args == null ? null : args[0]);
-                            try (var _ = turn(call, session);
-                                    var _ = enter(calls)) {
-                                return from.during(
-                                        () -> inTurn(node -> call.on(line.to(node, api, session))));
+                            try (var _ = acquireCallerPermit(call, session);
+                                    var _ = acquire(callPermits)) {
+                                return origin.during(() ->
+                                        callFirstAvailable(node ->
+                                                call.on(nodeClient.apiAt(node, api, session))));
                             }
                         }));
     }
 
-    private LargeResponseLimiter.Permit turn(Apis.Call call, String session) {
+    private LargeResponseLimiter.Permit acquireCallerPermit(Apis.Call call, String session) {
         if (session.isEmpty()) {
-            return enter(strangers);
+            return acquire(anonymousPermits);
         }
-        return call.name().equals("self") ? enter(unproven) : turns.take(session);
+        return call.name().equals("self")
+                ? acquire(sessionCheckPermits)
+                : responseLimiter.acquire(session);
     }
 
-    private static LargeResponseLimiter.Permit enter(Semaphore room) {
-        if (!Uninterruptibles.tryAcquireUninterruptibly(room, PATIENCE)) {
+    private static LargeResponseLimiter.Permit acquire(Semaphore permits) {
+        if (!Uninterruptibles.tryAcquireUninterruptibly(permits, PERMIT_TIMEOUT)) {
             throw new ApiException(
                     ApiException.Kind.UNAVAILABLE, "The portal is busy.", "Try again in a minute.");
         }
-        return room::release;
+        return permits::release;
     }
 
-    private Object inTurn(Function<Endpoint, Object> ask) {
-        ApiException said = null;
-        for (Endpoint node : nodes()) {
+    private Object callFirstAvailable(Function<Endpoint, Object> call) {
+        ApiException firstRefusal = null;
+        for (Endpoint node : currentRanking()) {
             try {
-                return ask.apply(node);
+                return call.apply(node);
             } catch (ApiException e) {
                 if (e.kind() != ApiException.Kind.UNAVAILABLE) {
                     throw e;
                 }
                 if (e.getCause() != null) {
                     LOG.debug("{}", e.getMessage());
-                } else if (said == null) {
-                    said = e;
+                } else if (firstRefusal == null) {
+                    firstRefusal = e;
                 }
             }
         }
-        throw said != null
-                ? said
+        throw firstRefusal != null
+                ? firstRefusal
                 : new ApiException(
                         ApiException.Kind.UNAVAILABLE,
                         "The portal cannot reach the backup cluster, or was denied access.",
                         "Your backups do not depend on this portal. Try again in a minute, or tell the backup team.");
     }
 
-    private List<Endpoint> nodes() {
+    private List<Endpoint> currentRanking() {
         CompletableFuture<?> needed = CompletableFuture.completedFuture("");
         synchronized (this) {
-            long age = nanos.getAsLong() - lookedNanos;
-            if (age >= FRESH.toNanos() && looking.isDone()) {
-                looking = CompletableFuture.runAsync(this::look, Thread::startVirtualThread);
+            long age = nanoClock.getAsLong() - lastRefreshNanos;
+            if (age >= REFRESH_INTERVAL.toNanos() && pendingRefresh.isDone()) {
+                pendingRefresh =
+                        CompletableFuture.runAsync(
+                                this::refreshRanking, Thread::startVirtualThread);
             }
-            if (age >= OLD.toNanos()) {
-                needed = looking;
+            if (age >= MAX_RANKING_AGE.toNanos()) {
+                needed = pendingRefresh;
             }
         }
         var _ = needed.join();
-        return ranked;
+        return rankedNodes;
     }
 
     /** The result of probing a node; the epoch is -1 if the node did not answer. */
     private record Seen(
             Endpoint node,
             long epoch,
-            boolean leads,
+            boolean isLeader,
             String cluster,
-            String provider,
-            List<Endpoint> others) {}
+            String ssoHost,
+            List<Endpoint> clusterNodes) {}
 
-    private void look() {
+    private void refreshRanking() {
         List<Seen> seen =
-                ranked.stream()
+                rankedNodes.stream()
                         .map(node ->
                                 CompletableFuture.supplyAsync(
-                                        () -> greet(node), Thread::startVirtualThread))
+                                        () -> probe(node), Thread::startVirtualThread))
                         .toList()
                         .stream()
                         .map(CompletableFuture::join)
                         .sorted(
                                 Comparator.comparingLong(Seen::epoch)
-                                        .thenComparing(Seen::leads)
+                                        .thenComparing(Seen::isLeader)
                                         .reversed())
                         .toList();
         Seen best = seen.getFirst();
         if (best.epoch() >= 0) {
-            name = best.cluster();
-            provider = best.provider();
-            Set<Endpoint> known = new LinkedHashSet<>(configured);
-            known.addAll(best.others());
-            ranked =
+            clusterName = best.cluster();
+            ssoHost = best.ssoHost();
+            Set<Endpoint> known = new LinkedHashSet<>(configuredNodes);
+            known.addAll(best.clusterNodes());
+            rankedNodes =
                     Stream.concat(
                                     seen.stream().filter(s -> s.epoch() >= 0).map(Seen::node),
                                     known.stream())
@@ -218,23 +223,23 @@ final class ApiNodeSelector {
                             .toList();
         }
         synchronized (this) {
-            lookedNanos = nanos.getAsLong();
+            lastRefreshNanos = nanoClock.getAsLong();
         }
     }
 
-    private Seen greet(Endpoint node) {
+    private Seen probe(Endpoint node) {
         try {
-            PortalApi.Greeting said = line.to(node, PortalApi.class, "").greet();
+            PortalApi.Greeting greeting = nodeClient.apiAt(node, PortalApi.class, "").greet();
             return new Seen(
                     node,
-                    Epoch.parse(said.epoch()).encoded(),
-                    said.leads(),
-                    said.cluster(),
-                    Objects.requireNonNullElse(said.provider(), ""),
-                    said.nodes().stream().limit(MOST_NODES).map(Endpoint::parse).toList());
+                    Epoch.parse(greeting.epoch()).encoded(),
+                    greeting.leads(),
+                    greeting.cluster(),
+                    Objects.requireNonNullElse(greeting.provider(), ""),
+                    greeting.nodes().stream().limit(MAX_NODES).map(Endpoint::parse).toList());
         } catch (ApiException | FormatException e) {
-            if (node.equals(ranked.getFirst())
-                    && !Objects.equals(complaint.getAndSet(e.getMessage()), e.getMessage())) {
+            if (node.equals(rankedNodes.getFirst())
+                    && !Objects.equals(lastWarning.getAndSet(e.getMessage()), e.getMessage())) {
                 LOG.warn("{}", e.getMessage());
             }
             return new Seen(node, -1, false, "", "", List.of());

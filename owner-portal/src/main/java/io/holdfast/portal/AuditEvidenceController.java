@@ -21,12 +21,12 @@ import java.util.stream.Stream;
 /** Serves the pages for auditors: verdicts, and the report. */
 @PageController
 public class AuditEvidenceController {
-    private final JobStatsStore stats;
-    private final JobFeedConsumer follower;
+    private final JobStatsStore statsStore;
+    private final JobFeedConsumer feedConsumer;
 
-    AuditEvidenceController(JobStatsStore stats, JobFeedConsumer follower) {
-        this.stats = stats;
-        this.follower = follower;
+    AuditEvidenceController(JobStatsStore statsStore, JobFeedConsumer feedConsumer) {
+        this.statsStore = statsStore;
+        this.feedConsumer = feedConsumer;
     }
 
     /** One system, and the verdicts on it, newest first. */
@@ -34,46 +34,53 @@ public class AuditEvidenceController {
             OwnerApi.Owned system, HistoryView.Client history, List<OwnerApi.Verdict> verdicts) {}
 
     @Get("/tests")
-    HttpResponse<?> tests(PortalRequest stay) {
-        return stay.page("tests", stay.systems());
+    HttpResponse<?> listRestoreTests(PortalRequest request) {
+        return request.render("tests", request.systems());
     }
 
     @Get("/systems/{id}")
-    HttpResponse<?> evidence(PortalRequest stay, UUID id) {
-        OwnerApi.Owned system = stay.system(id);
+    HttpResponse<?> showEvidence(PortalRequest request, UUID id) {
+        OwnerApi.Owned system = request.system(id);
         HistoryView history =
-                stay.api().history(new HistoryApi.Period(id.toString(), DailyStatusChart.DAYS));
-        return stay.page(
+                request.api().history(new HistoryApi.Period(id.toString(), DailyStatusChart.DAYS));
+        return request.render(
                 "evidence",
                 new Evidence(
-                        system, history.clients().getFirst(), stay.api().verdicts(id.toString())));
+                        system,
+                        history.clients().getFirst(),
+                        request.api().verdicts(id.toString())));
     }
 
     @Get("/systems/{id}/evidence.json")
-    HttpResponse<?> export(PortalRequest stay, UUID id) {
-        return PortalRequest.download(
-                stay.system(id).name() + "-evidence.json",
+    HttpResponse<?> exportEvidence(PortalRequest request, UUID id) {
+        return PortalRequest.textAttachment(
+                request.system(id).name() + "-evidence.json",
                 "application/json",
-                ApiJson.pretty(stay.api().verdicts(id.toString())) + "\n");
+                ApiJson.pretty(request.api().verdicts(id.toString())) + "\n");
     }
 
     /**
      * The store holds all owners' statistics, so it is queried only for the systems that the cluster has just listed for this
      * user.
      */
-    private BackupReport report(PortalRequest stay) {
-        String chosen = stay.field("system");
-        int days = Math.clamp(stay.number("days", 365), 1, BackupReport.PERIODS.getLast());
-        LocalDate first = LocalDate.ofInstant(stay.now(), ZoneOffset.UTC).minusDays(days - 1L);
+    private BackupReport buildReport(PortalRequest request) {
+        String chosen = request.field("system");
+        int days =
+                Math.clamp(
+                        request.numberField("days", 365),
+                        1,
+                        BackupReport.PERIOD_CHOICES_DAYS.getLast());
+        LocalDate first = LocalDate.ofInstant(request.now(), ZoneOffset.UTC).minusDays(days - 1L);
         List<OwnerApi.Owned> shown =
-                chosen.isEmpty() ? stay.systems() : List.of(stay.system(chosen));
+                chosen.isEmpty() ? request.systems() : List.of(request.system(chosen));
         List<Long> ids = shown.stream().map(OwnerApi.Owned::ledger).toList();
-        boolean complete = follower.isComplete(ids);
+        boolean complete = feedConsumer.isComplete(ids);
         boolean drawn =
-                days <= BackupReport.DRAWN_DAYS && shown.size() <= BackupReport.DRAWN_SYSTEMS;
-        Map<Long, JobStats> sums = stats.bySystem(ids, first.toEpochDay());
+                days <= BackupReport.MAX_CHART_DAYS
+                        && shown.size() <= BackupReport.MAX_CHART_SYSTEMS;
+        Map<Long, JobStats> sums = statsStore.totalsBySystem(ids, first.toEpochDay());
         return new BackupReport(
-                stay.systems(),
+                request.systems(),
                 chosen,
                 first,
                 days,
@@ -83,30 +90,30 @@ public class AuditEvidenceController {
                                         system,
                                         sums.getOrDefault(system.ledger(), JobStats.NONE),
                                         drawn
-                                                ? stats.strip(
+                                                ? statsStore.dailyStatusLetters(
                                                         system.ledger(), first.toEpochDay(), days)
                                                 : ""))
                         .toList(),
-                stats.byDay(ids, first.toEpochDay()),
+                statsStore.totalsByDay(ids, first.toEpochDay()),
                 chosen.isEmpty()
                         ? shown.stream()
                                 .flatMap(system -> Stream.ofNullable(system.verdict()))
                                 .toList()
-                        : stay.api().verdicts(chosen),
+                        : request.api().verdicts(chosen),
                 complete);
     }
 
     @Get("/report")
-    HttpResponse<?> show(PortalRequest stay) {
-        return stay.page("report", report(stay));
+    HttpResponse<?> showReport(PortalRequest request) {
+        return request.render("report", buildReport(request));
     }
 
     @Get("/report.csv")
-    HttpResponse<?> csv(PortalRequest stay) {
-        BackupReport report = report(stay);
-        return PortalRequest.download(
-                "backups-" + report.last() + (report.complete() ? "" : "-incomplete") + ".csv",
+    HttpResponse<?> downloadCsv(PortalRequest request) {
+        BackupReport report = buildReport(request);
+        return PortalRequest.textAttachment(
+                "backups-" + report.lastDay() + (report.complete() ? "" : "-incomplete") + ".csv",
                 "text/csv",
-                report.csv());
+                report.toCsv());
     }
 }

@@ -25,61 +25,61 @@ import java.util.stream.LongStream;
  */
 public record BackupReport(
         List<OwnerApi.Owned> systems,
-        String chosen,
-        LocalDate first,
+        String selectedId,
+        LocalDate firstDay,
         int days,
         List<Line> lines,
         List<JobStats> byDay,
         List<OwnerApi.Verdict> verdicts,
         boolean complete) {
-    public static final List<Integer> PERIODS = List.of(30, 90, 365, 730, 1826, 3652);
+    public static final List<Integer> PERIOD_CHOICES_DAYS = List.of(30, 90, 365, 730, 1826, 3652);
 
     /** Daily status charts are drawn only up to this many days and {@link #MAX_CHART_SYSTEMS} systems. */
-    static final int DRAWN_DAYS = 366;
+    static final int MAX_CHART_DAYS = 366;
 
-    static final int DRAWN_SYSTEMS = 24;
+    static final int MAX_CHART_SYSTEMS = 24;
 
     /** The totals of one system; {@code strip} holds its daily status letters, and is empty if no chart is drawn. */
     public record Line(OwnerApi.Owned system, JobStats sum, String strip) {}
 
-    public static String period(int days) {
+    public static String periodLabel(int days) {
         return days < 365 ? days + " days" : days == 365 ? "year" : days / 365 + " years";
     }
 
-    public LocalDate last() {
-        return first.plusDays(days - 1L);
+    public LocalDate lastDay() {
+        return firstDay.plusDays(days - 1L);
     }
 
     public JobStats total() {
         return byDay.stream().reduce(JobStats.NONE, JobStats::plus);
     }
 
-    public boolean isLong() {
-        return days > DRAWN_DAYS;
+    public boolean isGroupedByYear() {
+        return days > MAX_CHART_DAYS;
     }
 
     /** Returns the totals of each month ({@code 2026-12}) or year that has jobs, oldest first. */
-    public Map<String, JobStats> parts() {
+    public Map<String, JobStats> statsByPeriod() {
         return byDay.stream()
                 .collect(
                         Collectors.groupingBy(
                                 day ->
                                         LocalDate.ofEpochDay(day.about())
                                                 .toString()
-                                                .substring(0, isLong() ? 4 : 7),
+                                                .substring(0, isGroupedByYear() ? 4 : 7),
                                 TreeMap::new,
                                 Collectors.reducing(JobStats.NONE, JobStats::plus)));
     }
 
     /** Formats the average duration of jobs; a dash if there are none. */
-    public static String mean(long millis, long jobs) {
-        return jobs == 0 ? "-" : PageFormat.span(Math.max(100, millis / jobs) / 1e3);
+    public static String meanDuration(long millis, long jobs) {
+        return jobs == 0 ? "-" : PageFormat.duration(Math.max(100, millis / jobs) / 1e3);
     }
 
     /** Returns the report as CSV, one line for each day. */
-    String csv() {
+    String toCsv() {
         Map<Long, JobStats> known = Maps.uniqueIndex(byDay, JobStats::about);
-        return first.datesUntil(first.plusDays(days))
+        return firstDay.datesUntil(firstDay.plusDays(days))
                 .map(date -> {
                     JobStats s = known.getOrDefault(date.toEpochDay(), JobStats.NONE);
                     return LongStream.of(

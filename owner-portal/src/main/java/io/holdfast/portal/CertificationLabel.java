@@ -10,8 +10,8 @@ import java.util.function.Function;
 
 /** The display text for a system's certification status. Pure. */
 public record CertificationLabel(
-        OwnerApi.Owned system, Instant now, Function<Moment, String> date) {
-    public String tone() {
+        OwnerApi.Owned system, Instant now, Function<Moment, String> dateFormat) {
+    public String badgeTone() {
         return switch (system.certification()) {
             case CERTIFIED -> "good";
             case NOT_CERTIFIED -> "bad";
@@ -19,7 +19,7 @@ public record CertificationLabel(
         };
     }
 
-    public String word() {
+    public String badgeText() {
         if (system.certification() != OwnerApi.Certification.UNKNOWN) {
             return system.certification().words();
         }
@@ -38,7 +38,9 @@ public record CertificationLabel(
             return "The last verdict on " + system.name() + " is void";
         }
         String tested =
-                verdict.by() + " tested it on " + date.apply(verdict.judgement().test().began());
+                verdict.by()
+                        + " tested it on "
+                        + dateFormat.apply(verdict.judgement().test().began());
         return system.name()
                 + switch (system.certification()) {
                     case CERTIFIED -> " is certified: " + tested;
@@ -56,28 +58,28 @@ public record CertificationLabel(
                 : Math.max(
                         0,
                         Math.ceilDiv(
-                                Duration.between(now, PageFormat.instant(until)).toSeconds(),
+                                Duration.between(now, PageFormat.toInstant(until)).toSeconds(),
                                 86_400));
     }
 
-    public String life() {
+    public String validityText() {
         Moment until = system.until();
         if (until == null) {
             return "a certification is valid for " + system.lifeDays() + " days";
         }
-        return (daysLeft() > 0 ? "valid until " : "expired on ") + date.apply(until);
+        return (daysLeft() > 0 ? "valid until " : "expired on ") + dateFormat.apply(until);
     }
 
     /** Describes what a test restored, such as {@code 12 files, 1.9 TB in 14 min}. */
-    public static String amount(OwnerApi.RestoreTest test) {
+    public static String testSummary(OwnerApi.RestoreTest test) {
         return PageFormat.count(test.files(), "file")
                 + ", "
                 + Sizes.of(test.bytes())
                 + " in "
-                + PageFormat.span(Math.max(100, test.millis()) / 1e3);
+                + PageFormat.duration(Math.max(100, test.millis()) / 1e3);
     }
 
-    public static String said(OwnerApi.Verdict verdict) {
+    public static String verdictText(OwnerApi.Verdict verdict) {
         return verdict.flaw() != null
                 ? "void"
                 : verdict.judgement().satisfied() ? "satisfied" : "not satisfied";

@@ -18,23 +18,23 @@ import java.util.stream.Stream;
 @PageController
 public class ConversationPageController {
     /** The reminder intervals to choose from, in days. */
-    public static final List<Integer> REMINDERS = List.of(1, 7, 14, 30, 90, 0);
+    public static final List<Integer> REMINDER_DAYS = List.of(1, 7, 14, 30, 90, 0);
 
     /** The statistics retention periods to choose from, in years. */
-    public static final List<Integer> YEARS = List.of(1, 2, 5, 10);
+    public static final List<Integer> RETENTION_YEARS = List.of(1, 2, 5, 10);
 
     /** A system with its messages and verdicts, oldest first. */
-    public record Conversation(OwnerApi.Owned system, List<OwnerApi.Message> lines) {
+    public record Conversation(OwnerApi.Owned system, List<OwnerApi.Message> messages) {
         public String title() {
-            if (lines.isEmpty()) {
+            if (messages.isEmpty()) {
                 return "Ask the backup team about " + system.name();
             }
-            if (!lines.getLast().ofOwner()) {
+            if (!messages.getLast().ofOwner()) {
                 return "The backup team has answered";
             }
             boolean solved =
                     system.certification() == OwnerApi.Certification.CERTIFIED
-                            && !lines.getLast().equals(system.message());
+                            && !messages.getLast().equals(system.message());
             return solved
                     ? "Nothing is open about " + system.name()
                     : "The backup team knows about " + system.name();
@@ -47,64 +47,67 @@ public class ConversationPageController {
      * @param settings the stored settings, or the submitted ones if they were refused
      * @param error why they were refused; otherwise empty
      */
-    public record Form(OwnerApi.Settings settings, OwnerApi.Chosen kept, String error) {}
+    public record Form(OwnerApi.Settings settings, OwnerApi.Chosen stored, String error) {}
 
     @Get("/systems/{id}/messages")
-    HttpResponse<?> talk(PortalRequest stay, UUID id) {
-        OwnerApi.Owned system = stay.system(id);
-        return stay.page(
+    HttpResponse<?> showMessages(PortalRequest request, UUID id) {
+        OwnerApi.Owned system = request.system(id);
+        return request.render(
                 "talk",
                 new Conversation(
                         system,
                         Stream.concat(
-                                        stay.api().verdicts(id.toString()).stream()
+                                        request.api().verdicts(id.toString()).stream()
                                                 .flatMap(verdict -> verdict.asMessage().stream()),
-                                        stay.api().messages(id.toString()).stream())
+                                        request.api().messages(id.toString()).stream())
                                 .sorted(Comparator.comparingLong(message -> message.at().micros()))
                                 .toList()));
     }
 
     @Post("/systems/{id}/messages")
-    HttpResponse<?> write(PortalRequest stay, UUID id) {
-        return stay.saved(
+    HttpResponse<?> postMessage(PortalRequest request, UUID id) {
+        return request.redirectAfterSave(
                 "/systems/" + id + "/messages",
                 "Your message is saved",
-                stay.api().writeMessage(new OwnerApi.Writing(id.toString(), stay.field("text"))));
+                request.api()
+                        .writeMessage(new OwnerApi.Writing(id.toString(), request.field("text"))));
     }
 
     @Get("/settings")
-    HttpResponse<?> settings(PortalRequest stay) {
-        OwnerApi.Chosen kept = stay.api().settings();
-        return stay.page("settings", new Form(kept.settings(), kept, ""));
+    HttpResponse<?> showSettings(PortalRequest request) {
+        OwnerApi.Chosen stored = request.api().settings();
+        return request.render("settings", new Form(stored.settings(), stored, ""));
     }
 
     @Post("/settings")
-    HttpResponse<?> change(PortalRequest stay) {
-        var wish =
+    HttpResponse<?> saveSettings(PortalRequest request) {
+        var submitted =
                 new OwnerApi.Settings(
-                        choice(OwnerApi.Tell.class, stay.field("tell")),
-                        stay.field("to").strip(),
-                        stay.number("remind", -1),
-                        choice(Dates.class, stay.field("dates")),
-                        stay.number("keep", -1));
+                        parseEnum(OwnerApi.Tell.class, request.field("tell")),
+                        request.field("to").strip(),
+                        request.numberField("remind", -1),
+                        parseEnum(Dates.class, request.field("dates")),
+                        request.numberField("keep", -1));
         try {
-            return stay.saved(
-                    "/settings", "Your settings are saved", stay.api().changeSettings(wish));
+            return request.redirectAfterSave(
+                    "/settings",
+                    "Your settings are saved",
+                    request.api().changeSettings(submitted));
         } catch (ApiException e) {
             if (e.kind() != ApiException.Kind.USAGE) {
                 throw e;
             }
-            return stay.page(
+            return request.render(
                             "settings",
                             new Form(
-                                    wish,
-                                    stay.api().settings(),
+                                    submitted,
+                                    request.api().settings(),
                                     e.getMessage() + ". " + e.next() + "."))
                     .status(HttpStatus.BAD_REQUEST);
         }
     }
 
-    private static <E extends Enum<E>> E choice(Class<E> type, String name) {
+    private static <E extends Enum<E>> E parseEnum(Class<E> type, String name) {
         return Enums.getIfPresent(type, name)
                 .toJavaUtil()
                 .orElseThrow(() ->

@@ -12,15 +12,15 @@ import java.util.stream.Stream;
  *
  * @param message the error as the cluster reports it
  */
-public record JobFailureHint(String what, String advice) {
-    public static final int MOST = 20;
+public record JobFailureHint(String message, String advice) {
+    public static final int MAX_HINTS_PER_JOB = 20;
 
     /** Only this prefix of a message is matched against the rules, since the agent controls the message's length. */
-    private static final int MOST_READ = 1000;
+    private static final int MAX_MATCHED_CHARS = 1000;
 
-    private record Rule(Pattern fits, String advice) {
-        Rule(String fits, String advice) {
-            this(Pattern.compile(fits, Pattern.CASE_INSENSITIVE), advice);
+    private record Rule(Pattern pattern, String advice) {
+        Rule(String pattern, String advice) {
+            this(Pattern.compile(pattern, Pattern.CASE_INSENSITIVE), advice);
         }
     }
 
@@ -45,7 +45,7 @@ public record JobFailureHint(String what, String advice) {
                             "^the program|program (before|after)",
                             "Check the program that runs before or after this backup."));
 
-    private static final String OTHERWISE = "Tell the backup team; they see this job, too.";
+    private static final String DEFAULT_ADVICE = "Tell the backup team; they see this job, too.";
 
     /** Returns hints for the job's result message, then for the warnings and errors in its log. */
     public static List<JobFailureHint> of(JobView job) {
@@ -73,10 +73,10 @@ public record JobFailureHint(String what, String advice) {
                                 of(
                                         line.path().isEmpty()
                                                 ? ""
-                                                : place(root, line.path()) + ": ",
+                                                : absolutePath(root, line.path()) + ": ",
                                         line.message()))
                         .distinct()
-                        .limit(MOST)
+                        .limit(MAX_HINTS_PER_JOB)
                         .toList();
         // A generic "with warnings" message adds nothing to the warnings themselves.
         Stream<JobFailureHint> whole =
@@ -86,22 +86,22 @@ public record JobFailureHint(String what, String advice) {
                         .filter(hint ->
                                 lines.isEmpty()
                                         || job.state() == JobView.State.FAILED
-                                        || !hint.advice().equals(OTHERWISE));
-        return Stream.concat(whole, lines.stream()).distinct().limit(MOST).toList();
+                                        || !hint.advice().equals(DEFAULT_ADVICE));
+        return Stream.concat(whole, lines.stream()).distinct().limit(MAX_HINTS_PER_JOB).toList();
     }
 
-    private static String place(String root, String path) {
+    private static String absolutePath(String root, String path) {
         return path.startsWith("/") ? path : RestoreSelection.join(root, path);
     }
 
-    static JobFailureHint of(String place, String message) {
-        String start = message.substring(0, Math.min(message.length(), MOST_READ));
+    static JobFailureHint of(String prefix, String message) {
+        String start = message.substring(0, Math.min(message.length(), MAX_MATCHED_CHARS));
         return new JobFailureHint(
-                place + message,
+                prefix + message,
                 RULES.stream()
-                        .filter(rule -> rule.fits().matcher(start).find())
+                        .filter(rule -> rule.pattern().matcher(start).find())
                         .map(Rule::advice)
                         .findFirst()
-                        .orElse(OTHERWISE));
+                        .orElse(DEFAULT_ADVICE));
     }
 }

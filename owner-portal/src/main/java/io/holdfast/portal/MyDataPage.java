@@ -22,13 +22,13 @@ import java.util.stream.Stream;
  * @param jobs the jobs that this page's cards refer to
  * @param offset how many cards are on earlier pages
  */
-public record MyDataPage(List<Card> all, Map<UUID, Row> jobs, int skip) {
-    public static final int CARDS = 50;
+public record MyDataPage(List<Card> cards, Map<UUID, Row> jobs, int offset) {
+    public static final int PAGE_SIZE = 50;
 
     /** The card of one system. */
     public record Card(OwnerApi.Owned system, HistoryView.Client history) {
         /** Summarizes the daily outcomes, without the days on which no backup was due. */
-        public String days() {
+        public String dailySummary() {
             String days = history.strip();
             return days.matches("n*")
                     ? ""
@@ -36,40 +36,40 @@ public record MyDataPage(List<Card> all, Map<UUID, Row> jobs, int skip) {
         }
 
         /** Whether the system is in use, and has a backup problem or no backup at all. */
-        public boolean isTroubled() {
+        public boolean needsAttention() {
             return !system.retired() && (history.newest() == null || history.trouble() != null);
         }
     }
 
-    static MyDataPage ask(NodeApi api, int skip) {
+    static MyDataPage fetch(NodeApi api, int offset) {
         Map<UUID, HistoryView.Client> histories =
                 api.history(new HistoryApi.Period(null, DailyStatusChart.DAYS)).clients().stream()
                         .collect(Collectors.toMap(HistoryView.Client::id, c -> c));
 
-        List<Card> all =
+        List<Card> cards =
                 api.systems().stream()
                         .flatMap(system ->
                                 Stream.ofNullable(histories.get(system.id()))
                                         .map(history -> new Card(system, history)))
-                        .sorted(Comparator.comparing(card -> !card.isTroubled()))
+                        .sorted(Comparator.comparing(card -> !card.needsAttention()))
                         .toList();
         Map<UUID, Row> jobs = new HashMap<>();
-        for (Card card : new MyDataPage(all, Map.of(), skip).shown()) {
+        for (Card card : new MyDataPage(cards, Map.of(), offset).currentPage()) {
             Stream.concat(
                             card.system().running().stream(),
                             Stream.ofNullable(card.system().troubled()))
                     .forEach(id -> jobs.put(id, api.jobCourse(id).job()));
         }
-        return new MyDataPage(all, jobs, skip);
+        return new MyDataPage(cards, jobs, offset);
     }
 
-    public List<Card> shown() {
-        return all.stream().skip(skip).limit(CARDS).toList();
+    public List<Card> currentPage() {
+        return cards.stream().skip(offset).limit(PAGE_SIZE).toList();
     }
 
     /** Returns the systems whose handover awaits the owner's answer, as many as one request can acknowledge. */
-    public List<OwnerApi.Owned> handedOver() {
-        return all.stream()
+    public List<OwnerApi.Owned> pendingHandovers() {
+        return cards.stream()
                 .map(Card::system)
                 .filter(system ->
                         system.handover() != null && system.handover().declinedBy() == null)
@@ -77,49 +77,49 @@ public record MyDataPage(List<Card> all, Map<UUID, Row> jobs, int skip) {
                 .toList();
     }
 
-    private List<Card> inUse() {
-        return all.stream().filter(card -> !card.system().retired()).toList();
+    private List<Card> activeCards() {
+        return cards.stream().filter(card -> !card.system().retired()).toList();
     }
 
     public String title() {
-        long troubled = all.stream().filter(Card::isTroubled).count();
-        if (all.isEmpty()) {
+        long troubled = cards.stream().filter(Card::needsAttention).count();
+        if (cards.isEmpty()) {
             return "No systems are assigned to you yet";
         }
         if (troubled > 0) {
-            return all.size() == 1
-                    ? all.getFirst().system().name() + " needs attention"
+            return cards.size() == 1
+                    ? cards.getFirst().system().name() + " needs attention"
                     : troubled
                             + " of your "
-                            + all.size()
+                            + cards.size()
                             + " systems "
                             + (troubled == 1 ? "needs" : "need")
                             + " attention";
         }
-        if (inUse().isEmpty()) {
+        if (activeCards().isEmpty()) {
             return "Your systems are no longer backed up";
         }
-        return inUse().stream()
+        return activeCards().stream()
                         .allMatch(card ->
                                 card.history().atBoth() && card.history().silentSite() == null)
                 ? "Your data is protected"
                 : "Your data is backed up, not all of it at two sites";
     }
 
-    public String lead() {
-        if (all.isEmpty()) {
+    public String subtitle() {
+        if (cards.isEmpty()) {
             return "The backup team assigns systems to owners. Tell them which are yours.";
         }
-        long restorable = all.stream().filter(card -> card.history().newest() != null).count();
+        long restorable = cards.stream().filter(card -> card.history().newest() != null).count();
         long open =
-                inUse().stream()
+                activeCards().stream()
                         .filter(card -> card.history().newest() != null)
                         .filter(card ->
                                 card.system().certification() != OwnerApi.Certification.CERTIFIED)
                         .count();
         return restorable
                 + " of "
-                + PageFormat.count(all.size(), "system")
+                + PageFormat.count(cards.size(), "system")
                 + " can be restored."
                 + (open == 0
                         ? ""

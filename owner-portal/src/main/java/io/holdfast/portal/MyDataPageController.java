@@ -19,50 +19,52 @@ public class MyDataPageController {
     public record Backup(JobView job, Row row) {}
 
     @Get("/")
-    HttpResponse<?> myData(PortalRequest stay) {
-        return stay.page("data", MyDataPage.ask(stay.api(), stay.number("skip", 0)));
+    HttpResponse<?> showMyData(PortalRequest request) {
+        return request.render(
+                "data", MyDataPage.fetch(request.api(), request.numberField("skip", 0)));
     }
 
     @Post("/handover")
-    HttpResponse<?> acknowledge(PortalRequest stay) {
-        String answer = stay.field("answer");
-        if (!answer.matches("yes|no") || stay.fields("system").isEmpty()) {
+    HttpResponse<?> answerHandover(PortalRequest request) {
+        String answer = request.field("answer");
+        if (!answer.matches("yes|no") || request.fields("system").isEmpty()) {
             throw new ApiException(
                     ApiException.Kind.USAGE,
                     "Choose an answer and at least one system.",
                     "Go back, and choose.");
         }
-        List<UUID> ids = stay.fields("system").stream().map(id -> stay.system(id).id()).toList();
-        return stay.saved(
+        List<UUID> ids =
+                request.fields("system").stream().map(id -> request.system(id).id()).toList();
+        return request.redirectAfterSave(
                 "/",
                 answer.equals("yes")
                         ? "Thank you. Your answer is saved"
                         : "The backup team will see your answer. It is saved",
-                stay.api().acknowledge(new OwnerApi.Acknowledgement(ids, answer.equals("no"))));
+                request.api().acknowledge(new OwnerApi.Acknowledgement(ids, answer.equals("no"))));
     }
 
     @Post("/systems/{id}/backup")
-    HttpResponse<?> backUp(PortalRequest stay, UUID id) {
-        return stay.go(
+    HttpResponse<?> backUp(PortalRequest request, UUID id) {
+        return request.redirect(
                 "/jobs/"
-                        + stay.api()
+                        + request.api()
                                 .startBackup(new Requests.Backup(id.toString(), null, "full", null))
                                 .id());
     }
 
     @Get("/jobs/{id}")
-    HttpResponse<?> job(PortalRequest stay, UUID id) {
-        JobView job = stay.api().job(id);
+    HttpResponse<?> showJob(PortalRequest request, UUID id) {
+        JobView job = request.api().job(id);
         return job.jobKind().writesBackup()
-                ? stay.page("backup", new Backup(job, stay.api().jobCourse(id).job()))
-                : OwnerRestoreController.show(stay, job);
+                ? request.render("backup", new Backup(job, request.api().jobCourse(id).job()))
+                : OwnerRestoreController.show(request, job);
     }
 
     @Post("/jobs/{id}/cancel")
-    HttpResponse<?> cancel(PortalRequest stay, UUID id) {
-        return stay.done(
+    HttpResponse<?> cancelJob(PortalRequest request, UUID id) {
+        return request.redirectWithToast(
                 "/jobs/" + id,
-                switch (stay.api().cancelJob(id).state()) {
+                switch (request.api().cancelJob(id).state()) {
                     case OPEN -> "Cancellation requested";
                     case CANCELLED -> "Cancelled";
                     case COMPLETE, COMPLETE_WITH_WARNINGS, FAILED, CHECKPOINTED ->

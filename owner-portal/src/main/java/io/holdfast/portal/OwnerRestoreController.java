@@ -37,10 +37,10 @@ import org.jspecify.annotations.Nullable;
 /** Serves the pages for restores and restore tests. Each starts as a dry run, and exactly what was reviewed is then executed. */
 @PageController
 public class OwnerRestoreController {
-    public static final int ROWS = 100;
+    public static final int PAGE_SIZE = 100;
 
-    private static final int POINTS = 200;
-    private static final DateTimeFormatter STAMP =
+    private static final int MAX_BACKUPS = 200;
+    private static final DateTimeFormatter FOLDER_TIMESTAMP =
             DateTimeFormatter.ofPattern("uuuuMMdd-HHmmss-SSS", Locale.ROOT);
 
     /**
@@ -55,29 +55,33 @@ public class OwnerRestoreController {
      */
     public record Choice(
             OwnerApi.Owned system,
-            List<OwnerApi.Owned> others,
-            List<PieceView> points,
-            List<CatalogApi.Silent> silent,
-            PieceView point,
+            List<OwnerApi.Owned> otherTargets,
+            List<PieceView> backups,
+            List<CatalogApi.Silent> unreachableCatalogs,
+            PieceView backup,
             String path,
             List<EntryView> entries,
-            String unlisted,
-            int skip,
+            String listingError,
+            int offset,
             boolean downloadable) {
-        public String versions(EntryView file) {
+        public String versionsLink(EntryView file) {
             return PageLinks.to(
                     "/systems/" + system.id() + "/versions",
                     "file",
-                    RestoreSelection.join(point.root(), file.path()));
+                    RestoreSelection.join(backup.root(), file.path()));
         }
 
         /** Returns the link to a folder in the same backup. */
-        public String link(String folder) {
+        public String folderLink(String folder) {
             return PageLinks.to(
-                    "/systems/" + system.id() + "/restore", "point", point.piece(), "path", folder);
+                    "/systems/" + system.id() + "/restore",
+                    "point",
+                    backup.piece(),
+                    "path",
+                    folder);
         }
 
-        public String above() {
+        public String parentFolder() {
             return path.substring(0, Math.max(0, path.lastIndexOf('/')));
         }
     }
@@ -89,7 +93,10 @@ public class OwnerRestoreController {
      * @param found at most one hit, and the backups that the agent could not search
      */
     public record Versions(
-            OwnerApi.Owned system, List<OwnerApi.Owned> others, String file, FoundView found) {
+            OwnerApi.Owned system,
+            List<OwnerApi.Owned> otherTargets,
+            String file,
+            FoundView found) {
         /** Returns the versions, newest first. */
         public List<FoundView.Version> all() {
             return found.hits().stream().flatMap(hit -> hit.versions().stream()).toList();
@@ -105,77 +112,79 @@ public class OwnerRestoreController {
      */
     public record Restore(
             OwnerApi.Owned system,
-            RestoreJobPageModel step,
+            RestoreJobPageModel jobModel,
             Row row,
             OwnerApi.@Nullable RestoreTest test,
             OwnerApi.@Nullable Verdict verdict) {
         /** Whether it is a restore test, or the dry run of one. */
         public boolean isTest() {
-            return kind(system, step.plan()).equals(OwnerApi.TEST);
+            return folderPrefix(system, jobModel.plan()).equals(OwnerApi.TEST);
         }
 
         /** Describes the destination, for use in a sentence. */
-        public String place() {
+        public String destinationLabel() {
             return !isCopy()
                     ? "where it was"
                     : "a new folder in "
                             + system.testFolder()
-                            + (system.id().equals(step.job().client())
+                            + (system.id().equals(jobModel.job().client())
                                     ? ""
-                                    : " on " + step.job().clientName());
+                                    : " on " + jobModel.job().clientName());
         }
 
         /** Returns the output of a restore test's check program. */
-        public List<String> said() {
-            return step.job().log().stream()
+        public List<String> testProgramOutput() {
+            return jobModel.job().log().stream()
                     .filter(line -> test != null && line.path().equals(test.program()))
                     .map(JobView.LogLine::message)
-                    .limit(JobFailureHint.MOST)
+                    .limit(JobFailureHint.MAX_HINTS_PER_JOB)
                     .toList();
         }
 
         /** What a test has proved of each database: that it loads, or only that its bytes come back. */
-        public List<JobView.LogLine> databases() {
-            return step.job().log().stream().filter(line -> Source.isNamed(line.path())).toList();
+        public List<JobView.LogLine> databaseResults() {
+            return jobModel.job().log().stream()
+                    .filter(line -> Source.isNamed(line.path()))
+                    .toList();
         }
 
         /** Whether the restore goes to a new folder. */
         public boolean isCopy() {
-            return !kind(system, step.plan()).isEmpty();
+            return !folderPrefix(system, jobModel.plan()).isEmpty();
         }
 
         /** Whether the dry run has passed and, for a copy, has not found the disk too small. */
-        public boolean mayStart() {
-            return step.isDryRun()
-                    && step.job().state().succeeded()
+        public boolean canStart() {
+            return jobModel.isDryRun()
+                    && jobModel.job().state().succeeded()
                     && !(isCopy()
-                            && step.counted()
+                            && jobModel.dryRunCounts()
                                     .filter(c -> c.free() >= 0 && c.free() < c.bytes())
                                     .isPresent());
         }
     }
 
     /** Returns the name prefix of the plan's new folder, which tells a test from a copy; empty for a restore in place. */
-    private static String kind(OwnerApi.Owned system, RestorePlan plan) {
+    private static String folderPrefix(OwnerApi.Owned system, RestorePlan plan) {
         return Stream.of(OwnerApi.TEST, OwnerApi.COPY)
-                .filter(kind -> plan.target().startsWith(system.testFolder() + "/" + kind))
+                .filter(prefix -> plan.target().startsWith(system.testFolder() + "/" + prefix))
                 .findFirst()
                 .orElse("");
     }
 
-    private static String newFolder(PortalRequest stay, OwnerApi.Owned system, String kind) {
+    private static String newFolder(PortalRequest request, OwnerApi.Owned system, String prefix) {
         if (system.testFolder() == null) {
             throw new ApiException(
                     ApiException.Kind.REFUSED,
                     system.name() + " has no folder for copies.",
                     "Ask the backup team for one.");
         }
-        return system.testFolder() + "/" + kind + STAMP.format(stay.today());
+        return system.testFolder() + "/" + prefix + FOLDER_TIMESTAMP.format(request.zonedNow());
     }
 
     /** Returns the same owner's other systems that are permitted to receive a copy of this system's backup. */
-    private static List<OwnerApi.Owned> others(PortalRequest stay, OwnerApi.Owned system) {
-        return stay.systems().stream()
+    private static List<OwnerApi.Owned> otherTargets(PortalRequest request, OwnerApi.Owned system) {
+        return request.systems().stream()
                 .filter(other ->
                         system.lends()
                                 && other.lends()
@@ -186,29 +195,29 @@ public class OwnerRestoreController {
     }
 
     /** An owner has no option to ask for the last clean backup, so that is preselected after ransomware. */
-    private static RestorePointChoices points(PortalRequest stay, UUID client) {
-        var filter = new Requests.PieceFilter(client.toString(), POINTS);
-        BackupQuery query = BackupQuery.at(stay.now()).whole();
-        RestorePointChoices points =
-                RestorePointChoices.fetch(stay.api()::listPieces, filter, query);
-        return points.preselected().filter(backup -> !backup.facts().isClean()).isEmpty()
-                ? points
-                : RestorePointChoices.fetch(stay.api()::listPieces, filter, query.clean());
+    private static RestorePointChoices backupChoices(PortalRequest request, UUID client) {
+        var filter = new Requests.PieceFilter(client.toString(), MAX_BACKUPS);
+        BackupQuery query = BackupQuery.at(request.now()).whole();
+        RestorePointChoices backups =
+                RestorePointChoices.fetch(request.api()::listPieces, filter, query);
+        return backups.preselected().filter(candidate -> !candidate.facts().isClean()).isEmpty()
+                ? backups
+                : RestorePointChoices.fetch(request.api()::listPieces, filter, query.clean());
     }
 
-    private static Choice choice(PortalRequest stay, UUID id) {
-        OwnerApi.Owned system = stay.system(id);
-        RestorePointChoices known = points(stay, id);
-        String wanted = stay.field("point");
+    private static Choice readChoice(PortalRequest request, UUID id) {
+        OwnerApi.Owned system = request.system(id);
+        RestorePointChoices known = backupChoices(request, id);
+        String wanted = request.field("point");
         // A version of a file may be older than all that are listed.
-        PieceView point =
+        PieceView backup =
                 (wanted.isEmpty()
-                                ? known.shown()
+                                ? known.initialBackup()
                                 : Optional.of(wanted)
                                         .filter(text ->
                                                 text.matches(
                                                         "[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}"))
-                                        .map(text -> stay.api().piece(UUID.fromString(text)))
+                                        .map(text -> request.api().piece(UUID.fromString(text)))
                                         .filter(piece -> piece.client().equals(id)))
                         .orElseThrow(() ->
                                 new ApiException(
@@ -222,93 +231,95 @@ public class OwnerRestoreController {
                                         "Go back to your data."));
         return new Choice(
                 system,
-                others(stay, system),
-                known.including(point),
+                otherTargets(request, system),
+                known.offeredIncluding(backup),
                 known.silent(),
-                point,
-                stay.field("path"),
+                backup,
+                request.field("path"),
                 List.of(),
                 "",
-                stay.number("skip", 0),
+                request.numberField("skip", 0),
                 false);
     }
 
     /** Returns the system in the field {@code to}, or by default the backup's own system. */
-    private static OwnerApi.Owned target(PortalRequest stay, Choice choice) {
-        return stay.field("to").isEmpty() ? choice.system() : stay.system(stay.field("to"));
+    private static OwnerApi.Owned targetSystem(PortalRequest request, Choice choice) {
+        return request.field("to").isEmpty()
+                ? choice.system()
+                : request.system(request.field("to"));
     }
 
     @Get("/systems/{id}/test")
-    HttpResponse<?> test(PortalRequest stay, UUID id) {
-        return stay.page("test", choice(stay, id));
+    HttpResponse<?> showTestForm(PortalRequest request, UUID id) {
+        return request.render("test", readChoice(request, id));
     }
 
     @Post("/systems/{id}/test")
-    HttpResponse<?> tryTest(PortalRequest stay, UUID id) {
-        Choice choice = choice(stay, id);
-        return copy(stay, choice, List.of(), target(stay, choice), OwnerApi.TEST);
+    HttpResponse<?> dryRunTest(PortalRequest request, UUID id) {
+        Choice choice = readChoice(request, id);
+        return dryRunCopy(request, choice, List.of(), targetSystem(request, choice), OwnerApi.TEST);
     }
 
     @Get("/systems/{id}/restore")
-    HttpResponse<?> browse(PortalRequest stay, UUID id) {
-        Choice c = choice(stay, id);
+    HttpResponse<?> browse(PortalRequest request, UUID id) {
+        Choice c = readChoice(request, id);
         List<EntryView> entries = List.of();
-        String unlisted = "";
+        String listingError = "";
         try {
             entries =
-                    stay
+                    request
                             .api()
                             .ls(
                                     new Requests.Listing(
-                                            c.point().piece(), c.path(), false, null, null))
+                                            c.backup().piece(), c.path(), false, null, null))
                             .stream()
                             .filter(entry -> !entry.tellsOfMore())
-                            .skip(c.skip())
-                            .limit(ROWS + 1)
+                            .skip(c.offset())
+                            .limit(PAGE_SIZE + 1)
                             .toList();
         } catch (ApiException e) {
             if (e.kind() != ApiException.Kind.UNAVAILABLE) {
                 throw e;
             }
             // The whole backup may still be restorable to another system, through the stand-in.
-            unlisted =
+            listingError =
                     "Only the agent of "
                             + c.system().name()
                             + " can read the names of its files, and it does not answer.";
         }
-        return stay.page(
+        return request.render(
                 "browse",
                 new Choice(
                         c.system(),
-                        c.others(),
-                        c.points(),
-                        c.silent(),
-                        c.point(),
+                        c.otherTargets(),
+                        c.backups(),
+                        c.unreachableCatalogs(),
+                        c.backup(),
                         c.path(),
                         entries,
-                        unlisted,
-                        c.skip(),
-                        unlisted.isEmpty()
-                                && DownloadResponse.isOffered(stay.api(), c.point().piece())));
+                        listingError,
+                        c.offset(),
+                        listingError.isEmpty()
+                                && DownloadResponse.isOffered(request.api(), c.backup().piece())));
     }
 
     @Get("/systems/{id}/changes")
-    HttpResponse<?> changes(PortalRequest stay, UUID id) {
-        Choice choice = choice(stay, id);
-        return stay.page(
+    HttpResponse<?> showChanges(PortalRequest request, UUID id) {
+        Choice choice = readChoice(request, id);
+        return request.render(
                 "changes",
-                ChangesPageModel.ask(
-                        stay.api(),
-                        choice.point(),
-                        stay.field("since"),
-                        stay.field("folder"),
-                        choice.skip()));
+                ChangesPageModel.fetch(
+                        request.api(),
+                        choice.backup(),
+                        request.field("since"),
+                        request.field("folder"),
+                        choice.offset()));
     }
 
     @Post("/systems/{id}/download")
-    HttpResponse<?> download(PortalRequest stay, UUID id) {
-        Choice choice = choice(stay, id);
-        List<String> names = names(stay, choice);
+    HttpResponse<?> download(PortalRequest request, UUID id) {
+        Choice choice = readChoice(request, id);
+        List<String> names = selectedPaths(request, choice);
         if (names.size() > 1) {
             throw new ApiException(
                     ApiException.Kind.USAGE,
@@ -316,57 +327,60 @@ public class OwnerRestoreController {
                     "Go back, and tick one, or none for the whole folder.");
         }
         return DownloadResponse.of(
-                stay.api(), choice.point().piece(), names.isEmpty() ? "" : names.getFirst());
+                request.api(), choice.backup().piece(), names.isEmpty() ? "" : names.getFirst());
     }
 
     @Get("/systems/{id}/versions")
-    HttpResponse<?> versions(PortalRequest stay, UUID id) {
-        OwnerApi.Owned system = stay.system(id);
-        String file = stay.field("file");
-        return stay.page(
+    HttpResponse<?> showVersions(PortalRequest request, UUID id) {
+        OwnerApi.Owned system = request.system(id);
+        String file = request.field("file");
+        return request.render(
                 "versions",
                 new Versions(
                         system,
-                        others(stay, system),
+                        otherTargets(request, system),
                         file,
-                        stay.api().find(new FindApi.Search(file, true, id.toString(), null, 1))));
+                        request.api()
+                                .find(new FindApi.Search(file, true, id.toString(), null, 1))));
     }
 
     @Post("/systems/{id}/restore")
-    HttpResponse<?> tryRestore(PortalRequest stay, UUID id) {
-        Choice choice = choice(stay, id);
-        List<String> names = names(stay, choice);
-        return switch (stay.field("where")) {
+    HttpResponse<?> dryRunRestore(PortalRequest request, UUID id) {
+        Choice choice = readChoice(request, id);
+        List<String> names = selectedPaths(request, choice);
+        return switch (request.field("where")) {
             case "missing" ->
                     dryRun(
-                            stay,
+                            request,
                             choice,
                             names,
                             choice.system(),
-                            choice.point().root(),
+                            choice.backup().root(),
                             Overwrite.NEVER);
             case "replace" ->
                     dryRun(
-                            stay,
+                            request,
                             choice,
                             names,
                             choice.system(),
-                            choice.point().root(),
+                            choice.backup().root(),
                             Overwrite.ALWAYS);
-            case "other" -> copy(stay, choice, names, target(stay, choice), OwnerApi.COPY);
-            default -> copy(stay, choice, names, choice.system(), OwnerApi.COPY);
+            case "other" ->
+                    dryRunCopy(
+                            request, choice, names, targetSystem(request, choice), OwnerApi.COPY);
+            default -> dryRunCopy(request, choice, names, choice.system(), OwnerApi.COPY);
         };
     }
 
     /** Returns the selected paths, relative to the backup's root; empty for the whole backup. */
-    private static List<String> names(PortalRequest stay, Choice choice) {
-        String file = stay.field("file");
+    private static List<String> selectedPaths(PortalRequest request, Choice choice) {
+        String file = request.field("file");
         if (file.isEmpty()) {
-            return stay.fields("name").isEmpty() && !choice.path().isEmpty()
+            return request.fields("name").isEmpty() && !choice.path().isEmpty()
                     ? List.of(choice.path())
-                    : stay.fields("name");
+                    : request.fields("name");
         }
-        String root = RestoreSelection.join(choice.point().root(), "");
+        String root = RestoreSelection.join(choice.backup().root(), "");
         if (!file.startsWith(root)) {
             throw new ApiException(
                     ApiException.Kind.USAGE,
@@ -376,109 +390,118 @@ public class OwnerRestoreController {
         return List.of(file.substring(root.length()));
     }
 
-    private static HttpResponse<?> copy(
-            PortalRequest stay, Choice choice, List<String> names, OwnerApi.Owned to, String kind) {
-        return dryRun(stay, choice, names, to, newFolder(stay, to, kind), Overwrite.REFUSE);
+    private static HttpResponse<?> dryRunCopy(
+            PortalRequest request,
+            Choice choice,
+            List<String> names,
+            OwnerApi.Owned to,
+            String prefix) {
+        return dryRun(request, choice, names, to, newFolder(request, to, prefix), Overwrite.REFUSE);
     }
 
     private static HttpResponse<?> dryRun(
-            PortalRequest stay,
+            PortalRequest request,
             Choice choice,
             List<String> names,
             OwnerApi.Owned to,
             String target,
             Overwrite overwrite) {
-        var chosen = new RestoreSelection(choice.point(), choice.point().root(), names);
-        return start(stay, new RestorePlan(chosen, to.id().toString(), target, overwrite), true);
+        var chosen = new RestoreSelection(choice.backup(), choice.backup().root(), names);
+        return start(request, new RestorePlan(chosen, to.id().toString(), target, overwrite), true);
     }
 
-    private static HttpResponse<?> start(PortalRequest stay, RestorePlan plan, boolean dryRun) {
-        return stay.go("/jobs/" + stay.api().startRestore(plan.request(dryRun, null, null)).id());
+    private static HttpResponse<?> start(PortalRequest request, RestorePlan plan, boolean dryRun) {
+        return request.redirect(
+                "/jobs/" + request.api().startRestore(plan.toRequest(dryRun, null, null)).id());
     }
 
-    private static Restore ask(PortalRequest stay, JobView job) {
+    private static Restore fetchRestore(PortalRequest request, JobView job) {
         UUID piece = job.piece();
         if (piece == null || job.jobKind() != JobKind.RESTORE) {
             throw new ApiException(
                     ApiException.Kind.USAGE, "That job is not a restore.", "Go back to your data.");
         }
-        RestoreJobPageModel step =
+        RestoreJobPageModel jobModel =
                 new RestoreJobPageModel(
                         job,
-                        RestorePlan.of(job, stay.api().piece(piece)),
+                        RestorePlan.of(job, request.api().piece(piece)),
                         job.id(),
                         false,
                         0,
                         null);
         return new Restore(
-                stay.system(step.plan().selection().piece().client()),
-                step,
-                stay.api().jobCourse(job.id()).job(),
+                request.system(jobModel.plan().selection().piece().client()),
+                jobModel,
+                request.api().jobCourse(job.id()).job(),
                 null,
                 null);
     }
 
-    static HttpResponse<?> show(PortalRequest stay, JobView job) {
-        Restore restore = ask(stay, job);
-        if (restore.step().isDryRun()) {
-            return stay.page("review", restore);
+    static HttpResponse<?> show(PortalRequest request, JobView job) {
+        Restore restore = fetchRestore(request, job);
+        if (restore.jobModel().isDryRun()) {
+            return request.render("review", restore);
         }
         if (!restore.isTest()
                 || !(job.state().succeeded() || job.state() == JobView.State.FAILED)) {
-            return stay.page("restore", restore);
+            return request.render("restore", restore);
         }
         OwnerApi.Verdict verdict =
-                stay.api().verdicts(restore.system().id().toString()).stream()
+                request.api().verdicts(restore.system().id().toString()).stream()
                         .filter(v -> v.judgement().test().job().equals(job.id()))
                         .findFirst()
                         .orElse(null);
-        return stay.page(
+        return request.render(
                 "decide",
                 new Restore(
                         restore.system(),
-                        restore.step(),
+                        restore.jobModel(),
                         restore.row(),
-                        stay.api().restoreTest(job.id()),
+                        request.api().restoreTest(job.id()),
                         verdict));
     }
 
     @Post("/jobs/{id}/start")
-    HttpResponse<?> start(PortalRequest stay, UUID id) {
-        Restore tried = ask(stay, stay.api().job(id));
-        if (!tried.mayStart() || (tried.step().replaces() && stay.field("overwrite").isEmpty())) {
+    HttpResponse<?> start(PortalRequest request, UUID id) {
+        Restore tried = fetchRestore(request, request.api().job(id));
+        if (!tried.canStart()
+                || (tried.jobModel().overwritesFiles() && request.field("overwrite").isEmpty())) {
             throw new ApiException(
                     ApiException.Kind.REFUSED,
                     "The check has not passed, or you have not agreed that files are overwritten.",
                     "Go back, and look at it.");
         }
-        RestorePlan plan = tried.step().plan();
+        RestorePlan plan = tried.jobModel().plan();
         // A copy gets a new folder, so that a resubmitted form does not fail on the existing one.
         return start(
-                stay,
+                request,
                 tried.isCopy()
                         ? new RestorePlan(
                                 plan.selection(),
                                 plan.client(),
-                                newFolder(stay, tried.system(), kind(tried.system(), plan)),
+                                newFolder(
+                                        request,
+                                        tried.system(),
+                                        folderPrefix(tried.system(), plan)),
                                 Overwrite.REFUSE)
-                        : tried.step().agreed(true),
+                        : tried.jobModel().confirmedPlan(true),
                 false);
     }
 
     @Post("/jobs/{id}/verdict")
-    HttpResponse<?> judge(PortalRequest stay, UUID id) {
-        String answer = stay.field("satisfied");
+    HttpResponse<?> submitVerdict(PortalRequest request, UUID id) {
+        String answer = request.field("satisfied");
         if (!answer.matches("yes|no")) {
             throw new ApiException(
                     ApiException.Kind.USAGE, "No answer was selected.", "Go back, and choose one.");
         }
         Saved<OwnerApi.Verdict> saved =
-                stay.api()
+                request.api()
                         .judge(
                                 new OwnerApi.Judgement(
-                                        stay.api().restoreTest(id),
+                                        request.api().restoreTest(id),
                                         answer.equals("yes"),
-                                        OwnerApi.Writing.plain(stay.field("comment"))));
-        return stay.saved("/jobs/" + id, "Your verdict is saved", saved);
+                                        OwnerApi.Writing.plain(request.field("comment"))));
+        return request.redirectAfterSave("/jobs/" + id, "Your verdict is saved", saved);
     }
 }

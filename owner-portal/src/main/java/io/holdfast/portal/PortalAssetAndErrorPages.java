@@ -16,19 +16,20 @@ import io.micronaut.http.annotation.Get;
 class PortalAssetAndErrorPages {
     @PublicRoute
     @Get("/assets/{+name}")
-    HttpResponse<?> asset(String name) {
-        return StaticAssets.answer(name);
+    HttpResponse<?> serveAsset(String name) {
+        return StaticAssets.serve(name);
     }
 
     @Error(global = true)
-    HttpResponse<?> thrown(HttpRequest<?> request, Throwable thrown) {
+    HttpResponse<?> handleException(HttpRequest<?> request, Throwable thrown) {
         return AuthFilter.exchange(request, PortalRequest.class)
-                .<HttpResponse<?>>map(stay -> ErrorPages.answer(stay, thrown, "the portal"))
+                .<HttpResponse<?>>map(
+                        exchange -> ErrorPages.forException(exchange, thrown, "the portal"))
                 .orElse(HttpResponse.badRequest());
     }
 
     @Error(global = true, status = HttpStatus.NOT_FOUND)
-    HttpResponse<?> missing(HttpRequest<?> request) {
+    HttpResponse<?> handleNotFound(HttpRequest<?> request) {
         return AuthFilter.exchange(request, PortalRequest.class)
                 .<HttpResponse<?>>map(ErrorPages::notFound)
                 .orElse(HttpResponse.badRequest());

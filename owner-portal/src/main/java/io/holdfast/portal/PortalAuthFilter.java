@@ -19,35 +19,35 @@ import java.util.Optional;
 final class PortalAuthFilter extends AuthFilter<PortalRequest> {
 
     /** Enough for a form with a full page of long file names. */
-    private static final int MOST_BYTES = 128 << 10;
+    private static final int MAX_FORM_BYTES = 128 << 10;
 
-    private final ApiNodeSelector cluster;
+    private final ApiNodeSelector nodeSelector;
     private final InstantSource clock;
 
-    PortalAuthFilter(ApiNodeSelector cluster, InstantSource clock) {
+    PortalAuthFilter(ApiNodeSelector nodeSelector, InstantSource clock) {
         super(PortalRequest.class);
-        this.cluster = cluster;
+        this.nodeSelector = nodeSelector;
         this.clock = clock;
     }
 
     @Override
-    protected PortalRequest begin(HttpRequest<?> request) {
-        return new PortalRequest(request, cluster, clock.instant());
+    protected PortalRequest createExchange(HttpRequest<?> httpRequest) {
+        return new PortalRequest(httpRequest, nodeSelector, clock.instant());
     }
 
     @Override
-    protected Optional<HttpResponse<?>> admit(PortalRequest stay) {
-        HttpRequest<?> request = stay.request();
-        if (!request.getPath().startsWith("/assets/")) {
-            stay.identify();
+    protected Optional<HttpResponse<?>> admit(PortalRequest request) {
+        HttpRequest<?> httpRequest = request.httpRequest();
+        if (!httpRequest.getPath().startsWith("/assets/")) {
+            request.authenticate();
         }
-        if (!stay.isSignedIn()) {
-            return stay.stopStranger();
+        if (!request.isSignedIn()) {
+            return request.checkAnonymousAccess();
         }
-        stay.welcome(stay.self().name());
-        return request.getContentLength() > MOST_BYTES
+        request.markAuthenticated(request.user().name());
+        return httpRequest.getContentLength() > MAX_FORM_BYTES
                 ? Optional.of(
-                        stay.problem(
+                        request.errorPage(
                                 HttpStatus.REQUEST_ENTITY_TOO_LARGE,
                                 "Nothing was done",
                                 "This form is too large.",

@@ -37,10 +37,10 @@ import org.jspecify.annotations.Nullable;
 
 /** One request for a portal page: the user, and the cluster as that user sees it. Not thread-safe. */
 public final class PortalRequest extends WebExchange {
-    static final String SESSION = "__Host-owner";
-    static final String BROWSER = "__Host-owners-browser";
+    static final String SESSION_COOKIE = "__Host-owner";
+    static final String BROWSER_COOKIE = "__Host-owners-browser";
 
-    private static final Pattern SEALED = Pattern.compile("[\\w-]{1,1000}");
+    private static final Pattern SESSION_COOKIE_PATTERN = Pattern.compile("[\\w-]{1,1000}");
     private static final TemplateEngine TEMPLATES =
             TemplateEngine.createPrecompiled(
                     null,
@@ -48,16 +48,16 @@ public final class PortalRequest extends WebExchange {
                     PortalRequest.class.getClassLoader(),
                     "gg.jte.generated.portal");
 
-    private final ApiNodeSelector cluster;
+    private final ApiNodeSelector nodeSelector;
     private final Instant now;
     private String session = "";
-    private Optional<PortalApi.Self> self = Optional.empty();
+    private Optional<PortalApi.Self> user = Optional.empty();
     private Optional<WarningBanner> banner = Optional.empty();
     private @Nullable List<OwnerApi.Owned> systems;
 
-    PortalRequest(HttpRequest<?> request, ApiNodeSelector cluster, Instant now) {
+    PortalRequest(HttpRequest<?> request, ApiNodeSelector nodeSelector, Instant now) {
         super(request);
-        this.cluster = cluster;
+        this.nodeSelector = nodeSelector;
         this.now = now;
     }
 
@@ -66,11 +66,11 @@ public final class PortalRequest extends WebExchange {
      *
      * @throws ApiException if the cluster cannot answer
      */
-    void identify() {
-        String cookie = SignInForms.cookie(request(), SESSION);
-        if (SEALED.matcher(cookie).matches()) {
+    void authenticate() {
+        String cookie = SignInForms.cookieValue(httpRequest(), SESSION_COOKIE);
+        if (SESSION_COOKIE_PATTERN.matcher(cookie).matches()) {
             try {
-                self = Optional.of(cluster.as(PortalApi.class, cookie, origin()).self());
+                user = Optional.of(nodeSelector.proxy(PortalApi.class, cookie, origin()).self());
                 session = cookie;
             } catch (ApiException e) {
                 if (!e.isForbidden()) {
@@ -81,16 +81,16 @@ public final class PortalRequest extends WebExchange {
     }
 
     private Origin origin() {
-        return Origin.of(request().getRemoteAddress());
+        return Origin.of(httpRequest().getRemoteAddress());
     }
 
     /** Returns the cluster's API, acting as the user. */
     NodeApi api() {
-        return cluster.as(NodeApi.class, session, origin());
+        return nodeSelector.proxy(NodeApi.class, session, origin());
     }
 
-    PortalApi desk() {
-        return cluster.as(PortalApi.class, session, origin());
+    PortalApi signInApi() {
+        return nodeSelector.proxy(PortalApi.class, session, origin());
     }
 
     /** Returns the user's systems, fetched once per request. */
@@ -116,47 +116,49 @@ public final class PortalRequest extends WebExchange {
                                 "If it should be yours, tell the backup team"));
     }
 
-    public PortalApi.Self self() {
-        return self.orElseThrow();
+    public PortalApi.Self user() {
+        return user.orElseThrow();
     }
 
     /** The host at which owners sign in; empty without single sign-on. */
-    public String provider() {
-        return cluster.provider();
+    public String ssoHost() {
+        return nodeSelector.ssoHost();
     }
 
-    private Dates dates() {
-        return self.map(PortalApi.Self::dates).orElse(Dates.ENGLISH);
+    private Dates dateStyle() {
+        return user.map(PortalApi.Self::dates).orElse(Dates.ENGLISH);
     }
 
     /** Formats a date and time in the user's preferred style. */
-    public String date(Moment at) {
-        return dates().time(at, ZoneId.systemDefault());
+    public String formatTime(Moment at) {
+        return dateStyle().time(at, ZoneId.systemDefault());
     }
 
     /** Formats a date in the user's preferred style. */
-    public String day(LocalDate day) {
-        return dates().day(day);
+    public String formatDay(LocalDate day) {
+        return dateStyle().day(day);
     }
 
     /** Formats a time within a day of now as {@code 6 min ago} or {@code in 2 h}, and any other as a date. */
-    public String when(Moment at) {
-        return Duration.between(PageFormat.instant(at), now).abs().toDays() < 1
-                ? PageFormat.when(at, now)
-                : date(at);
+    public String formatRelative(Moment at) {
+        return Duration.between(PageFormat.toInstant(at), now).abs().toDays() < 1
+                ? PageFormat.relativeTime(at, now)
+                : formatTime(at);
     }
 
-    public Recoverability sentence(HistoryView.Client history) {
-        return Recoverability.of(history, today(), dates());
+    public Recoverability recoverability(HistoryView.Client history) {
+        return Recoverability.of(history, zonedNow(), dateStyle());
     }
 
-    public CertificationLabel standing(OwnerApi.Owned system) {
-        return new CertificationLabel(system, now, this::date);
+    public CertificationLabel certification(OwnerApi.Owned system) {
+        return new CertificationLabel(system, now, this::formatTime);
     }
 
     /** Returns the portal's display name. */
-    public String brand() {
-        return cluster.name().isEmpty() ? "Backups" : "Backups at " + cluster.name();
+    public String portalName() {
+        return nodeSelector.clusterName().isEmpty()
+                ? "Backups"
+                : "Backups at " + nodeSelector.clusterName();
     }
 
     /** The banner above the page while the sites are not in their normal state. */
@@ -165,23 +167,23 @@ public final class PortalRequest extends WebExchange {
     }
 
     /** Returns the current time in the portal's time zone. */
-    public ZonedDateTime today() {
+    public ZonedDateTime zonedNow() {
         return now.atZone(ZoneId.systemDefault());
     }
 
     /** Returns a field's value as a whole number, or {@code fallback} if it is not one. */
-    int number(String name, int otherwise) {
-        return field(name).matches("\\d{1,6}") ? Integer.parseInt(field(name)) : otherwise;
+    int numberField(String name, int fallback) {
+        return field(name).matches("\\d{1,6}") ? Integer.parseInt(field(name)) : fallback;
     }
 
     @Override
     public boolean isSignedIn() {
-        return self.isPresent();
+        return user.isPresent();
     }
 
     @Override
-    public String csrf() {
-        return self.map(PortalApi.Self::csrf).orElse("");
+    public String csrfToken() {
+        return user.map(PortalApi.Self::csrf).orElse("");
     }
 
     @Override
@@ -190,14 +192,14 @@ public final class PortalRequest extends WebExchange {
     }
 
     /** Renders a template, which has the parameters {@code stay} and {@code model}. */
-    MutableHttpResponse<?> page(String template, Object model) {
+    MutableHttpResponse<?> render(String template, Object model) {
         if (isSignedIn()) {
-            banner = WarningBanner.of(new SiteStatusSummary(api().standing()), this::date);
+            banner = WarningBanner.of(new SiteStatusSummary(api().standing()), this::formatTime);
         }
-        return render(template, model);
+        return renderTemplate(template, model);
     }
 
-    private MutableHttpResponse<?> render(String template, Object model) {
+    private MutableHttpResponse<?> renderTemplate(String template, Object model) {
         return html(out ->
                 TEMPLATES.render(
                         template + ".jte",
@@ -206,18 +208,18 @@ public final class PortalRequest extends WebExchange {
     }
 
     /** Redirects after a write, with a message that says whether it is saved at both sites. */
-    HttpResponse<?> saved(String path, String what, Saved<?> saved) {
-        return done(
+    HttpResponse<?> redirectAfterSave(String path, String message, Saved<?> saved) {
+        return redirectWithToast(
                 path,
-                what
+                message
                         + (saved.level() == Level.PROTECTED
                                 ? " at both sites"
                                 : ", for now at one site only"));
     }
 
-    static HttpResponse<?> download(String name, String type, String text) {
+    static HttpResponse<?> textAttachment(String name, String contentType, String text) {
         return HttpResponse.ok(text.getBytes(StandardCharsets.UTF_8))
-                .contentType(type + "; charset=utf-8")
+                .contentType(contentType + "; charset=utf-8")
                 .header(
                         "Content-Disposition",
                         "attachment; filename=" + name.replaceAll("[^\\w.-]", "_"));
@@ -225,12 +227,13 @@ public final class PortalRequest extends WebExchange {
 
     /** Owners have no command line, so advice that names a command is replaced by a referral to the backup team. */
     @Override
-    public MutableHttpResponse<?> problem(HttpStatus code, String title, String what, String next) {
+    public MutableHttpResponse<?> errorPage(
+            HttpStatus code, String title, String message, String next) {
         String advice =
                 next.matches(".*\\bholdfast\\b.*")
                         ? "If this persists, tell the backup team."
                         : next;
-        return render("problem", new ErrorPages.Shown(title, what, advice, isSignedIn()))
+        return renderTemplate("problem", new ErrorPages.Shown(title, message, advice, isSignedIn()))
                 .status(code);
     }
 }

@@ -27,7 +27,7 @@ import org.slf4j.LoggerFactory;
 public final class PortalServer implements PortalRunner {
 
     private static final Logger LOG = LoggerFactory.getLogger(PortalServer.class);
-    private static final Duration WARNED = Duration.ofDays(30);
+    private static final Duration CERT_EXPIRY_WARNING = Duration.ofDays(30);
 
     /** For the service loader. */
     public PortalServer() {}
@@ -42,26 +42,28 @@ public final class PortalServer implements PortalRunner {
                             + tls.identity().subject()
                             + ". A portal must have none but its own");
         }
-        Instant ends = tls.chain().getFirst().getNotAfter().toInstant();
-        (ends.isBefore(InstantSource.system().instant().plus(WARNED)) ? LOG.atWarn() : LOG.atInfo())
-                .log("The certificate of portal {} expires at {}", tls.identity().id(), ends);
-        HttpClient pool = TlsIdentity.pool(tls);
-        ApiNodeSelector cluster =
+        Instant expiry = tls.chain().getFirst().getNotAfter().toInstant();
+        (expiry.isBefore(InstantSource.system().instant().plus(CERT_EXPIRY_WARNING))
+                        ? LOG.atWarn()
+                        : LOG.atInfo())
+                .log("The certificate of portal {} expires at {}", tls.identity().id(), expiry);
+        HttpClient pool = TlsIdentity.newHttpClient(tls);
+        ApiNodeSelector nodeSelector =
                 ApiNodeSelector.of(
                         config.nodes(), node -> RestClient.of(pool, new TlsIdentity(tls), node));
         JobStatsStore stats = JobStatsStore.open(config);
-        JobFeedConsumer follower =
+        JobFeedConsumer feedConsumer =
                 new JobFeedConsumer(
                         stats,
-                        cluster.as(PortalApi.class, "", Origin.NONE),
+                        nodeSelector.proxy(PortalApi.class, "", Origin.NONE),
                         InstantSource.system());
-        Thread.ofPlatform().name("feed").daemon().start(follower::run);
+        Thread.ofPlatform().name("feed").daemon().start(feedConsumer::run);
         PageServer server =
                 start(
                         config.listen(),
-                        cluster,
+                        nodeSelector,
                         stats,
-                        follower,
+                        feedConsumer,
                         HttpsCertificate.of(
                                 config.https(),
                                 tls,
@@ -78,19 +80,19 @@ public final class PortalServer implements PortalRunner {
     }
 
     static PageServer start(
-            Endpoint at,
-            ApiNodeSelector cluster,
+            Endpoint address,
+            ApiNodeSelector nodeSelector,
             JobStatsStore stats,
-            JobFeedConsumer follower,
+            JobFeedConsumer feedConsumer,
             HttpsCertificate certificate)
             throws IOException {
-        return PageServer.serve(
-                PortalConfig.ENABLED,
-                "The portal cannot listen at " + at + "; see 'listen' in its portal.yml",
-                Endpoint.of(BindAddressChooser.host(at.host()), at.requirePort()),
-                cluster,
+        return PageServer.start(
+                PortalConfig.ENABLED_PROPERTY,
+                "The portal cannot listen at " + address + "; see 'listen' in its portal.yml",
+                Endpoint.of(BindAddressChooser.bindHost(address.host()), address.requirePort()),
+                nodeSelector,
                 stats,
-                follower,
+                feedConsumer,
                 certificate,
                 InstantSource.system());
     }

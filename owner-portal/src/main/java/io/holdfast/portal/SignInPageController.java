@@ -20,10 +20,10 @@ import java.util.function.Supplier;
 @PageController
 public class SignInPageController {
     /** The longest cookie lifetime that browsers allow. */
-    private static final Duration KNOWN = Duration.ofDays(400);
+    private static final Duration BROWSER_COOKIE_TTL = Duration.ofDays(400);
 
-    private static final String TRIP = "__Host-owners-trip";
-    private static final Duration AWAY = Duration.ofMinutes(15);
+    private static final String SSO_STATE_COOKIE = "__Host-owners-trip";
+    private static final Duration SSO_TIMEOUT = Duration.ofMinutes(15);
 
     /**
      * The model of a sign-in form.
@@ -33,85 +33,100 @@ public class SignInPageController {
      */
     public record Form(String subject, String error) {}
 
-    private static PortalApi.Typed typed(PortalRequest stay) {
+    private static PortalApi.Typed readCredentials(PortalRequest request) {
         try {
             return new PortalApi.Typed(
-                    stay.field("name"),
-                    stay.field("password"),
-                    SignInForms.chosen(stay),
-                    stay.field("code"),
-                    stay.field("pass") + stay.field("ticket"),
-                    SignInForms.cookie(stay.request(), PortalRequest.BROWSER));
+                    request.field("name"),
+                    request.field("password"),
+                    SignInForms.newPassword(request),
+                    request.field("code"),
+                    request.field("pass") + request.field("ticket"),
+                    SignInForms.cookieValue(request.httpRequest(), PortalRequest.BROWSER_COOKIE));
         } catch (SignInDeniedException e) {
             throw ApiException.forbidden(e.getMessage(), "");
         }
     }
 
     /** Runs a form's action. If it is denied, {@code renderError} shows the form with the reason. */
-    private static HttpResponse<?> attempt(
-            Supplier<HttpResponse<?>> attempt, Function<String, MutableHttpResponse<?>> again) {
+    private static HttpResponse<?> handleForm(
+            Supplier<HttpResponse<?>> attempt,
+            Function<String, MutableHttpResponse<?>> renderError) {
         try {
             return attempt.get();
         } catch (ApiException e) {
             if (!e.isForbidden()) {
                 throw e;
             }
-            return again.apply(e.getMessage()).status(HttpStatus.FORBIDDEN);
+            return renderError.apply(e.getMessage()).status(HttpStatus.FORBIDDEN);
         }
     }
 
-    private static HttpResponse<?> enter(
-            PortalRequest stay, PortalApi.Entry entry, MutableHttpResponse<?> onward) {
+    private static HttpResponse<?> continueSignIn(
+            PortalRequest request, PortalApi.Entry entry, MutableHttpResponse<?> redirect) {
         return entry.session().isEmpty()
-                ? stay.page("code", new Form(entry.ticket(), ""))
-                : onward.cookie(SignInForms.cookie(PortalRequest.SESSION, entry.session()))
+                ? request.render("code", new Form(entry.ticket(), ""))
+                : redirect.cookie(
+                                SignInForms.secureCookie(
+                                        PortalRequest.SESSION_COOKIE, entry.session()))
                         .cookie(
-                                SignInForms.cookie(PortalRequest.BROWSER, entry.browser())
-                                        .maxAge(KNOWN));
+                                SignInForms.secureCookie(
+                                                PortalRequest.BROWSER_COOKIE, entry.browser())
+                                        .maxAge(BROWSER_COOKIE_TTL));
     }
 
-    private static MutableHttpResponse<?> form(PortalRequest stay, String error) {
-        return stay.page("login", new Form("", error));
+    private static MutableHttpResponse<?> renderLogin(PortalRequest request, String error) {
+        return request.render("login", new Form("", error));
     }
 
     @PublicRoute
     @Get("/login")
-    HttpResponse<?> show(PortalRequest stay) {
-        return stay.isSignedIn() ? stay.go(stay.field("back")) : form(stay, "");
+    HttpResponse<?> show(PortalRequest request) {
+        return request.isSignedIn()
+                ? request.redirect(request.field("back"))
+                : renderLogin(request, "");
     }
 
     @PublicRoute
     @Post("/login")
-    HttpResponse<?> password(PortalRequest stay) {
-        return attempt(
-                () -> enter(stay, stay.desk().password(typed(stay)), stay.go(stay.field("back"))),
-                error -> form(stay, error));
+    HttpResponse<?> submitPassword(PortalRequest request) {
+        return handleForm(
+                () ->
+                        continueSignIn(
+                                request,
+                                request.signInApi().password(readCredentials(request)),
+                                request.redirect(request.field("back"))),
+                error -> renderLogin(request, error));
     }
 
     @PublicRoute
     @Post("/login/code")
-    HttpResponse<?> code(PortalRequest stay) {
-        return attempt(
-                () -> enter(stay, stay.desk().code(typed(stay)), stay.go(stay.field("back"))),
-                error -> stay.page("code", new Form(stay.field("ticket"), error)));
+    HttpResponse<?> submitCode(PortalRequest request) {
+        return handleForm(
+                () ->
+                        continueSignIn(
+                                request,
+                                request.signInApi().code(readCredentials(request)),
+                                request.redirect(request.field("back"))),
+                error -> request.render("code", new Form(request.field("ticket"), error)));
     }
 
     @PublicRoute
     @Get("/login/first")
-    HttpResponse<?> link(PortalRequest stay) {
-        return first(stay, "");
+    HttpResponse<?> showInvitation(PortalRequest request) {
+        return renderInvitation(request, "");
     }
 
-    private static MutableHttpResponse<?> first(PortalRequest stay, String error) {
+    private static MutableHttpResponse<?> renderInvitation(PortalRequest request, String error) {
         try {
-            var link = new PortalApi.Typed("", "", "", "", stay.field("pass"), "");
-            return stay.page("first", new Form(stay.desk().invited(link).name(), error));
+            var link = new PortalApi.Typed("", "", "", "", request.field("pass"), "");
+            return request.render(
+                    "first", new Form(request.signInApi().invited(link).name(), error));
         } catch (ApiException e) {
             if (!e.isForbidden()) {
                 throw e;
             }
-            return form(
-                            stay,
+            return renderLogin(
+                            request,
                             "This link is used, expired, or for another portal. Ask the backup team for a new one.")
                     .status(HttpStatus.FORBIDDEN);
         }
@@ -119,112 +134,130 @@ public class SignInPageController {
 
     @PublicRoute
     @Post("/login/first")
-    HttpResponse<?> choose(PortalRequest stay) {
-        return attempt(
+    HttpResponse<?> setFirstPassword(PortalRequest request) {
+        return handleForm(
                 () ->
-                        enter(
-                                stay,
-                                stay.desk().choose(typed(stay)),
-                                stay.done("/", "Your password is set")),
-                error -> first(stay, error));
+                        continueSignIn(
+                                request,
+                                request.signInApi().choose(readCredentials(request)),
+                                request.redirectWithToast("/", "Your password is set")),
+                error -> renderInvitation(request, error));
     }
 
     @PublicRoute
     @Get("/login/sso")
-    HttpResponse<?> leave(PortalRequest stay) {
+    HttpResponse<?> startSso(PortalRequest request) {
         var trip =
                 new PortalApi.Trip(
-                        "https://" + stay.request().getHeaders().get("Host"),
-                        stay.field("back"),
+                        "https://" + request.httpRequest().getHeaders().get("Host"),
+                        request.field("back"),
                         "",
                         "",
                         "");
-        return attempt(
+        return handleForm(
                 () -> {
-                    PortalApi.Departure to = stay.desk().leave(trip);
+                    PortalApi.Departure to = request.signInApi().leave(trip);
                     return HttpResponse.status(HttpStatus.SEE_OTHER)
                             .header("Location", to.address())
-                            .cookie(SignInForms.cookie(TRIP, to.ticket()).maxAge(AWAY));
+                            .cookie(
+                                    SignInForms.secureCookie(SSO_STATE_COOKIE, to.ticket())
+                                            .maxAge(SSO_TIMEOUT));
                 },
-                error -> form(stay, error));
+                error -> renderLogin(request, error));
     }
 
     @PublicRoute
     @Get(PortalApi.Trip.WAY_BACK)
-    HttpResponse<?> arrive(PortalRequest stay) {
+    HttpResponse<?> finishSso(PortalRequest request) {
         var trip =
                 new PortalApi.Trip(
                         "",
                         "",
-                        SignInForms.cookie(stay.request(), TRIP),
-                        stay.field("state"),
-                        stay.field("code"));
-        return attempt(
+                        SignInForms.cookieValue(request.httpRequest(), SSO_STATE_COOKIE),
+                        request.field("state"),
+                        request.field("code"));
+        return handleForm(
                 () -> {
-                    PortalApi.Arrival came = stay.desk().arrive(trip);
-                    return enter(
-                            stay,
-                            came.entry(),
-                            stay.go(came.back()).cookie(SignInForms.cookie(TRIP, "").maxAge(0)));
+                    PortalApi.Arrival arrival = request.signInApi().arrive(trip);
+                    return continueSignIn(
+                            request,
+                            arrival.entry(),
+                            request.redirect(arrival.back())
+                                    .cookie(
+                                            SignInForms.secureCookie(SSO_STATE_COOKIE, "")
+                                                    .maxAge(0)));
                 },
-                error -> form(stay, error));
+                error -> renderLogin(request, error));
     }
 
     @Post("/logout")
-    HttpResponse<?> out(PortalRequest stay) {
-        var _ = stay.desk().signOut();
-        return stay.done("/login", "You are signed out")
-                .cookie(SignInForms.cookie(PortalRequest.SESSION, "").maxAge(0));
+    HttpResponse<?> signOut(PortalRequest request) {
+        var _ = request.signInApi().signOut();
+        return request.redirectWithToast("/login", "You are signed out")
+                .cookie(SignInForms.secureCookie(PortalRequest.SESSION_COOKIE, "").maxAge(0));
     }
 
     @Get("/account")
-    HttpResponse<?> account(PortalRequest stay) {
-        return own(stay, "");
+    HttpResponse<?> showAccount(PortalRequest request) {
+        return renderAccount(request, "");
     }
 
-    private static MutableHttpResponse<?> own(PortalRequest stay, String error) {
-        return stay.page("account", new Form("", error));
+    private static MutableHttpResponse<?> renderAccount(PortalRequest request, String error) {
+        return request.render("account", new Form("", error));
     }
 
-    private static HttpResponse<?> changed(PortalRequest stay, String what, PortalApi.Entry entry) {
-        return enter(stay, entry, stay.done("/account", what + " Your other sessions have ended."));
+    private static HttpResponse<?> redirectAfterChange(
+            PortalRequest request, String message, PortalApi.Entry entry) {
+        return continueSignIn(
+                request,
+                entry,
+                request.redirectWithToast(
+                        "/account", message + " Your other sessions have ended."));
     }
 
     @Post("/account/password")
-    HttpResponse<?> changePassword(PortalRequest stay) {
-        return attempt(
+    HttpResponse<?> changePassword(PortalRequest request) {
+        return handleForm(
                 () ->
-                        changed(
-                                stay,
+                        redirectAfterChange(
+                                request,
                                 "Your password is changed.",
-                                stay.desk().changePassword(typed(stay))),
-                error -> own(stay, error));
+                                request.signInApi().changePassword(readCredentials(request))),
+                error -> renderAccount(request, error));
     }
 
     @Get("/account/factor")
-    HttpResponse<?> factor(PortalRequest stay) {
-        return stay.self().way() == AccountView.Way.PASSWORD ? scan(stay, "") : stay.go("/account");
+    HttpResponse<?> showFactorSetup(PortalRequest request) {
+        return request.user().way() == AccountView.Way.PASSWORD
+                ? renderFactorSetup(request, "")
+                : request.redirect("/account");
     }
 
-    private static MutableHttpResponse<?> scan(PortalRequest stay, String error) {
-        return stay.page("factor", new SignInForms.Scan(stay.desk().draft(typed(stay)), error));
+    private static MutableHttpResponse<?> renderFactorSetup(PortalRequest request, String error) {
+        return request.render(
+                "factor",
+                new SignInForms.Scan(request.signInApi().draft(readCredentials(request)), error));
     }
 
     @Post("/account/factor")
-    HttpResponse<?> addFactor(PortalRequest stay) {
-        return attempt(
-                () -> changed(stay, "The second factor is on.", stay.desk().addFactor(typed(stay))),
-                error -> scan(stay, error));
+    HttpResponse<?> addFactor(PortalRequest request) {
+        return handleForm(
+                () ->
+                        redirectAfterChange(
+                                request,
+                                "The second factor is on.",
+                                request.signInApi().addFactor(readCredentials(request))),
+                error -> renderFactorSetup(request, error));
     }
 
     @Post("/account/factor/off")
-    HttpResponse<?> removeFactor(PortalRequest stay) {
-        return attempt(
+    HttpResponse<?> removeFactor(PortalRequest request) {
+        return handleForm(
                 () ->
-                        changed(
-                                stay,
+                        redirectAfterChange(
+                                request,
                                 "The second factor is off.",
-                                stay.desk().removeFactor(typed(stay))),
-                error -> own(stay, error));
+                                request.signInApi().removeFactor(readCredentials(request))),
+                error -> renderAccount(request, error));
     }
 }

@@ -13,7 +13,8 @@ import java.util.function.Function;
  */
 public record WarningBanner(String lead, String text) {
     /** Returns the banner for the sites' state; empty in normal operation. */
-    static Optional<WarningBanner> of(SiteStatusSummary sites, Function<Moment, String> date) {
+    static Optional<WarningBanner> of(
+            SiteStatusSummary sites, Function<Moment, String> dateFormat) {
         if (sites.phase() == SiteStatusSummary.Phase.MOVING) {
             return Optional.of(
                     new WarningBanner(
@@ -26,7 +27,7 @@ public record WarningBanner(String lead, String text) {
                             "No backup or restore can start at the moment.",
                             "These pages show the last known state."));
         }
-        if (!sites.atDr()) {
+        if (!sites.isDrActive()) {
             return Optional.empty();
         }
         StandingView.Change change = sites.view().change();
@@ -35,7 +36,7 @@ public record WarningBanner(String lead, String text) {
                         "Your data is served from the DR site"
                                 + (change == null
                                         ? "."
-                                        : " since " + date.apply(change.at()) + "."),
+                                        : " since " + dateFormat.apply(change.at()) + "."),
                         "Systems that have a stand-in (a replacement machine) there are backed up and restored. The others wait for the main site."));
     }
 }

@@ -7,7 +7,7 @@
  */
 @NullMarked
 @Configuration
-@Requires(property = PortalConfig.ENABLED)
+@Requires(property = PortalConfig.ENABLED_PROPERTY)
 package io.holdfast.portal;
 
 import io.holdfast.common.config.PortalConfig;

@@ -32,7 +32,7 @@ class ApiNodeSelectorTest {
     private final AtomicLong nanos = new AtomicLong();
     private final PortalApi desk =
             new ApiNodeSelector(List.of(DR, LOCAL), this::node, nanos::get)
-                    .as(PortalApi.class, "s", Origin.NONE);
+                    .proxy(PortalApi.class, "s", Origin.NONE);
 
     private <T> T node(Endpoint node, Class<T> api, String session) {
         return api.cast(

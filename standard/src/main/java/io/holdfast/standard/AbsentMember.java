@@ -16,7 +16,7 @@ import java.util.TreeMap;
  * @param obstacle for {@link State#BLOCKED}, what prevents the rebuild and what to do about it; otherwise empty
  */
 public record AbsentMember(String node, State state, Instant since, String obstacle) {
-    private static final String KEY = "absent.";
+    private static final String KEY_PREFIX = "absent.";
 
     /** The progress of rebuilding the member's share of the chunks. */
     public enum State {
@@ -48,7 +48,7 @@ public record AbsentMember(String node, State state, Instant since, String obsta
     public static List<AbsentMember> of(Resource pool) {
         return new TreeMap<>(pool.info())
                 .entrySet().stream()
-                        .filter(field -> field.getKey().startsWith(KEY))
+                        .filter(field -> field.getKey().startsWith(KEY_PREFIX))
                         .map(field -> parse(field.getKey(), field.getValue()))
                         .toList();
     }
@@ -57,7 +57,7 @@ public record AbsentMember(String node, State state, Instant since, String obsta
         String[] words = text.split(" ", 3);
         try {
             return new AbsentMember(
-                    key.substring(KEY.length()),
+                    key.substring(KEY_PREFIX.length()),
                     State.valueOf(words[0].toUpperCase(Locale.ROOT)),
                     Instant.parse(words.length > 1 ? words[1] : ""),
                     words.length > 2 ? words[2] : "");
@@ -69,11 +69,11 @@ public record AbsentMember(String node, State state, Instant since, String obsta
     /** Returns a copy of a resource from {@link PoolResource#toResource} that lists these absent members. */
     public static Resource addTo(Resource pool, List<AbsentMember> members) {
         Map<String, String> info = new TreeMap<>(pool.info());
-        for (AbsentMember one : members) {
+        for (AbsentMember member : members) {
             info.put(
-                    KEY + one.node,
-                    (one.state.word() + " " + one.since + " " + one.obstacle).strip());
+                    KEY_PREFIX + member.node,
+                    (member.state.word() + " " + member.since + " " + member.obstacle).strip());
         }
-        return ResourceInfo.resource(pool.id(), pool.type(), pool.name(), info);
+        return ResourceInfo.newResource(pool.id(), pool.type(), pool.name(), info);
     }
 }

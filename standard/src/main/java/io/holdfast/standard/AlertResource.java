@@ -53,7 +53,7 @@ public record AlertResource(
                     "remind",
                     "report",
                     "reportAt");
-    private static final List<String> OF_MAIL =
+    private static final List<String> MAIL_FIELDS =
             List.of(
                     "to",
                     "from",
@@ -63,23 +63,23 @@ public record AlertResource(
                     "oauthTokenUrl",
                     "oauthClientId",
                     "oauthScope");
-    private static final Pattern ADDRESS =
+    private static final Pattern MAIL_ADDRESS_PATTERN =
             Pattern.compile("[\\w.+=&'/-]{1,64}@[A-Za-z0-9.-]{1,253}");
     private static final Pattern DOMAIN = Pattern.compile("[a-z0-9-]+(\\.[a-z0-9-]+)+");
 
     /** A URL prefix must end with a slash, so that what follows cannot change the host. */
-    private static final Pattern URL_START =
+    private static final Pattern URL_PREFIX_PATTERN =
             Pattern.compile("https?://[a-z0-9.-]{1,253}(:\\d{1,5})?/([\\w.~-]+/){0,20}");
 
     /** Rejects path traversal, whether written as ".." or percent-encoded. */
-    private static final Pattern URL_REST =
+    private static final Pattern URL_SUFFIX_PATTERN =
             Pattern.compile(
                     "(?![^?]*\\.\\.)[\\w~=:@+,/.-]{1,400}(\\?(?!.*%(?!\\p{XDigit}{2}))[\\w~=&:@+,/.%-]{1,600})?");
 
     private static final Pattern TOKEN_URL =
             Pattern.compile("https://[A-Za-z0-9.-]{1,253}(:\\d{1,5})?/[\\w.~/?=&-]{0,500}");
     private static final String EXCHANGE_SCOPE = "https://outlook.office365.com/.default";
-    private static final int MOST_READERS = 50;
+    private static final int MAX_RECIPIENTS = 50;
     private static final int SMTPS_PORT = 465;
 
     public AlertResource {
@@ -92,8 +92,10 @@ public record AlertResource(
                 .filter(place ->
                         place.endsWith("/")
                                 ? to.startsWith(place)
-                                        && URL_REST.matcher(to.substring(place.length())).matches()
-                                : ADDRESS.matcher(to).matches()
+                                        && URL_SUFFIX_PATTERN
+                                                .matcher(to.substring(place.length()))
+                                                .matches()
+                                : MAIL_ADDRESS_PATTERN.matcher(to).matches()
                                         && Letters.lower(to).endsWith("@" + place))
                 .findFirst();
     }
@@ -166,13 +168,13 @@ public record AlertResource(
 
     public static AlertResource of(Resource resource) {
         ResourceInfo info = ResourceInfo.of(resource, Resource.Type.ALERT);
-        Via via = choice(info, "via", info.text("via"), Via.values());
+        Via via = parseEnum(info, "via", info.required("via"), Via.values());
         for (String key : FIELDS) {
-            boolean idle =
-                    OF_MAIL.contains(key)
+            boolean inapplicable =
+                    MAIL_FIELDS.contains(key)
                             ? via != Via.MAIL
                             : key.equals("program") && via != Via.PROGRAM;
-            if (idle && info.optional(key).isPresent()) {
+            if (inapplicable && info.optional(key).isPresent()) {
                 throw new FormatException(
                         "Leave '%s' empty for an alert via %s%s"
                                 .formatted(
@@ -187,14 +189,14 @@ public record AlertResource(
         Duration gather =
                 info.parse("gather", info.optional("gather").orElse("1m"), TimeSpan::parse);
         if (gather.isZero() || gather.compareTo(Duration.ofHours(1)) > 0) {
-            throw info.refuse("gather", info.text("gather"), 0, "1s to 1h");
+            throw info.invalidField("gather", info.required("gather"), 0, "1s to 1h");
         }
         return new AlertResource(
                 resource.name(),
                 via,
-                via == Via.MAIL ? Optional.of(mail(info)) : Optional.empty(),
-                via == Via.PROGRAM ? Optional.of(program(info)) : Optional.empty(),
-                choice(
+                via == Via.MAIL ? Optional.of(parseMail(info)) : Optional.empty(),
+                via == Via.PROGRAM ? Optional.of(parseProgram(info)) : Optional.empty(),
+                parseEnum(
                         info,
                         "severity",
                         info.optional("severity").orElse("warning"),
@@ -202,15 +204,15 @@ public record AlertResource(
                 info.optional("owner"),
                 info.optional("group"),
                 gather,
-                ownersAt(info, via));
+                parseOwnersAt(info, via));
     }
 
-    private static List<String> ownersAt(ResourceInfo info, Via via) {
+    private static List<String> parseOwnersAt(ResourceInfo info, Via via) {
         List<String> places = info.optional("ownersAt").orElse("").lines().toList();
         for (String place : places) {
-            if (!URL_START.matcher(place).matches()
+            if (!URL_PREFIX_PATTERN.matcher(place).matches()
                     && !(via == Via.MAIL && DOMAIN.matcher(place).matches())) {
-                throw info.refuse(
+                throw info.invalidField(
                         "ownersAt",
                         place,
                         0,
@@ -220,13 +222,13 @@ public record AlertResource(
         return places;
     }
 
-    private static String program(ResourceInfo info) {
-        String name = info.text("program");
+    private static String parseProgram(ResourceInfo info) {
+        String name = info.required("program");
         try {
             BackupRules.requireProgram(name);
             return name;
         } catch (FormatException e) {
-            throw info.refuse(
+            throw info.invalidField(
                     "program",
                     name,
                     0,
@@ -234,65 +236,65 @@ public record AlertResource(
         }
     }
 
-    private static Mail mail(ResourceInfo info) {
+    private static Mail parseMail(ResourceInfo info) {
         Endpoint smtp = info.parse("smtp", Endpoint::parse);
         int port =
                 smtp.port()
                         .orElseThrow(() ->
-                                info.refuse(
+                                info.invalidField(
                                         "smtp",
                                         smtp.toString(),
                                         0,
                                         "HOST:PORT, as in mail.example.org:587"));
         Tls tls =
-                choice(
+                parseEnum(
                         info,
                         "tls",
                         info.optional("tls").orElse(port == SMTPS_PORT ? "implicit" : "starttls"),
                         Tls.values());
         if (tls == Tls.NONE && info.optional("user").isPresent()) {
-            throw info.refuse(
+            throw info.invalidField(
                     "tls", "none", 0, "starttls or implicit: no password is sent in clear");
         }
         List<String> to =
-                MailAddressParser.split(info.text("to")).stream()
-                        .map(one -> info.parse("to", one, AlertResource::address))
+                MailAddressParser.split(info.required("to")).stream()
+                        .map(one -> info.parse("to", one, AlertResource::requireMailAddress))
                         .toList();
-        if (to.isEmpty() || to.size() > MOST_READERS) {
-            throw info.refuse(
-                    "to", to.size() + " addresses", 0, "at least 1 and at most " + MOST_READERS);
+        if (to.isEmpty() || to.size() > MAX_RECIPIENTS) {
+            throw info.invalidField(
+                    "to", to.size() + " addresses", 0, "at least 1 and at most " + MAX_RECIPIENTS);
         }
-        String from = String.join(", ", MailAddressParser.split(info.text("from")));
+        String from = String.join(", ", MailAddressParser.split(info.required("from")));
         return new Mail(
                 to,
-                info.parse("from", from, AlertResource::address),
+                info.parse("from", from, AlertResource::requireMailAddress),
                 smtp,
                 tls,
                 info.optional("user"),
-                oauth(info));
+                parseOAuth(info));
     }
 
-    private static Optional<OAuth> oauth(ResourceInfo info) {
+    private static Optional<OAuth> parseOAuth(ResourceInfo info) {
         if (Stream.of("oauthTokenUrl", "oauthClientId", "oauthScope")
                 .allMatch(key -> info.optional(key).isEmpty())) {
             return Optional.empty();
         }
-        String url = info.text("oauthTokenUrl");
+        String url = info.required("oauthTokenUrl");
         if (!TOKEN_URL.matcher(url).matches()) {
-            throw info.refuse("oauthTokenUrl", url, 0, "https://HOST/PATH");
+            throw info.invalidField("oauthTokenUrl", url, 0, "https://HOST/PATH");
         }
         if (info.optional("user").isEmpty()) {
-            throw info.refuse("user", "", 0, "the mailbox that logs in with OAuth");
+            throw info.invalidField("user", "", 0, "the mailbox that logs in with OAuth");
         }
         return Optional.of(
                 new OAuth(
                         url,
-                        info.text("oauthClientId"),
+                        info.required("oauthClientId"),
                         info.optional("oauthScope").orElse(EXCHANGE_SCOPE)));
     }
 
-    private static String address(String text) {
-        if (!ADDRESS.matcher(text).matches()) {
+    private static String requireMailAddress(String text) {
+        if (!MAIL_ADDRESS_PATTERN.matcher(text).matches()) {
             throw new FormatException(
                     "mail address",
                     text,
@@ -302,11 +304,11 @@ public record AlertResource(
         return text;
     }
 
-    private static <E extends Enum<E>> E choice(
+    private static <E extends Enum<E>> E parseEnum(
             ResourceInfo info, String key, String text, E[] all) {
         List<String> words = Arrays.stream(all).map(AlertResource::word).toList();
         if (!words.contains(text)) {
-            throw info.refuse(key, text, 0, "one of " + String.join(", ", words));
+            throw info.invalidField(key, text, 0, "one of " + String.join(", ", words));
         }
         return all[words.indexOf(text)];
     }
@@ -317,7 +319,7 @@ public record AlertResource(
     }
 
     /** Validates the resource and returns its stored form. Unset fields stay unset, so TLS keeps following the port. */
-    static Resource checked(Resource resource) {
+    static Resource normalize(Resource resource) {
         AlertResource alert = of(resource);
         var _ = AlertTimes.of(resource);
         Map<String, String> info = new TreeMap<>(resource.info());
@@ -327,6 +329,6 @@ public record AlertResource(
                     info.put("to", String.join("\n", mail.to()));
                     info.put("from", mail.from());
                 });
-        return ResourceInfo.resource(resource.id(), resource.type(), resource.name(), info);
+        return ResourceInfo.newResource(resource.id(), resource.type(), resource.name(), info);
     }
 }

@@ -27,8 +27,10 @@ public record AlertTimes(
     public static final List<String> FIELDS = List.of("remind", "report", "reportAt");
 
     private static final String OFF = "off";
-    private static final Pattern AT = Pattern.compile("([01]?\\d|2[0-3]):([0-5]\\d)(?: +(\\S+))?");
-    private static final String AT_FORM = "a time and an optional zone, as in 07:00 Europe/Berlin";
+    private static final Pattern REPORT_TIME_PATTERN =
+            Pattern.compile("([01]?\\d|2[0-3]):([0-5]\\d)(?: +(\\S+))?");
+    private static final String REPORT_TIME_HINT =
+            "a time and an optional zone, as in 07:00 Europe/Berlin";
 
     /** How often a report is sent. */
     public enum Report {
@@ -40,22 +42,22 @@ public record AlertTimes(
     public static AlertTimes of(Resource resource) {
         ResourceInfo info = ResourceInfo.of(resource, Resource.Type.ALERT);
         String at = info.optional("reportAt").orElse("07:00");
-        Matcher time = AT.matcher(at);
+        Matcher time = REPORT_TIME_PATTERN.matcher(at);
         if (!time.matches()) {
-            throw info.refuse("reportAt", at, 0, AT_FORM);
+            throw info.invalidField("reportAt", at, 0, REPORT_TIME_HINT);
         }
         try {
             return new AlertTimes(
-                    remind(info),
-                    report(info),
+                    parseReminderInterval(info),
+                    parseReport(info),
                     LocalTime.of(Integer.parseInt(time.group(1)), Integer.parseInt(time.group(2))),
                     ZoneId.of(time.group(3) == null ? "UTC" : time.group(3)));
         } catch (DateTimeException e) {
-            throw info.refuse("reportAt", at, time.start(3), AT_FORM);
+            throw info.invalidField("reportAt", at, time.start(3), REPORT_TIME_HINT);
         }
     }
 
-    private static Optional<Duration> remind(ResourceInfo info) {
+    private static Optional<Duration> parseReminderInterval(ResourceInfo info) {
         String text = info.optional("remind").orElse("1d");
         if (text.equals(OFF)) {
             return Optional.empty();
@@ -63,18 +65,18 @@ public record AlertTimes(
         Duration remind = info.parse("remind", text, TimeSpan::parse);
         if (remind.compareTo(Duration.ofHours(1)) < 0
                 || remind.compareTo(Duration.ofDays(365)) > 0) {
-            throw info.refuse("remind", text, 0, "1h to 365d, or off");
+            throw info.invalidField("remind", text, 0, "1h to 365d, or off");
         }
         return Optional.of(remind);
     }
 
-    private static Optional<Report> report(ResourceInfo info) {
+    private static Optional<Report> parseReport(ResourceInfo info) {
         String text = info.optional("report").orElse(OFF);
         return switch (text) {
             case OFF -> Optional.empty();
             case "daily" -> Optional.of(Report.DAILY);
             case "weekly" -> Optional.of(Report.WEEKLY);
-            default -> throw info.refuse("report", text, 0, "one of daily, weekly, off");
+            default -> throw info.invalidField("report", text, 0, "one of daily, weekly, off");
         };
     }
 

@@ -32,7 +32,7 @@ public record AuditEntry(
     /** Entries per part, the unit in which the log is stored, verified and transferred. */
     public static final int PART = 500;
 
-    private static final int END_CHARS = end(START).length();
+    private static final int HASH_SUFFIX_LENGTH = end(START).length();
 
     /** Returns the zero-based index of the part that contains the given entry. */
     public static long partOf(long number) {
@@ -42,7 +42,7 @@ public record AuditEntry(
     /** Returns the entry as one line of JSON, including its hash. */
     public String line() {
         String body =
-                noted.fields()
+                noted.toJsonBuilder()
                         .put("number", number)
                         .put("previous", previous)
                         .put("entered", entered.toString())
@@ -60,16 +60,16 @@ public record AuditEntry(
 
     /** Returns the hash stated in a line, unverified; empty if the line is too short. */
     public static String hashOf(String line) {
-        return line.length() < END_CHARS
+        return line.length() < HASH_SUFFIX_LENGTH
                 ? ""
                 : line.substring(line.length() - 2 - START.length(), line.length() - 2);
     }
 
     /** Parses the output of {@link #line}; empty if it is malformed or does not match its hash. */
     public static Optional<AuditEntry> read(String line) {
-        if (line.length() <= END_CHARS
+        if (line.length() <= HASH_SUFFIX_LENGTH
                 || !line.endsWith(
-                        end(sha256(line.substring(0, line.length() - END_CHARS) + "}")))) {
+                        end(sha256(line.substring(0, line.length() - HASH_SUFFIX_LENGTH) + "}")))) {
             return Optional.empty();
         }
         try {
@@ -78,7 +78,7 @@ public record AuditEntry(
                     new AuditEntry(
                             json.longValue("number"),
                             json.string("previous"),
-                            NotedDeed.instant(json.get("entered")),
+                            NotedDeed.parseInstant(json.get("entered")),
                             json.string("epoch"),
                             json.string("carriedBy"),
                             NotedDeed.of(json)));

@@ -35,9 +35,10 @@ public record BackupRules(
     /** The default timeout of a hook. */
     public static final Duration RUN_LIMIT = Duration.ofHours(1);
 
-    private static final int MOST_PATTERNS = 500;
-    private static final Pattern PROGRAM = Pattern.compile("[A-Za-z0-9_][A-Za-z0-9._-]{0,99}");
-    private static final Duration LONGEST = Duration.ofDays(1);
+    private static final int MAX_PATTERNS = 500;
+    private static final Pattern PROGRAM_NAME_PATTERN =
+            Pattern.compile("[A-Za-z0-9_][A-Za-z0-9._-]{0,99}");
+    private static final Duration MAX_RUN_LIMIT = Duration.ofDays(1);
 
     private static final String EXCLUDE = "exclude";
     private static final String ONE_FILE_SYSTEM = "oneFileSystem";
@@ -79,11 +80,11 @@ public record BackupRules(
 
     public BackupRules {
         exclude = List.copyOf(exclude);
-        if (exclude.size() > MOST_PATTERNS) {
+        if (exclude.size() > MAX_PATTERNS) {
             throw new FormatException(
-                    "client exclude", exclude.size() + " patterns", 0, "at most " + MOST_PATTERNS);
+                    "client exclude", exclude.size() + " patterns", 0, "at most " + MAX_PATTERNS);
         }
-        exclude.forEach(pattern -> ResourceInfo.require("client exclude", pattern));
+        exclude.forEach(pattern -> ResourceInfo.requireText("client exclude", pattern));
         if (excludeLarger.isPresent() && excludeLarger.get() < 1000) {
             throw new FormatException(
                     "client excludeLarger",
@@ -93,7 +94,7 @@ public record BackupRules(
         }
         runBefore.ifPresent(BackupRules::requireProgram);
         runAfter.ifPresent(BackupRules::requireProgram);
-        if (!runLimit.isPositive() || runLimit.compareTo(LONGEST) > 0) {
+        if (!runLimit.isPositive() || runLimit.compareTo(MAX_RUN_LIMIT) > 0) {
             throw new FormatException("client runLimit", runLimit.toString(), 0, "1s to 24h");
         }
         if (bandwidth.isPresent() && bandwidth.get() < 1000) {
@@ -104,7 +105,7 @@ public record BackupRules(
 
     /** Throws a {@link FormatException} unless {@code name} is a bare file name, without path or arguments. */
     public static void requireProgram(String name) {
-        if (!PROGRAM.matcher(name).matches()) {
+        if (!PROGRAM_NAME_PATTERN.matcher(name).matches()) {
             throw new FormatException(
                     "client program",
                     name,
@@ -116,11 +117,11 @@ public record BackupRules(
     static BackupRules of(ResourceInfo info) {
         return new BackupRules(
                 info.optional(EXCLUDE).map(text -> text.lines().toList()).orElse(List.of()),
-                truth(info, ONE_FILE_SYSTEM),
-                truth(info, EXCLUDE_CACHES),
+                parseFlag(info, ONE_FILE_SYSTEM),
+                parseFlag(info, EXCLUDE_CACHES),
                 info.optional(EXCLUDE_LARGER)
                         .map(text -> info.parse(EXCLUDE_LARGER, text, ByteSize::parse)),
-                truth(info, SNAPSHOT),
+                parseFlag(info, SNAPSHOT),
                 info.optional(RUN_BEFORE),
                 info.optional(RUN_AFTER),
                 info.optional(RUN_LIMIT_KEY)
@@ -128,10 +129,10 @@ public record BackupRules(
                         .orElse(RUN_LIMIT),
                 info.optional(BANDWIDTH)
                         .map(text -> info.parse(BANDWIDTH, text, ByteSize::parseRate)),
-                PolicyResource.quota(info));
+                PolicyResource.parseQuota(info));
     }
 
-    static boolean truth(ResourceInfo info, String key) {
+    static boolean parseFlag(ResourceInfo info, String key) {
         return info.parse(key, info.optional(key).orElse("false"), BooleanParser::parse);
     }
 
@@ -155,6 +156,6 @@ public record BackupRules(
             info.put(RUN_LIMIT_KEY, TimeSpan.of(runLimit));
         }
         bandwidth.ifPresent(bytes -> info.put(BANDWIDTH, ByteSize.of(bytes)));
-        quota.ifPresent(bytes -> info.put(PolicyResource.QUOTA, PolicyResource.quotaText(bytes)));
+        quota.ifPresent(bytes -> info.put(PolicyResource.QUOTA, PolicyResource.formatQuota(bytes)));
     }
 }

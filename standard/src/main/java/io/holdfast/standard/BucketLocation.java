@@ -14,13 +14,13 @@ import java.util.regex.Pattern;
 public record BucketLocation(String bucket, String prefix, String account) {
     public static final String SCHEME = "s3://";
 
-    private static final String AZURE = "azure://";
+    private static final String AZURE_SCHEME = "azure://";
 
-    private static final Pattern TEXT =
+    private static final Pattern LOCATION_PATTERN =
             Pattern.compile("(?s)(?:s3://|azure://([^/]+)/)([^/]*)(?:/(.*?)/?)?");
-    private static final int MAX_PREFIX = 500;
+    private static final int MAX_PREFIX_LENGTH = 500;
     private static final Pattern BUCKET = Pattern.compile("[a-z0-9][a-z0-9.-]{1,61}[a-z0-9]");
-    private static final Pattern WORD = Pattern.compile("[A-Za-z0-9_][A-Za-z0-9_.-]*");
+    private static final Pattern SEGMENT_PATTERN = Pattern.compile("[A-Za-z0-9_][A-Za-z0-9_.-]*");
 
     /** Creates an S3 location. */
     public BucketLocation(String bucket, String prefix) {
@@ -44,13 +44,13 @@ public record BucketLocation(String bucket, String prefix, String account) {
                     "bucket name", bucket, 0, "3 to 63 lower-case letters, digits, '.' and '-'");
         }
         for (String word : prefix.isEmpty() ? new String[0] : prefix.split("/", -1)) {
-            if (prefix.length() > MAX_PREFIX || !WORD.matcher(word).matches()) {
+            if (prefix.length() > MAX_PREFIX_LENGTH || !SEGMENT_PATTERN.matcher(word).matches()) {
                 throw new FormatException(
                         "prefix",
                         prefix,
                         0,
                         "words of letters, digits, '_', '.' and '-' between slashes, at most "
-                                + MAX_PREFIX
+                                + MAX_PREFIX_LENGTH
                                 + " characters");
             }
         }
@@ -58,12 +58,12 @@ public record BucketLocation(String bucket, String prefix, String account) {
 
     /** Whether the text starts with an object storage scheme rather than being a file path. */
     public static boolean isLocation(String text) {
-        return text.startsWith(SCHEME) || text.startsWith(AZURE);
+        return text.startsWith(SCHEME) || text.startsWith(AZURE_SCHEME);
     }
 
     /** Parses an S3 or Azure location. The prefix and a trailing slash are optional. */
     public static BucketLocation parse(String text) {
-        Matcher parts = TEXT.matcher(text);
+        Matcher parts = LOCATION_PATTERN.matcher(text);
         if (!parts.matches()) {
             throw new FormatException(
                     "place in object storage",
@@ -88,7 +88,7 @@ public record BucketLocation(String bucket, String prefix, String account) {
 
     @Override
     public String toString() {
-        return (isAzure() ? AZURE + account + "/" : SCHEME)
+        return (isAzure() ? AZURE_SCHEME + account + "/" : SCHEME)
                 + bucket
                 + (prefix.isEmpty() ? "" : "/" + prefix);
     }

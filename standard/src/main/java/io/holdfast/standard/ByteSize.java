@@ -8,8 +8,9 @@ import java.util.regex.Pattern;
 public final class ByteSize {
     private static final Pattern SIZE =
             Pattern.compile("(?i)(" + ParserSupport.NUMBER + ") ?(?:([kmgtp])(i?))?(?:b|bytes?)?");
-    private static final Pattern BITS = Pattern.compile("(.*?)(?:(?i:bits?(?:/s|/sec)?)|bps)");
-    private static final BigDecimal LARGEST = BigDecimal.TEN.pow(15);
+    private static final Pattern BIT_RATE_PATTERN =
+            Pattern.compile("(.*?)(?:(?i:bits?(?:/s|/sec)?)|bps)");
+    private static final BigDecimal MAX_BYTES = BigDecimal.TEN.pow(15);
     private static final String UNITS = "KMGT";
 
     private ByteSize() {}
@@ -20,25 +21,25 @@ public final class ByteSize {
      * @throws FormatException for anything else
      */
     public static long parse(String text) {
-        return bytes(text, ParserSupport.trim(text), 1);
+        return parseBytes(text, ParserSupport.trim(text), 1);
     }
 
     /** Reads bytes per second: {@code 20MB}, {@code 20 MB/s}, {@code 100Mbit}, {@code 1 Gbps}. */
     public static long parseRate(String text) {
         String rate = ParserSupport.trim(text);
-        Matcher bits = BITS.matcher(rate);
+        Matcher bits = BIT_RATE_PATTERN.matcher(rate);
         if (bits.matches()) {
-            return bytes(text, bits.group(1), Byte.SIZE);
+            return parseBytes(text, bits.group(1), Byte.SIZE);
         }
         String size = rate.replaceFirst("(?i) ?/ ?s(ec)?$|(?<=b)ps$", "");
         if (size.matches(".*[KMGT]i?b")) {
             throw new FormatException(
                     "rate", text, 0, "B for bytes or bit for bits, as in 20MB/s or 100Mbit/s");
         }
-        return bytes(text, size, 1);
+        return parseBytes(text, size, 1);
     }
 
-    private static long bytes(String text, String size, int unitsPerByte) {
+    private static long parseBytes(String text, String size, int unitsPerByte) {
         Matcher form = SIZE.matcher(size);
         if (form.matches()) {
             BigDecimal value = ParserSupport.number(form.group(1));
@@ -51,7 +52,7 @@ public final class ByteSize {
             }
             boolean fractionOfByte = form.group(2) == null && value.scale() > 0;
             if (!fractionOfByte
-                    && value.compareTo(LARGEST) <= 0
+                    && value.compareTo(MAX_BYTES) <= 0
                     && value.longValue() >= unitsPerByte) {
                 long bytes = value.longValue() / unitsPerByte;
                 // Release 0.2 reads at most 12 digits.
@@ -69,21 +70,21 @@ public final class ByteSize {
     public static String of(long bytes) {
         String shortest = Long.toString(bytes);
         int largestUnit = 0;
-        for (long each : new long[] {1000, 1024}) {
+        for (long base : new long[] {1000, 1024}) {
             long rest = bytes;
             int unit = 0;
-            while (rest % each == 0 && unit < UNITS.length()) {
-                rest /= each;
+            while (rest % base == 0 && unit < UNITS.length()) {
+                rest /= base;
                 unit++;
             }
             if (unit > largestUnit) {
                 largestUnit = unit;
                 shortest =
                         rest
-                                + (unit == 1 && each == 1000
+                                + (unit == 1 && base == 1000
                                         ? "k"
                                         : UNITS.substring(unit - 1, unit))
-                                + (each == 1000 ? "B" : "iB");
+                                + (base == 1000 ? "B" : "iB");
             }
         }
         return shortest;

@@ -12,7 +12,7 @@ import java.util.UUID;
  */
 public record CatalogResource(String name, Endpoint address, boolean combined) {
     public CatalogResource {
-        ResourceInfo.require("catalog name", name);
+        ResourceInfo.requireText("catalog name", name);
         if (address.port().isEmpty()) {
             throw new FormatException(
                     "catalog address", address.toString(), address.toString().length(), "a port");
@@ -31,7 +31,7 @@ public record CatalogResource(String name, Endpoint address, boolean combined) {
     }
 
     public Resource toResource(UUID id) {
-        return ResourceInfo.resource(
+        return ResourceInfo.newResource(
                 id,
                 Resource.Type.CATALOG,
                 name,

@@ -50,35 +50,35 @@ public record ClientResource(
     /** The fields added in release 0.3, which 0.2 nodes do not know. */
     public static final List<String> SINCE_0_3 = List.of("roaming", "awayLimit", "shipWal");
 
-    private static final Duration AWAY_LIMIT = Duration.ofDays(7);
+    private static final Duration DEFAULT_AWAY_LIMIT = Duration.ofDays(7);
 
     /** The only source of a device: its tag and its settings. */
     public static final String SETTINGS = "settings://TAG";
 
-    private static final String RETIRED = "retired";
+    private static final String RETIRED_KEY = "retired";
     private static final String CRITICAL = "critical";
     private static final String NON_CRITICAL = "non-critical";
 
     public static final int MOST_SOURCES = 100;
 
-    private static final Pattern ROUNDABOUT = Pattern.compile("/(\\.{0,2}/|\\.{1,2}$)");
-    private static final Pattern LAST_SLASHES = Pattern.compile("(?<=.)/+$");
-    private static final int MOST_SOURCE_CHARS = 8_000;
+    private static final Pattern NON_CANONICAL_PATH = Pattern.compile("/(\\.{0,2}/|\\.{1,2}$)");
+    private static final Pattern TRAILING_SLASHES = Pattern.compile("(?<=.)/+$");
+    private static final int MAX_TOTAL_SOURCE_CHARS = 8_000;
 
     /** Limits a named source, because its name becomes a folder name in the backup. */
-    private static final int MOST_NAME_BYTES = 255;
+    private static final int MAX_NAME_BYTES = 255;
 
     /** Matches {@code user:password@host} in a database URL. */
-    private static final Pattern LOGIN = Pattern.compile("^[^/:@]*:[^/@]*@");
+    private static final Pattern CREDENTIALS_PATTERN = Pattern.compile("^[^/:@]*:[^/@]*@");
 
     public ClientResource {
-        ResourceInfo.require("client name", name);
+        ResourceInfo.requireText("client name", name);
         requirePort("client address", address);
         drAddress.ifPresent(dr -> requirePort("client DR address", dr));
-        ResourceInfo.require("client owner", owner);
-        ResourceInfo.require("client domain key", domainKey);
-        ResourceInfo.require("client group", group);
-        catalog.ifPresent(c -> ResourceInfo.require("client catalog", c));
+        ResourceInfo.requireText("client owner", owner);
+        ResourceInfo.requireText("client domain key", domainKey);
+        ResourceInfo.requireText("client group", group);
+        catalog.ifPresent(c -> ResourceInfo.requireText("client catalog", c));
         sources = sources.stream().map(ClientResource::canonical).distinct().toList();
         for (String source : sources) {
             if (Source.isNamed(source)) {
@@ -92,23 +92,27 @@ public record ClientResource(
                         0,
                         "an absolute path of at most 4096, or METHOD://NAME as postgres://orders");
             }
-            Matcher roundabout = ROUNDABOUT.matcher(source);
-            if (roundabout.find()) {
+            Matcher nonCanonical = NON_CANONICAL_PATH.matcher(source);
+            if (nonCanonical.find()) {
                 throw new FormatException(
                         "client source path",
                         source,
-                        roundabout.start(),
+                        nonCanonical.start(),
                         "a path without '.', '..' and doubled slashes");
             }
         }
         if (sources.isEmpty()
                 || sources.size() > MOST_SOURCES
-                || String.join("", sources).length() > MOST_SOURCE_CHARS) {
+                || String.join("", sources).length() > MAX_TOTAL_SOURCE_CHARS) {
             throw new FormatException(
                     "client sources",
                     sources.size() + " paths",
                     0,
-                    "1 to " + MOST_SOURCES + ", of " + MOST_SOURCE_CHARS + " characters together");
+                    "1 to "
+                            + MOST_SOURCES
+                            + ", of "
+                            + MAX_TOTAL_SOURCE_CHARS
+                            + " characters together");
         }
         tag.ifPresent(TagRule::requireTag);
         boolean device = sources.equals(List.of(SETTINGS));
@@ -161,7 +165,7 @@ public record ClientResource(
                 rules,
                 tag,
                 false,
-                AWAY_LIMIT,
+                DEFAULT_AWAY_LIMIT,
                 false);
     }
 
@@ -220,7 +224,7 @@ public record ClientResource(
     private static String canonical(String source) {
         return Source.isNamed(source)
                 ? Source.parse(source).toString()
-                : LAST_SLASHES.matcher(source).replaceAll("");
+                : TRAILING_SLASHES.matcher(source).replaceAll("");
     }
 
     /**
@@ -230,7 +234,7 @@ public record ClientResource(
      */
     public static void requireNamed(String source, boolean alone) {
         Source named = Source.parse(source);
-        if (LOGIN.matcher(named.what()).find() || hasPassword(named)) {
+        if (CREDENTIALS_PATTERN.matcher(named.what()).find() || hasPassword(named)) {
             // Omit the source from the message: errors are logged, and it contains a password.
             throw new FormatException(
                     "client source",
@@ -243,9 +247,9 @@ public record ClientResource(
                     "client source", source, 0, "no other source beside files of another system");
         }
         String folder = Source.path(source).substring(named.method().length() + 3);
-        if (folder.getBytes(StandardCharsets.UTF_8).length > MOST_NAME_BYTES) {
+        if (folder.getBytes(StandardCharsets.UTF_8).length > MAX_NAME_BYTES) {
             throw new FormatException(
-                    "client source", source, 0, "a name of at most " + MOST_NAME_BYTES + " bytes");
+                    "client source", source, 0, "a name of at most " + MAX_NAME_BYTES + " bytes");
         }
     }
 
@@ -334,7 +338,7 @@ public record ClientResource(
                     case CRITICAL -> true;
                     case NON_CRITICAL -> false;
                     default ->
-                            throw info.refuse(
+                            throw info.invalidField(
                                     "category",
                                     resource.category(),
                                     0,
@@ -345,20 +349,20 @@ public record ClientResource(
                 info.parse("address", Endpoint::parse),
                 info.optional("drAddress")
                         .map(value -> info.parse("drAddress", value, Endpoint::parse)),
-                info.text("sourcePath").lines().toList(),
+                info.required("sourcePath").lines().toList(),
                 critical,
-                info.text("owner"),
-                info.text("domainKey"),
-                info.text("group"),
+                info.required("owner"),
+                info.required("domainKey"),
+                info.required("group"),
                 resource.catalog(),
-                BackupRules.truth(info, RETIRED),
+                BackupRules.parseFlag(info, RETIRED_KEY),
                 BackupRules.of(info),
                 info.optional(TagRule.FIELD),
-                BackupRules.truth(info, "roaming"),
+                BackupRules.parseFlag(info, "roaming"),
                 info.optional("awayLimit")
                         .map(text -> info.parse("awayLimit", text, TimeSpan::parse))
-                        .orElse(AWAY_LIMIT),
-                BackupRules.truth(info, "shipWal"));
+                        .orElse(DEFAULT_AWAY_LIMIT),
+                BackupRules.parseFlag(info, "shipWal"));
     }
 
     public Resource toResource(UUID id) {
@@ -374,12 +378,12 @@ public record ClientResource(
         info.put("domainKey", domainKey);
         info.put("group", group);
         if (retired) {
-            info.put(RETIRED, "true");
+            info.put(RETIRED_KEY, "true");
         }
         if (roaming) {
             info.put("roaming", "true");
         }
-        if (!awayLimit.equals(AWAY_LIMIT)) {
+        if (!awayLimit.equals(DEFAULT_AWAY_LIMIT)) {
             info.put("awayLimit", TimeSpan.of(awayLimit));
         }
         if (shipWal) {

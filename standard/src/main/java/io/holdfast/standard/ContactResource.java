@@ -17,7 +17,7 @@ public record ContactResource(String name, String phone, Optional<Site> site) {
     private static final Pattern PHONE = Pattern.compile("\\+?[0-9 ()./-]{1,38}[0-9]");
 
     public ContactResource {
-        ResourceInfo.require("contact name", name);
+        ResourceInfo.requireText("contact name", name);
         if (!PHONE.matcher(phone).matches()) {
             throw new FormatException(
                     "phone of contact '" + name + "'",
@@ -35,13 +35,13 @@ public record ContactResource(String name, String phone, Optional<Site> site) {
         ResourceInfo info = ResourceInfo.of(resource, Resource.Type.CONTACT);
         return new ContactResource(
                 resource.name(),
-                info.text("phone"),
+                info.required("phone"),
                 info.optional("site").map(word -> info.parse("site", word, Site::ofWord)));
     }
 
     public Resource toResource(UUID id) {
         Map<String, String> info = new HashMap<>(Map.of("phone", phone));
         site.ifPresent(s -> info.put("site", s.word()));
-        return ResourceInfo.resource(id, Resource.Type.CONTACT, name, info);
+        return ResourceInfo.newResource(id, Resource.Type.CONTACT, name, info);
     }
 }

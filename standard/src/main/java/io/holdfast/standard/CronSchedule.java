@@ -27,16 +27,19 @@ import java.util.List;
  * <p>Pure and immutable; equal when the texts are.
  */
 public final class CronSchedule {
-    private static final String WHAT = "cron schedule";
-    private static final String FORM = "five fields: minute hour day-of-month month day-of-week";
+    private static final String ERROR_SUBJECT = "cron schedule";
+    private static final String EXPECTED_FORMAT =
+            "five fields: minute hour day-of-month month day-of-week";
     private static final List<String> MONTHS =
             List.of(
                     "jan", "feb", "mar", "apr", "may", "jun", "jul", "aug", "sep", "oct", "nov",
                     "dec");
     private static final List<String> DAYS =
             List.of("sun", "mon", "tue", "wed", "thu", "fri", "sat");
-    private static final int[] LONGEST = {0, 31, 29, 31, 30, 31, 30, 31, 31, 30, 31, 30, 31};
-    private static final int MAX_DAYS = 366 * 9;
+    private static final int[] MAX_DAYS_BY_MONTH = {
+        0, 31, 29, 31, 30, 31, 30, 31, 31, 30, 31, 30, 31
+    };
+    private static final int MAX_SEARCH_DAYS = 366 * 9;
 
     private final String text;
     private final long minutes;
@@ -44,16 +47,16 @@ public final class CronSchedule {
     private final long daysOfMonth;
     private final long months;
     private final long daysOfWeek;
-    private final boolean eitherDay;
+    private final boolean matchEitherDayField;
 
-    private CronSchedule(String text, long[] fields, boolean eitherDay) {
+    private CronSchedule(String text, long[] fields, boolean matchEitherDayField) {
         this.text = text;
         this.minutes = fields[0];
         this.hours = fields[1];
         this.daysOfMonth = fields[2];
         this.months = fields[3];
         this.daysOfWeek = fields[4];
-        this.eitherDay = eitherDay;
+        this.matchEitherDayField = matchEitherDayField;
     }
 
     /**
@@ -66,9 +69,9 @@ public final class CronSchedule {
             LocalTime time = TimeParser.timeOfDay(text);
             return parse(time.getMinute() + " " + time.getHour() + " * * *");
         }
-        String expanded = expanded(text);
+        String expanded = expandAlias(text);
         if (text.length() > 1000) {
-            throw new FormatException(WHAT, text, 1000, "at most 1000 characters");
+            throw new FormatException(ERROR_SUBJECT, text, 1000, "at most 1000 characters");
         }
         long[] fields = new long[5];
         boolean[] star = new boolean[5];
@@ -80,31 +83,32 @@ public final class CronSchedule {
             int end = expanded.indexOf(' ', at);
             end = end < 0 ? expanded.length() : end;
             if (at == end) {
-                throw new FormatException(WHAT, text, Math.min(at, text.length()), FORM);
+                throw new FormatException(
+                        ERROR_SUBJECT, text, Math.min(at, text.length()), EXPECTED_FORMAT);
             }
             star[i] = expanded.charAt(at) == '*';
             fields[i] =
                     switch (i) {
-                        case 0 -> field(expanded, at, end, 0, 59, List.of());
-                        case 1 -> field(expanded, at, end, 0, 23, List.of());
-                        case 2 -> field(expanded, at, end, 1, 31, List.of());
-                        case 3 -> field(expanded, at, end, 1, 12, MONTHS);
-                        default -> field(expanded, at, end, 0, 7, DAYS);
+                        case 0 -> parseField(expanded, at, end, 0, 59, List.of());
+                        case 1 -> parseField(expanded, at, end, 0, 23, List.of());
+                        case 2 -> parseField(expanded, at, end, 1, 31, List.of());
+                        case 3 -> parseField(expanded, at, end, 1, 12, MONTHS);
+                        default -> parseField(expanded, at, end, 0, 7, DAYS);
                     };
             at = end;
         }
         if (!expanded.substring(at).isBlank()) {
-            throw new FormatException(WHAT, text, at, FORM);
+            throw new FormatException(ERROR_SUBJECT, text, at, EXPECTED_FORMAT);
         }
         fields[4] = (fields[4] | fields[4] >> 7) & 0x7f;
-        boolean eitherDay = !star[2] && !star[4];
-        if (!eitherDay && !dayExists(fields[2], fields[3])) {
-            throw new FormatException(WHAT, text, 0, "a day of the month that exists");
+        boolean matchEitherDayField = !star[2] && !star[4];
+        if (!matchEitherDayField && !dayExists(fields[2], fields[3])) {
+            throw new FormatException(ERROR_SUBJECT, text, 0, "a day of the month that exists");
         }
-        return new CronSchedule(text, fields, eitherDay);
+        return new CronSchedule(text, fields, matchEitherDayField);
     }
 
-    private static String expanded(String text) {
+    private static String expandAlias(String text) {
         return switch (text) {
             case "@hourly" -> "0 * * * *";
             case "@daily" -> "0 0 * * *";
@@ -117,31 +121,34 @@ public final class CronSchedule {
 
     private static boolean dayExists(long days, long months) {
         for (int month = 1; month <= 12; month++) {
-            if ((months >> month & 1) != 0 && (days & ((1L << (LONGEST[month] + 1)) - 1)) != 0) {
+            if ((months >> month & 1) != 0
+                    && (days & ((1L << (MAX_DAYS_BY_MONTH[month] + 1)) - 1)) != 0) {
                 return true;
             }
         }
         return false;
     }
 
-    private static long field(String text, int from, int to, int min, int max, List<String> names) {
+    private static long parseField(
+            String text, int from, int to, int min, int max, List<String> names) {
         long bits = 0;
         int at = from;
         while (at <= to) {
             int comma = text.indexOf(',', at);
             int end = comma < 0 || comma > to ? to : comma;
-            bits |= item(text, at, end, min, max, names);
+            bits |= parseRange(text, at, end, min, max, names);
             at = end + 1;
         }
         return bits;
     }
 
-    private static long item(String text, int from, int to, int min, int max, List<String> names) {
+    private static long parseRange(
+            String text, int from, int to, int min, int max, List<String> names) {
         int slash = text.indexOf('/', from);
         int rangeTo = slash < 0 || slash > to ? to : slash;
         int step = 1;
         if (rangeTo < to) {
-            step = number(text, rangeTo + 1, to, 1, max, List.of());
+            step = parseValue(text, rangeTo + 1, to, 1, max, List.of());
         }
         int low;
         int high;
@@ -151,14 +158,17 @@ public final class CronSchedule {
         } else {
             int dash = text.indexOf('-', from);
             boolean range = dash > 0 && dash < rangeTo;
-            low = number(text, from, range ? dash : rangeTo, min, max, names);
-            high = range ? number(text, dash + 1, rangeTo, min, max, names) : low;
+            low = parseValue(text, from, range ? dash : rangeTo, min, max, names);
+            high = range ? parseValue(text, dash + 1, rangeTo, min, max, names) : low;
             if (!range && rangeTo < to) {
                 high = max;
             }
             if (high < low) {
                 throw new FormatException(
-                        WHAT, text, from, "a range whose end is not before its" + " beginning");
+                        ERROR_SUBJECT,
+                        text,
+                        from,
+                        "a range whose end is not before its" + " beginning");
             }
         }
         long bits = 0;
@@ -168,7 +178,8 @@ public final class CronSchedule {
         return bits;
     }
 
-    private static int number(String text, int from, int to, int min, int max, List<String> names) {
+    private static int parseValue(
+            String text, int from, int to, int min, int max, List<String> names) {
         String word = text.substring(from, to);
         int name = names.indexOf(Letters.lower(word));
         if (name >= 0) {
@@ -183,7 +194,7 @@ public final class CronSchedule {
             }
         }
         throw new FormatException(
-                WHAT,
+                ERROR_SUBJECT,
                 text,
                 from,
                 "*, or a number from "
@@ -205,7 +216,7 @@ public final class CronSchedule {
                         + " "
                         + time.getHour()
                         + " "
-                        + expanded(text).strip().split(" +", 3)[2]);
+                        + expandAlias(text).strip().split(" +", 3)[2]);
     }
 
     public String text() {
@@ -220,17 +231,17 @@ public final class CronSchedule {
      */
     public ZonedDateTime next(ZonedDateTime after) {
         ZonedDateTime at = after.truncatedTo(ChronoUnit.MINUTES).plusMinutes(1);
-        for (int day = 0; day < MAX_DAYS; day++) {
+        for (int day = 0; day < MAX_SEARCH_DAYS; day++) {
             LocalDate date = at.toLocalDate();
             ZonedDateTime midnight = date.plusDays(1).atStartOfDay(at.getZone());
             if (matchesDay(date)) {
                 while (at.isBefore(midnight)) {
-                    if (matches(at) || endsGapWithStart(at)) {
+                    if (matches(at) || followsSkippedStart(at)) {
                         return at;
                     }
                     at = at.plusMinutes(1);
                 }
-            } else if (endsGapWithStart(at)) {
+            } else if (followsSkippedStart(at)) {
                 return at;
             }
             at = midnight;
@@ -238,13 +249,13 @@ public final class CronSchedule {
         throw new IllegalStateException("no start of '" + text + "' within nine years of " + after);
     }
 
-    private boolean everyHour() {
+    private boolean firesEveryHour() {
         return hours == (1L << 24) - 1;
     }
 
     private boolean matches(ZonedDateTime at) {
         return matchesTime(at.getHour(), at.getMinute())
-                && (everyHour() || at.equals(at.withEarlierOffsetAtOverlap()));
+                && (firesEveryHour() || at.equals(at.withEarlierOffsetAtOverlap()));
     }
 
     private boolean matchesTime(int hour, int minute) {
@@ -255,12 +266,12 @@ public final class CronSchedule {
         boolean dayOfMonth = (daysOfMonth >> date.getDayOfMonth() & 1) != 0;
         boolean dayOfWeek = (daysOfWeek >> date.getDayOfWeek().getValue() % 7 & 1) != 0;
         return (months >> date.getMonthValue() & 1) != 0
-                && (eitherDay ? dayOfMonth || dayOfWeek : dayOfMonth && dayOfWeek);
+                && (matchEitherDayField ? dayOfMonth || dayOfWeek : dayOfMonth && dayOfWeek);
     }
 
     /** Whether {@code at} is the first minute after a daylight saving gap that skipped a scheduled start. */
-    private boolean endsGapWithStart(ZonedDateTime at) {
-        if (everyHour()) {
+    private boolean followsSkippedStart(ZonedDateTime at) {
+        if (firesEveryHour()) {
             return false;
         }
         ZoneOffsetTransition transition =

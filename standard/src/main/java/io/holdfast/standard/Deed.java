@@ -17,10 +17,10 @@ public record Deed(String who, String action, String subject, Result result, Str
     public static final int MOST_DETAIL = 1_500;
 
     public Deed {
-        who = cut(who, 100);
-        action = cut(action, 60);
-        subject = cut(subject, 200);
-        detail = cut(detail, MOST_DETAIL);
+        who = sanitize(who, 100);
+        action = sanitize(action, 60);
+        subject = sanitize(subject, 200);
+        detail = sanitize(detail, MOST_DETAIL);
         java.util.Objects.requireNonNull(result, "result");
     }
 
@@ -58,19 +58,19 @@ public record Deed(String who, String action, String subject, Result result, Str
     }
 
     /** Returns a copy with the given result and with a message prepended to the detail. */
-    public Deed ended(Result how, String words) {
+    public Deed ended(Result outcome, String message) {
         return new Deed(
                 who,
                 action,
                 subject,
-                how,
-                words.isEmpty() || detail.isEmpty() ? words + detail : words + "; " + detail);
+                outcome,
+                message.isEmpty() || detail.isEmpty() ? message + detail : message + "; " + detail);
     }
 
     /** Truncates the text to one line of at most {@code maxChars} and replaces control characters. Idempotent. */
-    static String cut(String text, int most) {
+    static String sanitize(String text, int maxChars) {
         StringBuilder line = new StringBuilder();
-        (text.length() > most ? text.substring(0, most - 3) + "..." : text)
+        (text.length() > maxChars ? text.substring(0, maxChars - 3) + "..." : text)
                 .codePoints()
                 .forEach(c ->
                         line.appendCodePoint(

@@ -38,7 +38,7 @@ public record DeviceResource(
     public static final String REBUILD_AFTER_FIELD = "rebuildAfter";
 
     private static final String NEVER = "never";
-    private static final Duration LEAST_ABSENCE = Duration.ofSeconds(10);
+    private static final Duration MIN_REBUILD_DELAY = Duration.ofSeconds(10);
 
     public DeviceResource(
             String name,
@@ -56,7 +56,7 @@ public record DeviceResource(
     }
 
     public DeviceResource {
-        ResourceInfo.require("device name", name);
+        ResourceInfo.requireText("device name", name);
         storages = List.copyOf(storages);
         if (Set.copyOf(storages).size() != storages.size() || storages.contains("")) {
             throw new FormatException(
@@ -101,9 +101,9 @@ public record DeviceResource(
         ResourceInfo info = ResourceInfo.of(resource, Resource.Type.DEVICE);
         return new DeviceResource(
                 resource.name(),
-                info.text("ip"),
+                info.required("ip"),
                 info.parse("storage", Endpoint::parse),
-                info.text("location"),
+                info.required("location"),
                 info.optional("storages")
                         .map(text -> List.of(text.strip().split("\\s*,\\s*", -1)))
                         .orElse(List.of()),
@@ -111,11 +111,15 @@ public record DeviceResource(
                         .map(text -> info.parse("moveRate", text, ByteSize::parseRate))
                         .orElse(MOVE_RATE),
                 info.optional(REBUILD_AFTER_FIELD)
-                        .map(text -> info.parse(REBUILD_AFTER_FIELD, text, DeviceResource::absence))
+                        .map(text ->
+                                info.parse(
+                                        REBUILD_AFTER_FIELD,
+                                        text,
+                                        DeviceResource::parseRebuildDelay))
                         .orElse(Optional.of(REBUILD_AFTER)));
     }
 
-    private static Optional<Duration> absence(String text) {
+    private static Optional<Duration> parseRebuildDelay(String text) {
         if (text.strip().equalsIgnoreCase(NEVER)) {
             return Optional.empty();
         }
@@ -128,7 +132,7 @@ public record DeviceResource(
         } catch (FormatException _) {
             throw refusal;
         }
-        if (time.compareTo(LEAST_ABSENCE) < 0) {
+        if (time.compareTo(MIN_REBUILD_DELAY) < 0) {
             throw refusal;
         }
         return Optional.of(time);
@@ -147,6 +151,6 @@ public record DeviceResource(
         if (!rebuildAfter.equals(Optional.of(REBUILD_AFTER))) {
             info.put(REBUILD_AFTER_FIELD, rebuildAfter.map(TimeSpan::of).orElse(NEVER));
         }
-        return ResourceInfo.resource(id, Resource.Type.DEVICE, name, info);
+        return ResourceInfo.newResource(id, Resource.Type.DEVICE, name, info);
     }
 }

@@ -20,20 +20,20 @@ import java.util.UUID;
  */
 public record DomainKeyResource(
         String name, UUID domain, int keyEpoch, SortedMap<String, byte[]> slots) {
-    private static final String SLOT = "slot.";
+    private static final String SLOT_KEY_PREFIX = "slot.";
     private static final int MAX_SLOT_BYTES = 1 << 16;
 
     /** The name of the slot with the member CA's signature, which is required to replace an existing key. */
     public static final String SIGNATURE = "signature";
 
     public DomainKeyResource {
-        ResourceInfo.require("domain key name", name);
+        ResourceInfo.requireText("domain key name", name);
         if (keyEpoch < 1) {
             throw new FormatException("key epoch", Integer.toString(keyEpoch), 0, "1 or more");
         }
         slots = Collections.unmodifiableSortedMap(new TreeMap<>(slots));
         slots.forEach((slot, sealed) -> {
-            ResourceInfo.require("key slot name", slot);
+            ResourceInfo.requireText("key slot name", slot);
             if (sealed.length == 0 || sealed.length > MAX_SLOT_BYTES) {
                 throw new FormatException(
                         "key slot", slot, 0, "1 to " + MAX_SLOT_BYTES + " sealed bytes");
@@ -49,7 +49,7 @@ public record DomainKeyResource(
     /** Whether a resource is a domain key that carries a {@link #SIGNATURE}, valid or not. */
     public static boolean hasSignature(Resource resource) {
         return resource.type() == Resource.Type.DOMAIN_KEY
-                && resource.info().containsKey(SLOT + SIGNATURE);
+                && resource.info().containsKey(SLOT_KEY_PREFIX + SIGNATURE);
     }
 
     /** Returns a copy with the slot added or replaced. */
@@ -65,24 +65,24 @@ public record DomainKeyResource(
         SortedMap<String, byte[]> slots = new TreeMap<>();
         for (Map.Entry<String, String> entry : resource.info().entrySet()) {
             String key = entry.getKey();
-            if (key.startsWith(SLOT)) {
+            if (key.startsWith(SLOT_KEY_PREFIX)) {
                 try {
                     slots.put(
-                            key.substring(SLOT.length()),
+                            key.substring(SLOT_KEY_PREFIX.length()),
                             Base64.getDecoder().decode(entry.getValue()));
                 } catch (IllegalArgumentException e) {
-                    throw info.refuse(key, "(hidden)", 0, "base64");
+                    throw info.invalidField(key, "(hidden)", 0, "base64");
                 }
             }
         }
         return new DomainKeyResource(
                 resource.name(),
-                info.parse("domain", DomainKeyResource::uuid),
-                info.parse("keyEpoch", DomainKeyResource::number),
+                info.parse("domain", DomainKeyResource::parseDomainId),
+                info.parse("keyEpoch", DomainKeyResource::parseKeyEpoch),
                 slots);
     }
 
-    private static UUID uuid(String text) {
+    private static UUID parseDomainId(String text) {
         try {
             return UUID.fromString(text);
         } catch (IllegalArgumentException e) {
@@ -90,7 +90,7 @@ public record DomainKeyResource(
         }
     }
 
-    private static int number(String text) {
+    private static int parseKeyEpoch(String text) {
         try {
             return Integer.parseInt(text);
         } catch (NumberFormatException e) {
@@ -103,8 +103,8 @@ public record DomainKeyResource(
         info.put("domain", domain.toString());
         info.put("keyEpoch", Integer.toString(keyEpoch));
         slots.forEach((slot, sealed) ->
-                info.put(SLOT + slot, Base64.getEncoder().encodeToString(sealed)));
-        return ResourceInfo.resource(id, Resource.Type.DOMAIN_KEY, name, info);
+                info.put(SLOT_KEY_PREFIX + slot, Base64.getEncoder().encodeToString(sealed)));
+        return ResourceInfo.newResource(id, Resource.Type.DOMAIN_KEY, name, info);
     }
 
     /** Lists the slot names only, so that key material is never logged. */

@@ -12,33 +12,37 @@ import java.util.regex.Pattern;
  * A month is 31 days and a year 366, so that a retention or a lock is never shorter than meant.
  */
 public final class DurationParser {
-    private static final long DAY = 86_400;
-    private static final Duration LONGEST = Duration.ofDays(1_000_000);
-    private static final Pattern PART =
+    private static final long SECONDS_PER_DAY = 86_400;
+    private static final Duration MAX_DURATION = Duration.ofDays(1_000_000);
+    private static final Pattern AMOUNT_WITH_UNIT =
             Pattern.compile("\\G(" + ParserSupport.NUMBER + ") ?([a-z]+)(?:,? (?:and )?)?");
     private static final Pattern ISO_CALENDAR = Pattern.compile("p(?:[0-9]+[ymwd]){1,4}");
-    private static final Pattern BARE_M = Pattern.compile("(?i)[^ph]*[0-9] ?m(?![a-z]).*");
+    private static final Pattern AMBIGUOUS_M_UNIT =
+            Pattern.compile("(?i)[^ph]*[0-9] ?m(?![a-z]).*");
 
     /** The form in which resources store durations. A fast path, because the scheduler parses these on every tick. */
-    private static final Pattern STORED = Pattern.compile("P[0-9]{1,5}D|PT[0-9]{1,6}[HMS]");
+    private static final Pattern STORED_FORM_PATTERN =
+            Pattern.compile("P[0-9]{1,5}D|PT[0-9]{1,6}[HMS]");
 
     private DurationParser() {}
 
     /** The duration, zero or positive; throws a {@link FormatException} for anything else. */
     public static Duration parse(String text) {
-        if (STORED.matcher(text).matches()) {
+        if (STORED_FORM_PATTERN.matcher(text).matches()) {
             return Duration.parse(text);
         }
         if (text.contains("M") || text.matches("(?i).*[0-9] ?y.*")) {
-            refuseBareM(text);
+            rejectAmbiguousUnit(text);
         }
         String lower = Letters.lower(ParserSupport.trim(text));
         try {
             Duration duration =
                     ISO_CALENDAR.matcher(lower).matches()
-                            ? sum(text, lower.substring(1).replace("m", "mo"))
-                            : lower.matches("[-+]?p.*") ? Duration.parse(lower) : sum(text, lower);
-            if (duration.isNegative() || duration.compareTo(LONGEST) > 0) {
+                            ? sumParts(text, lower.substring(1).replace("m", "mo"))
+                            : lower.matches("[-+]?p.*")
+                                    ? Duration.parse(lower)
+                                    : sumParts(text, lower);
+            if (duration.isNegative() || duration.compareTo(MAX_DURATION) > 0) {
                 throw invalid(text);
             }
             return duration;
@@ -49,7 +53,7 @@ public final class DurationParser {
 
     /** Like {@link #parse}, for how long data is kept. Refuses {@code 6m}, which is six months in other backup tools. */
     public static Duration parseRetention(String text) {
-        refuseBareM(text);
+        rejectAmbiguousUnit(text);
         return parse(text);
     }
 
@@ -65,15 +69,15 @@ public final class DurationParser {
         return duration.dividedBy(unit.getDuration());
     }
 
-    private static void refuseBareM(String text) {
-        if (BARE_M.matcher(ParserSupport.trim(text)).matches()) {
+    private static void rejectAmbiguousUnit(String text) {
+        if (AMBIGUOUS_M_UNIT.matcher(ParserSupport.trim(text)).matches()) {
             throw new FormatException(
                     "duration", text, 0, "'min' for minutes or 'mo' for months: m could be either");
         }
     }
 
-    private static Duration sum(String text, String parts) {
-        Matcher part = PART.matcher(parts.replaceFirst("^an? ", "1 "));
+    private static Duration sumParts(String text, String parts) {
+        Matcher part = AMOUNT_WITH_UNIT.matcher(parts.replaceFirst("^an? ", "1 "));
         BigDecimal seconds = BigDecimal.ZERO;
         while (part.find()) {
             seconds =
@@ -92,10 +96,10 @@ public final class DurationParser {
             case "s", "sec", "secs", "second", "seconds" -> 1;
             case "m", "min", "mins", "minute", "minutes" -> 60;
             case "h", "hr", "hrs", "hour", "hours" -> 3600;
-            case "d", "day", "days" -> DAY;
-            case "w", "wk", "wks", "week", "weeks" -> 7 * DAY;
-            case "mo", "month", "months" -> 31 * DAY;
-            case "y", "yr", "yrs", "year", "years" -> 366 * DAY;
+            case "d", "day", "days" -> SECONDS_PER_DAY;
+            case "w", "wk", "wks", "week", "weeks" -> 7 * SECONDS_PER_DAY;
+            case "mo", "month", "months" -> 31 * SECONDS_PER_DAY;
+            case "y", "yr", "yrs", "year", "years" -> 366 * SECONDS_PER_DAY;
             default -> throw invalid(text);
         };
     }

@@ -14,16 +14,16 @@ import java.util.OptionalInt;
  * @param port 1 to 65535, or empty for "any port of this host"
  */
 public record Endpoint(String host, OptionalInt port) {
-    private static final String WHAT = "endpoint";
+    private static final String ERROR_SUBJECT = "endpoint";
 
     public Endpoint {
-        String canonical = HostNames.canonical(host, WHAT, host, 0);
+        String canonical = HostNames.canonical(host, ERROR_SUBJECT, host, 0);
         if (!canonical.equals(host)) {
-            throw new FormatException(WHAT, host, 0, "the canonical form " + canonical);
+            throw new FormatException(ERROR_SUBJECT, host, 0, "the canonical form " + canonical);
         }
         if (port.isPresent() && (port.getAsInt() < 1 || port.getAsInt() > 65535)) {
             throw new FormatException(
-                    WHAT,
+                    ERROR_SUBJECT,
                     host + ":" + port.getAsInt(),
                     host.length() + 1,
                     "a port from 1 to 65535");
@@ -47,52 +47,53 @@ public record Endpoint(String host, OptionalInt port) {
      * @throws FormatException with the position and the expected form
      */
     public static Endpoint parse(String text) {
-        return parse(WHAT, text, 0, text.length());
+        return parse(ERROR_SUBJECT, text, 0, text.length());
     }
 
     /** Reads the characters from {@code from} to {@code to} (exclusive) of a larger text. */
-    static Endpoint parse(String what, String text, int from, int to) {
+    static Endpoint parse(String subject, String text, int from, int to) {
         int hostTo;
         String host;
         int portColon;
         if (from < to && text.charAt(from) == '[') {
             int close = text.indexOf(']', from);
             if (close < 0 || close >= to) {
-                throw new FormatException(what, text, to, "']' after the IPv6 address");
+                throw new FormatException(subject, text, to, "']' after the IPv6 address");
             }
             host = text.substring(from + 1, close);
             if (host.indexOf(':') < 0) {
-                throw new FormatException(what, text, from + 1, "an IPv6 address in the brackets");
+                throw new FormatException(
+                        subject, text, from + 1, "an IPv6 address in the brackets");
             }
             hostTo = close + 1;
             if (hostTo < to && text.charAt(hostTo) != ':') {
-                throw new FormatException(what, text, hostTo, "':' and a port after ']'");
+                throw new FormatException(subject, text, hostTo, "':' and a port after ']'");
             }
             portColon = hostTo < to ? hostTo : -1;
-            host = HostNames.canonical(host, what, text, from + 1);
+            host = HostNames.canonical(host, subject, text, from + 1);
         } else {
             int colon = text.indexOf(':', from);
             portColon = colon >= 0 && colon < to ? colon : -1;
             hostTo = portColon >= 0 ? portColon : to;
-            host = HostNames.canonical(text.substring(from, hostTo), what, text, from);
+            host = HostNames.canonical(text.substring(from, hostTo), subject, text, from);
         }
         if (portColon < 0) {
             return ofHost(host);
         }
-        return of(host, parsePort(what, text, portColon + 1, to));
+        return of(host, parsePort(subject, text, portColon + 1, to));
     }
 
-    private static int parsePort(String what, String text, int from, int to) {
+    private static int parsePort(String subject, String text, int from, int to) {
         int port = 0;
         for (int i = from; i < to; i++) {
             char c = text.charAt(i);
             if (c < '0' || c > '9' || i - from == 5 || (c == '0' && i == from)) {
-                throw new FormatException(what, text, i, "a port from 1 to 65535");
+                throw new FormatException(subject, text, i, "a port from 1 to 65535");
             }
             port = port * 10 + c - '0';
         }
         if (port < 1 || port > 65535) {
-            throw new FormatException(what, text, from, "a port from 1 to 65535");
+            throw new FormatException(subject, text, from, "a port from 1 to 65535");
         }
         return port;
     }
@@ -107,7 +108,7 @@ public record Endpoint(String host, OptionalInt port) {
         }
         try {
             if (HostNames.isIpv6(text)) {
-                return Optional.of(ofHost(HostNames.canonical(text, WHAT, text, 0)));
+                return Optional.of(ofHost(HostNames.canonical(text, ERROR_SUBJECT, text, 0)));
             }
             Endpoint endpoint = parse(text);
             return endpoint.isAddress() ? Optional.of(endpoint) : Optional.empty();

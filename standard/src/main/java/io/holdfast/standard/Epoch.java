@@ -15,7 +15,7 @@ public record Epoch(long n, Site site) implements Comparable<Epoch> {
     public static final long MAX_LEAP = 1_000;
 
     /** The largest counter that a process accepts when it knows no epoch yet. */
-    private static final long MAX_FIRST = 1_000_000;
+    private static final long MAX_INITIAL_COUNTER = 1_000_000;
 
     public Epoch {
         if (n < 0 || n > MAX_N) {
@@ -50,8 +50,8 @@ public record Epoch(long n, Site site) implements Comparable<Epoch> {
 
     /** Whether this is a plausible current epoch, given {@code known}. One that is far ahead, or leaves no successor, is forged. */
     public boolean mayFollow(Epoch known) {
-        long most = known.n == 0 ? MAX_FIRST : known.n + MAX_LEAP;
-        return n <= Math.min(most, MAX_N - MAX_LEAP);
+        long max = known.n == 0 ? MAX_INITIAL_COUNTER : known.n + MAX_LEAP;
+        return n <= Math.min(max, MAX_N - MAX_LEAP);
     }
 
     @Override

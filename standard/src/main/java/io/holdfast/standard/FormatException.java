@@ -9,10 +9,10 @@ public final class FormatException extends IllegalArgumentException {
     private final int position;
     private final String expected;
 
-    public FormatException(String what, String text, int position, String expected) {
+    public FormatException(String subject, String text, int position, String expected) {
         super(
                 "Not a valid "
-                        + what
+                        + subject
                         + ": '"
                         + abbreviated(text)
                         + "' at position "
@@ -25,10 +25,10 @@ public final class FormatException extends IllegalArgumentException {
     }
 
     /** Combines several problems in one text. The position and expected form come from the first. */
-    FormatException(String what, String text, java.util.List<FormatException> problems) {
+    FormatException(String subject, String text, java.util.List<FormatException> problems) {
         super(
                 "Not a valid "
-                        + what
+                        + subject
                         + ", "
                         + problems.size()
                         + " problems:\n  - "

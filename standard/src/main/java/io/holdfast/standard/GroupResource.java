@@ -15,13 +15,13 @@ import java.util.UUID;
  */
 public record GroupResource(
         String name, String schedule, String policy, String device, boolean standInsOnly) {
-    private static final String STAND_INS_ONLY = "standInsOnly";
+    private static final String STAND_INS_ONLY_KEY = "standInsOnly";
 
     public GroupResource {
-        ResourceInfo.require("group name", name);
-        ResourceInfo.require("group schedule", schedule);
-        ResourceInfo.require("group policy", policy);
-        ResourceInfo.require("group device", device);
+        ResourceInfo.requireText("group name", name);
+        ResourceInfo.requireText("group schedule", schedule);
+        ResourceInfo.requireText("group policy", policy);
+        ResourceInfo.requireText("group device", device);
     }
 
     public GroupResource(String name, String schedule, String policy, String device) {
@@ -32,12 +32,12 @@ public record GroupResource(
         ResourceInfo info = ResourceInfo.of(resource, Resource.Type.GROUP);
         return new GroupResource(
                 resource.name(),
-                info.text("schedule"),
-                info.text("policy"),
-                info.text("device"),
+                info.required("schedule"),
+                info.required("policy"),
+                info.required("device"),
                 info.parse(
-                        STAND_INS_ONLY,
-                        info.optional(STAND_INS_ONLY).orElse("false"),
+                        STAND_INS_ONLY_KEY,
+                        info.optional(STAND_INS_ONLY_KEY).orElse("false"),
                         BooleanParser::parse));
     }
 
@@ -45,8 +45,8 @@ public record GroupResource(
         Map<String, String> info =
                 new TreeMap<>(Map.of("schedule", schedule, "policy", policy, "device", device));
         if (standInsOnly) {
-            info.put(STAND_INS_ONLY, "true");
+            info.put(STAND_INS_ONLY_KEY, "true");
         }
-        return ResourceInfo.resource(id, Resource.Type.GROUP, name, info);
+        return ResourceInfo.newResource(id, Resource.Type.GROUP, name, info);
     }
 }

@@ -4,22 +4,22 @@ import java.util.regex.Pattern;
 
 /** Canonical forms of IPv4 addresses, IPv6 addresses and host names; no look-up is ever made. */
 final class HostNames {
-    private static final Pattern V4 =
+    private static final Pattern IPV4_PATTERN =
             Pattern.compile("(?:(?:25[0-5]|2[0-4][0-9]|1[0-9][0-9]|[1-9]?[0-9])(?:\\.(?!$)|$)){4}");
     private static final Pattern LABEL = Pattern.compile("[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?");
-    private static final Pattern NUMBER = Pattern.compile("[0-9]+|0x[0-9a-f]*");
-    private static final int MAX_NAME = 253;
+    private static final Pattern NUMERIC_LABEL = Pattern.compile("[0-9]+|0x[0-9a-f]*");
+    private static final int MAX_NAME_LENGTH = 253;
 
     private HostNames() {}
 
     /** Whether this is an IPv4 address in its one canonical form. */
     static boolean isIpv4(String host) {
-        return host.length() <= 15 && V4.matcher(host).matches();
+        return host.length() <= 15 && IPV4_PATTERN.matcher(host).matches();
     }
 
     /** Whether this is an IPv6 address in any form, without brackets. */
     static boolean isIpv6(String host) {
-        return groups(host) != null;
+        return parseIpv6(host) != null;
     }
 
     /**
@@ -27,24 +27,24 @@ final class HostNames {
      *
      * @throws FormatException naming {@code subject}, with {@code position} in {@code text}
      */
-    static String canonical(String host, String what, String text, int position) {
+    static String canonical(String host, String subject, String text, int position) {
         if (host.indexOf(':') >= 0) {
-            int[] groups = groups(host);
+            int[] groups = parseIpv6(host);
             if (groups == null) {
                 throw new FormatException(
-                        what, text, position, "an IPv6 address without zone, in brackets");
+                        subject, text, position, "an IPv6 address without zone, in brackets");
             }
             if (isV4Mapped(groups)) {
                 throw new FormatException(
-                        what, text, position, "the plain IPv4 address instead of ::ffff:x");
+                        subject, text, position, "the plain IPv4 address instead of ::ffff:x");
             }
-            return print(groups);
+            return formatIpv6(groups);
         }
         if (isIpv4(host)) {
             return host;
         }
-        if (host.isEmpty() || host.length() > MAX_NAME) {
-            throw new FormatException(what, text, position, "a host of 1 to 253 characters");
+        if (host.isEmpty() || host.length() > MAX_NAME_LENGTH) {
+            throw new FormatException(subject, text, position, "a host of 1 to 253 characters");
         }
         String name = Letters.lower(host);
         String[] labels = name.split("\\.", -1);
@@ -52,7 +52,7 @@ final class HostNames {
         for (String label : labels) {
             if (!LABEL.matcher(label).matches()) {
                 throw new FormatException(
-                        what,
+                        subject,
                         text,
                         at,
                         "an IPv4 address, an IPv6 address in brackets, or a host name of letters,"
@@ -60,9 +60,9 @@ final class HostNames {
             }
             at += label.length() + 1;
         }
-        if (NUMBER.matcher(labels[labels.length - 1]).matches()) {
+        if (NUMERIC_LABEL.matcher(labels[labels.length - 1]).matches()) {
             throw new FormatException(
-                    what,
+                    subject,
                     text,
                     position,
                     "four numbers from 0 to 255 without leading zeros, or a host name whose last"
@@ -80,21 +80,21 @@ final class HostNames {
         return groups[5] == 0xffff;
     }
 
-    private static int @org.jspecify.annotations.Nullable [] groups(String host) {
+    private static int @org.jspecify.annotations.Nullable [] parseIpv6(String host) {
         if (host.length() < 2 || host.length() > 45 || host.indexOf(':') < 0) {
             return null;
         }
         int gap = host.indexOf("::");
         if (gap < 0) {
-            int[] all = part(host);
+            int[] all = parseGroups(host);
             return all != null && all.length == 8 ? all : null;
         }
         if (host.indexOf("::", gap + 1) >= 0) {
             return null;
         }
         String before = host.substring(0, gap);
-        int[] head = before.indexOf('.') >= 0 ? null : part(before);
-        int[] tail = part(host.substring(gap + 2));
+        int[] head = before.indexOf('.') >= 0 ? null : parseGroups(before);
+        int[] tail = parseGroups(host.substring(gap + 2));
         if (head == null || tail == null || head.length + tail.length > 7) {
             return null;
         }
@@ -104,7 +104,7 @@ final class HostNames {
         return all;
     }
 
-    private static int @org.jspecify.annotations.Nullable [] part(String text) {
+    private static int @org.jspecify.annotations.Nullable [] parseGroups(String text) {
         if (text.isEmpty()) {
             return new int[0];
         }
@@ -137,7 +137,7 @@ final class HostNames {
     }
 
     /** RFC 5952: the longest run of two or more zero groups becomes {@code ::}, the first on a tie. */
-    private static String print(int[] groups) {
+    private static String formatIpv6(int[] groups) {
         int bestFrom = -1;
         int best = 1;
         for (int i = 0; i < 8; i++) {

@@ -54,7 +54,7 @@ public record Identifier(Endpoint endpoint, String method, List<Param> params, S
     /** Longest text of an identifier, in characters. */
     public static final int MAX_CHARS = 8192;
 
-    private static final String WHAT = "identifier";
+    private static final String ERROR_SUBJECT = "identifier";
     private static final String SETTINGS = "SETTINGS";
     private static final Pattern METHOD = Pattern.compile("[A-Z][A-Z0-9_.-]{0,63}");
     private static final Pattern KEY = Pattern.compile("[A-Za-z][A-Za-z0-9_-]{0,63}");
@@ -62,28 +62,31 @@ public record Identifier(Endpoint endpoint, String method, List<Param> params, S
     static final String LOCATION_RESERVED = "?%";
 
     /** Longer than any IPv6 address. Bounds the search for a closing bracket, because the text is untrusted. */
-    private static final int MOST_BRACKETED_CHARS = 48;
+    private static final int MAX_BRACKETED_CHARS = 48;
 
-    private static final String HEX = "0123456789ABCDEF";
+    private static final String HEX_DIGITS = "0123456789ABCDEF";
 
     public Identifier {
         params = List.copyOf(params);
         if (endpoint.port().isEmpty()) {
             throw new FormatException(
-                    WHAT, endpoint.toString(), endpoint.toString().length(), "':' and a port");
+                    ERROR_SUBJECT,
+                    endpoint.toString(),
+                    endpoint.toString().length(),
+                    "':' and a port");
         }
         if (!METHOD.matcher(method).matches()) {
-            throw new FormatException(WHAT, method, 0, METHOD_FORM);
+            throw new FormatException(ERROR_SUBJECT, method, 0, METHOD_HINT);
         }
-        requireScalars(location);
+        requirePairedSurrogates(location);
         String printed = print(endpoint, method, params, location);
         if (printed.length() > MAX_CHARS) {
             throw new FormatException(
-                    WHAT, printed, MAX_CHARS, "at most " + MAX_CHARS + " characters");
+                    ERROR_SUBJECT, printed, MAX_CHARS, "at most " + MAX_CHARS + " characters");
         }
     }
 
-    private static final String METHOD_FORM =
+    private static final String METHOD_HINT =
             "a method such as READ or WRITE: an upper-case letter, then upper-case letters,"
                     + " digits, '_', '-' or '.', at most 64";
 
@@ -99,7 +102,7 @@ public record Identifier(Endpoint endpoint, String method, List<Param> params, S
          */
         record Positional(String value) implements Param {
             public Positional {
-                requireScalars(value);
+                requirePairedSurrogates(value);
                 if (value.isEmpty()) {
                     throw new FormatException("parameter", value, 0, "a value that is not empty");
                 }
@@ -114,7 +117,7 @@ public record Identifier(Endpoint endpoint, String method, List<Param> params, S
          */
         record KeyValue(String key, String value) implements Param {
             public KeyValue {
-                requireScalars(value);
+                requirePairedSurrogates(value);
                 if (!KEY.matcher(key).matches()) {
                     throw new FormatException(
                             "parameter key",
@@ -155,17 +158,17 @@ public record Identifier(Endpoint endpoint, String method, List<Param> params, S
     public static Identifier parse(String text) {
         if (text.length() > MAX_CHARS) {
             throw new FormatException(
-                    WHAT, text, MAX_CHARS, "at most " + MAX_CHARS + " characters");
+                    ERROR_SUBJECT, text, MAX_CHARS, "at most " + MAX_CHARS + " characters");
         }
         requirePrintable(text);
         int head = text.indexOf('?');
         if (head < 0) {
             throw new FormatException(
-                    WHAT, text, text.length(), "host:port?METHOD:params?location");
+                    ERROR_SUBJECT, text, text.length(), "host:port?METHOD:params?location");
         }
-        Endpoint endpoint = Endpoint.parse(WHAT, text, 0, head);
+        Endpoint endpoint = Endpoint.parse(ERROR_SUBJECT, text, 0, head);
         if (endpoint.port().isEmpty()) {
-            throw new FormatException(WHAT, text, head, "':' and a port before '?'");
+            throw new FormatException(ERROR_SUBJECT, text, head, "':' and a port before '?'");
         }
         int second = text.indexOf('?', head + 1);
         int bodyTo = second < 0 ? text.length() : second;
@@ -173,28 +176,30 @@ public record Identifier(Endpoint endpoint, String method, List<Param> params, S
         int methodTo = colon < 0 || colon > bodyTo ? bodyTo : colon;
         String method = text.substring(head + 1, methodTo);
         if (!METHOD.matcher(method).matches()) {
-            throw new FormatException(WHAT, text, head + 1, METHOD_FORM);
+            throw new FormatException(ERROR_SUBJECT, text, head + 1, METHOD_HINT);
         }
         int paramsTo = bodyTo;
         int locationFrom = second < 0 ? text.length() : second + 1;
         if (second < 0 && methodTo < bodyTo) {
-            int before = settingsColon(text, methodTo + 1, bodyTo);
+            int before = findSettingsColon(text, methodTo + 1, bodyTo);
             if (before >= 0) {
                 paramsTo = before;
                 locationFrom = before + 1;
             }
         }
-        List<Param> params = methodTo < bodyTo ? params(text, methodTo + 1, paramsTo) : List.of();
+        List<Param> params =
+                methodTo < bodyTo ? parseParams(text, methodTo + 1, paramsTo) : List.of();
         int third = text.indexOf('?', locationFrom);
         if (third >= 0) {
-            throw new FormatException(WHAT, text, third, "the escape of a '?' in the location");
+            throw new FormatException(
+                    ERROR_SUBJECT, text, third, "the escape of a '?' in the location");
         }
         String location = decode(text, locationFrom, text.length());
         return new Identifier(endpoint, method, params, location);
     }
 
     /** The colon before the location in the settings form, or -1. */
-    private static int settingsColon(String text, int from, int to) {
+    private static int findSettingsColon(String text, int from, int to) {
         if (!text.startsWith(SETTINGS, from)) {
             return -1;
         }
@@ -208,7 +213,7 @@ public record Identifier(Endpoint endpoint, String method, List<Param> params, S
             if (c == ':') {
                 last = i;
             } else if (c == '[') {
-                int close = text.indexOf(']', i, Math.min(to, i + MOST_BRACKETED_CHARS));
+                int close = text.indexOf(']', i, Math.min(to, i + MAX_BRACKETED_CHARS));
                 if (close > 0 && HostNames.isIpv6(text.substring(i + 1, close))) {
                     i = close;
                 }
@@ -217,29 +222,30 @@ public record Identifier(Endpoint endpoint, String method, List<Param> params, S
         return last;
     }
 
-    static List<Param> params(String text, int from, int to) {
+    static List<Param> parseParams(String text, int from, int to) {
         List<Param> params = new ArrayList<>();
         int start = from;
         while (start <= to) {
             int comma = text.indexOf(',', start);
             int end = comma < 0 || comma > to ? to : comma;
-            params.add(param(text, start, end));
+            params.add(parseParam(text, start, end));
             start = end + 1;
         }
         return params;
     }
 
-    private static Param param(String text, int begin, int end) {
+    private static Param parseParam(String text, int begin, int end) {
         int from = skipSpaces(text, begin, end);
         int to = end;
         while (to > from && text.charAt(to - 1) == ' ') {
             to--;
         }
         if (from == to) {
-            throw new FormatException(WHAT, text, from, "a parameter that is not empty");
+            throw new FormatException(ERROR_SUBJECT, text, from, "a parameter that is not empty");
         }
         if (HostNames.isIpv6(text.substring(from, to))) {
-            throw new FormatException(WHAT, text, from, "brackets around the IPv6 address");
+            throw new FormatException(
+                    ERROR_SUBJECT, text, from, "brackets around the IPv6 address");
         }
         int colon = text.indexOf(':', from, to);
         return colon >= 0 && KEY.matcher(text.substring(from, colon)).matches()
@@ -273,10 +279,11 @@ public record Identifier(Endpoint endpoint, String method, List<Param> params, S
             int run = i;
             bytes.clear();
             while (run < to && text.charAt(run) == '%') {
-                int high = run + 1 < to ? hex(text.charAt(run + 1)) : -1;
-                int low = run + 2 < to ? hex(text.charAt(run + 2)) : -1;
+                int high = run + 1 < to ? hexValue(text.charAt(run + 1)) : -1;
+                int low = run + 2 < to ? hexValue(text.charAt(run + 2)) : -1;
                 if (high < 0 || low < 0) {
-                    throw new FormatException(WHAT, text, run, "two hexadecimal digits after '%'");
+                    throw new FormatException(
+                            ERROR_SUBJECT, text, run, "two hexadecimal digits after '%'");
                 }
                 bytes.put((byte) (high << 4 | low));
                 run += 3;
@@ -284,34 +291,36 @@ public record Identifier(Endpoint endpoint, String method, List<Param> params, S
             try {
                 out.append(StandardCharsets.UTF_8.newDecoder().decode(bytes.flip()));
             } catch (CharacterCodingException notUtf8) {
-                throw new FormatException(WHAT, text, i, "escapes that are valid UTF-8");
+                throw new FormatException(ERROR_SUBJECT, text, i, "escapes that are valid UTF-8");
             }
             i = run;
         }
         return out.toString();
     }
 
-    private static int hex(char c) {
+    private static int hexValue(char c) {
         return c > 'f' ? -1 : Character.digit(c, 16);
     }
 
     static void requirePrintable(String text) {
-        requireScalars(text);
+        requirePairedSurrogates(text);
         for (int i = 0; i < text.length(); i++) {
             if (Character.isISOControl(text.charAt(i))) {
-                throw new FormatException(WHAT, text, i, "no control character (or its escape)");
+                throw new FormatException(
+                        ERROR_SUBJECT, text, i, "no control character (or its escape)");
             }
         }
     }
 
-    private static void requireScalars(String text) {
+    private static void requirePairedSurrogates(String text) {
         for (int i = 0; i < text.length(); i++) {
             char c = text.charAt(i);
             if (Character.isSurrogate(c)) {
                 if (Character.isLowSurrogate(c)
                         || i + 1 == text.length()
                         || !Character.isLowSurrogate(text.charAt(i + 1))) {
-                    throw new FormatException(WHAT, text, i, "no half of a surrogate pair");
+                    throw new FormatException(
+                            ERROR_SUBJECT, text, i, "no half of a surrogate pair");
                 }
                 i++;
             }
@@ -365,7 +374,9 @@ public record Identifier(Endpoint endpoint, String method, List<Param> params, S
             boolean edge = c == ' ' && (i == 0 || i == value.length() - 1);
             if (edge || reserved.indexOf(c) >= 0 || Character.isISOControl(c)) {
                 for (byte b : String.valueOf(c).getBytes(StandardCharsets.UTF_8)) {
-                    out.append('%').append(HEX.charAt(b >> 4 & 15)).append(HEX.charAt(b & 15));
+                    out.append('%')
+                            .append(HEX_DIGITS.charAt(b >> 4 & 15))
+                            .append(HEX_DIGITS.charAt(b & 15));
                 }
             } else {
                 out.append(c);

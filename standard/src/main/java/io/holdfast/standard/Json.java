@@ -91,7 +91,7 @@ public sealed interface Json {
      *     than {@link #MAX_DEPTH}, a key twice in one object, or a number of more than 400 digits
      */
     static Json parse(String text, int maxChars) {
-        return new JsonParser(text, maxChars, new HashMap<>()).document();
+        return new JsonParser(text, maxChars, new HashMap<>()).parseDocument();
     }
 
     /**
@@ -99,8 +99,8 @@ public sealed interface Json {
      *
      * @param keyOffsets receives the character offset of each top-level key
      */
-    static Json parse(String text, Map<String, Integer> keysAt) {
-        return new JsonParser(text, MAX_CHARS, keysAt).document();
+    static Json parse(String text, Map<String, Integer> keyOffsets) {
+        return new JsonParser(text, MAX_CHARS, keyOffsets).parseDocument();
     }
 
     /** The canonical text: sorted keys, no white space, numbers without exponent. */

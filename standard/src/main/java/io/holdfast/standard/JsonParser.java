@@ -8,154 +8,155 @@ import java.util.TreeMap;
 
 /** Reads one JSON text; used once. */
 final class JsonParser {
-    private static final String WHAT = "JSON text";
+    private static final String ERROR_SUBJECT = "JSON text";
     private static final int MAX_NUMBER_CHARS = 1000;
     private final String text;
-    private final Map<String, Integer> keysAt;
-    private int at;
+    private final Map<String, Integer> keyOffsets;
+    private int offset;
 
-    JsonParser(String text, int maxChars, Map<String, Integer> keysAt) {
+    JsonParser(String text, int maxChars, Map<String, Integer> keyOffsets) {
         this.text = text;
-        this.keysAt = keysAt;
+        this.keyOffsets = keyOffsets;
         if (text.length() > maxChars) {
-            throw new FormatException(WHAT, text, maxChars, "at most " + maxChars + " characters");
+            throw new FormatException(
+                    ERROR_SUBJECT, text, maxChars, "at most " + maxChars + " characters");
         }
     }
 
-    Json document() {
-        Json value = value(0);
-        space();
-        if (at < text.length()) {
-            throw problem(at, "nothing after the value");
+    Json parseDocument() {
+        Json value = parseValue(0);
+        skipWhitespace();
+        if (offset < text.length()) {
+            throw syntaxError(offset, "nothing after the value");
         }
         return value;
     }
 
-    private FormatException problem(int position, String expected) {
-        return new FormatException(WHAT, text, position, expected);
+    private FormatException syntaxError(int position, String expected) {
+        return new FormatException(ERROR_SUBJECT, text, position, expected);
     }
 
-    private void space() {
-        while (at < text.length() && " \t\r\n".indexOf(text.charAt(at)) >= 0) {
-            at++;
+    private void skipWhitespace() {
+        while (offset < text.length() && " \t\r\n".indexOf(text.charAt(offset)) >= 0) {
+            offset++;
         }
     }
 
     private char peek() {
-        return at < text.length() ? text.charAt(at) : '\0';
+        return offset < text.length() ? text.charAt(offset) : '\0';
     }
 
-    private Json value(int depth) {
-        space();
+    private Json parseValue(int depth) {
+        skipWhitespace();
         if (depth > Json.MAX_DEPTH) {
-            throw problem(at, "at most " + Json.MAX_DEPTH + " levels");
+            throw syntaxError(offset, "at most " + Json.MAX_DEPTH + " levels");
         }
         return switch (peek()) {
-            case '{' -> object(depth);
-            case '[' -> array(depth);
-            case '"' -> new Json.Str(string());
-            case 't' -> word("true", Json.Bool.TRUE);
-            case 'f' -> word("false", Json.Bool.FALSE);
-            case 'n' -> word("null", Json.Null.NULL);
-            default -> number();
+            case '{' -> parseObject(depth);
+            case '[' -> parseArray(depth);
+            case '"' -> new Json.Str(parseString());
+            case 't' -> parseLiteral("true", Json.Bool.TRUE);
+            case 'f' -> parseLiteral("false", Json.Bool.FALSE);
+            case 'n' -> parseLiteral("null", Json.Null.NULL);
+            default -> parseNumber();
         };
     }
 
-    private Json word(String word, Json value) {
-        if (!text.startsWith(word, at)) {
-            throw problem(at, "a JSON value");
+    private Json parseLiteral(String word, Json value) {
+        if (!text.startsWith(word, offset)) {
+            throw syntaxError(offset, "a JSON value");
         }
-        at += word.length();
+        offset += word.length();
         return value;
     }
 
-    private Json object(int depth) {
+    private Json parseObject(int depth) {
         TreeMap<String, Json> fields = new TreeMap<>();
-        at++;
-        space();
+        offset++;
+        skipWhitespace();
         if (peek() == '}') {
-            at++;
+            offset++;
             return new Json.Obj(fields);
         }
         while (true) {
-            space();
-            int keyAt = at;
+            skipWhitespace();
+            int keyAt = offset;
             if (peek() != '"') {
-                throw problem(at, "a key in double quotes");
+                throw syntaxError(offset, "a key in double quotes");
             }
-            String key = string();
+            String key = parseString();
             if (depth == 0) {
-                keysAt.put(key, keyAt);
+                keyOffsets.put(key, keyAt);
             }
-            space();
+            skipWhitespace();
             if (peek() != ':') {
-                throw problem(at, "':' after the key");
+                throw syntaxError(offset, "':' after the key");
             }
-            at++;
-            if (fields.putIfAbsent(key, value(depth + 1)) != null) {
-                throw problem(keyAt, "each key once; '" + key + "' stands twice");
+            offset++;
+            if (fields.putIfAbsent(key, parseValue(depth + 1)) != null) {
+                throw syntaxError(keyAt, "each key once; '" + key + "' stands twice");
             }
-            space();
+            skipWhitespace();
             char c = peek();
             if (c != ',' && c != '}') {
-                throw problem(at, "',' or '}'");
+                throw syntaxError(offset, "',' or '}'");
             }
-            at++;
+            offset++;
             if (c == '}') {
                 return new Json.Obj(fields);
             }
         }
     }
 
-    private Json array(int depth) {
+    private Json parseArray(int depth) {
         List<Json> items = new ArrayList<>();
-        at++;
-        space();
+        offset++;
+        skipWhitespace();
         if (peek() == ']') {
-            at++;
+            offset++;
             return new Json.Arr(items);
         }
         while (true) {
-            items.add(value(depth + 1));
-            space();
+            items.add(parseValue(depth + 1));
+            skipWhitespace();
             char c = peek();
             if (c != ',' && c != ']') {
-                throw problem(at, "',' or ']'");
+                throw syntaxError(offset, "',' or ']'");
             }
-            at++;
+            offset++;
             if (c == ']') {
                 return new Json.Arr(items);
             }
         }
     }
 
-    private String string() {
-        int begin = at;
+    private String parseString() {
+        int begin = offset;
         StringBuilder out = new StringBuilder();
-        at++;
-        while (at < text.length()) {
-            char c = text.charAt(at);
+        offset++;
+        while (offset < text.length()) {
+            char c = text.charAt(offset);
             if (c == '"') {
-                at++;
+                offset++;
                 return out.toString();
             }
             if (c < 0x20) {
-                throw problem(at, "no control character in a string (escape it)");
+                throw syntaxError(offset, "no control character in a string (escape it)");
             }
             if (c == '\\') {
-                out.append(escape());
+                out.append(parseEscape());
             } else {
                 out.append(c);
-                at++;
+                offset++;
             }
         }
-        throw problem(begin, "'\"' at the end of the string");
+        throw syntaxError(begin, "'\"' at the end of the string");
     }
 
-    private char escape() {
-        char c = at + 1 < text.length() ? text.charAt(at + 1) : '\0';
-        int begin = at;
-        at += 2;
+    private char parseEscape() {
+        char c = offset + 1 < text.length() ? text.charAt(offset + 1) : '\0';
+        int begin = offset;
+        offset += 2;
         return switch (c) {
             case '"', '\\', '/' -> c;
             case 'b' -> '\b';
@@ -166,63 +167,63 @@ final class JsonParser {
             case 'u' -> {
                 int unit = 0;
                 for (int i = 0; i < 4; i++) {
-                    char h = at < text.length() ? text.charAt(at) : '\0';
+                    char h = offset < text.length() ? text.charAt(offset) : '\0';
                     int digit = h > 'f' ? -1 : Character.digit(h, 16);
                     if (digit < 0) {
-                        throw problem(begin, "four hexadecimal digits after \\u");
+                        throw syntaxError(begin, "four hexadecimal digits after \\u");
                     }
                     unit = unit << 4 | digit;
-                    at++;
+                    offset++;
                 }
                 yield (char) unit;
             }
-            default -> throw problem(begin, "one of \\\" \\\\ \\/ \\b \\f \\n \\r \\t \\u");
+            default -> throw syntaxError(begin, "one of \\\" \\\\ \\/ \\b \\f \\n \\r \\t \\u");
         };
     }
 
-    private Json number() {
-        int begin = at;
+    private Json parseNumber() {
+        int begin = offset;
         if (peek() == '-') {
-            at++;
+            offset++;
         }
-        int whole = digits();
+        int whole = skipDigits();
         if (whole == 0) {
-            throw problem(begin, "a JSON value");
+            throw syntaxError(begin, "a JSON value");
         }
-        if (whole > 1 && text.charAt(at - whole) == '0') {
-            throw problem(begin, "a number without leading zeros");
+        if (whole > 1 && text.charAt(offset - whole) == '0') {
+            throw syntaxError(begin, "a number without leading zeros");
         }
         if (peek() == '.') {
-            at++;
-            if (digits() == 0) {
-                throw problem(at, "a digit after the point");
+            offset++;
+            if (skipDigits() == 0) {
+                throw syntaxError(offset, "a digit after the point");
             }
         }
         if (peek() == 'e' || peek() == 'E') {
-            at++;
+            offset++;
             if (peek() == '+' || peek() == '-') {
-                at++;
+                offset++;
             }
-            int exponent = digits();
+            int exponent = skipDigits();
             if (exponent == 0 || exponent > 4) {
-                throw problem(begin, "an exponent of one to four digits");
+                throw syntaxError(begin, "an exponent of one to four digits");
             }
         }
-        if (at - begin > MAX_NUMBER_CHARS) {
-            throw problem(begin, "a number of at most " + MAX_NUMBER_CHARS + " characters");
+        if (offset - begin > MAX_NUMBER_CHARS) {
+            throw syntaxError(begin, "a number of at most " + MAX_NUMBER_CHARS + " characters");
         }
         try {
-            return new Json.Num(new BigDecimal(text.substring(begin, at)));
+            return new Json.Num(new BigDecimal(text.substring(begin, offset)));
         } catch (FormatException tooLong) {
-            throw problem(begin, tooLong.expected());
+            throw syntaxError(begin, tooLong.expected());
         }
     }
 
-    private int digits() {
-        int begin = at;
+    private int skipDigits() {
+        int begin = offset;
         while (peek() >= '0' && peek() <= '9') {
-            at++;
+            offset++;
         }
-        return at - begin;
+        return offset - begin;
     }
 }

@@ -5,7 +5,7 @@ import java.util.Map;
 
 /** Prints JSON values, canonical or indented. */
 final class JsonPrinter {
-    private static final String HEX = "0123456789abcdef";
+    private static final String HEX_DIGITS = "0123456789abcdef";
     private final StringBuilder out = new StringBuilder();
     private final boolean pretty;
 
@@ -15,26 +15,26 @@ final class JsonPrinter {
 
     static String print(Json value, boolean pretty) {
         JsonPrinter printer = new JsonPrinter(pretty);
-        printer.value(value, 0);
+        printer.writeValue(value, 0);
         return printer.out.toString();
     }
 
-    private void value(Json value, int depth) {
+    private void writeValue(Json value, int depth) {
         switch (value) {
             case Json.Null n -> out.append("null");
             case Json.Bool b -> out.append(b == Json.Bool.TRUE ? "true" : "false");
             case Json.Num n -> out.append(n.value().toPlainString());
-            case Json.Str s -> string(s.value());
+            case Json.Str s -> writeString(s.value());
             case Json.Arr a -> {
                 out.append('[');
                 Iterator<Json> items = a.items().iterator();
                 while (items.hasNext()) {
-                    line(depth + 1);
-                    value(items.next(), depth + 1);
+                    writeNewline(depth + 1);
+                    writeValue(items.next(), depth + 1);
                     if (items.hasNext()) {
                         out.append(',');
                     } else {
-                        line(depth);
+                        writeNewline(depth);
                     }
                 }
                 out.append(']');
@@ -44,14 +44,14 @@ final class JsonPrinter {
                 Iterator<Map.Entry<String, Json>> fields = o.fields().entrySet().iterator();
                 while (fields.hasNext()) {
                     Map.Entry<String, Json> field = fields.next();
-                    line(depth + 1);
-                    string(field.getKey());
+                    writeNewline(depth + 1);
+                    writeString(field.getKey());
                     out.append(pretty ? ": " : ":");
-                    value(field.getValue(), depth + 1);
+                    writeValue(field.getValue(), depth + 1);
                     if (fields.hasNext()) {
                         out.append(',');
                     } else {
-                        line(depth);
+                        writeNewline(depth);
                     }
                 }
                 out.append('}');
@@ -59,13 +59,13 @@ final class JsonPrinter {
         }
     }
 
-    private void line(int depth) {
+    private void writeNewline(int depth) {
         if (pretty) {
             out.append('\n').repeat("  ", depth);
         }
     }
 
-    private void string(String text) {
+    private void writeString(String text) {
         out.append('"');
         for (int i = 0; i < text.length(); i++) {
             char c = text.charAt(i);
@@ -76,10 +76,10 @@ final class JsonPrinter {
                 case '\r' -> out.append("\\r");
                 case '\t' -> out.append("\\t");
                 default -> {
-                    if (c < 0x20 || c == 0x7f || loneSurrogate(text, i)) {
+                    if (c < 0x20 || c == 0x7f || isLoneSurrogate(text, i)) {
                         out.append("\\u");
                         for (int shift = 12; shift >= 0; shift -= 4) {
-                            out.append(HEX.charAt(c >> shift & 15));
+                            out.append(HEX_DIGITS.charAt(c >> shift & 15));
                         }
                     } else {
                         out.append(c);
@@ -90,7 +90,7 @@ final class JsonPrinter {
         out.append('"');
     }
 
-    private static boolean loneSurrogate(String text, int i) {
+    private static boolean isLoneSurrogate(String text, int i) {
         char c = text.charAt(i);
         if (Character.isHighSurrogate(c)) {
             return i + 1 == text.length() || !Character.isLowSurrogate(text.charAt(i + 1));

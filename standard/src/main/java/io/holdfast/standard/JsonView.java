@@ -19,11 +19,12 @@ import java.util.UUID;
  * @param path {@code sites.local[0].host}; empty at the root
  */
 public record JsonView(Json value, String path) {
-    private static final String WHAT = "JSON value";
+    private static final String ERROR_SUBJECT = "JSON value";
 
     /** Returns a required field of this object. */
     public JsonView get(String key) {
-        return optional(key).orElseThrow(() -> problem(below(key), "a value here; it is missing"));
+        return optional(key)
+                .orElseThrow(() -> formatError(childPath(key), "a value here; it is missing"));
     }
 
     /** Returns a field of this object; empty if it is missing or {@code null}. */
@@ -31,7 +32,7 @@ public record JsonView(Json value, String path) {
         Json field = fields().get(key);
         return field == null || field == Json.Null.NULL
                 ? Optional.empty()
-                : Optional.of(new JsonView(field, below(key)));
+                : Optional.of(new JsonView(field, childPath(key)));
     }
 
     /** Whether this object has a non-null field with this key. */
@@ -42,14 +43,14 @@ public record JsonView(Json value, String path) {
     /** The fields of an object by key, in order. */
     public Map<String, JsonView> entries() {
         Map<String, JsonView> out = new TreeMap<>();
-        fields().forEach((key, field) -> out.put(key, new JsonView(field, below(key))));
+        fields().forEach((key, field) -> out.put(key, new JsonView(field, childPath(key))));
         return out;
     }
 
     /** The items of an array. */
     public List<JsonView> list() {
         if (!(value instanceof Json.Arr(List<Json> items))) {
-            throw problem(path, "an array, not " + kind());
+            throw formatError(path, "an array, not " + describeType());
         }
         List<JsonView> out = new ArrayList<>(items.size());
         for (int i = 0; i < items.size(); i++) {
@@ -62,21 +63,21 @@ public record JsonView(Json value, String path) {
         if (value instanceof Json.Str(String text)) {
             return text;
         }
-        throw problem(path, "a string, not " + kind());
+        throw formatError(path, "a string, not " + describeType());
     }
 
     public BigDecimal number() {
         if (value instanceof Json.Num(BigDecimal number)) {
             return number;
         }
-        throw problem(path, "a number, not " + kind());
+        throw formatError(path, "a number, not " + describeType());
     }
 
     public long longValue() {
         try {
             return number().longValueExact();
         } catch (ArithmeticException e) {
-            throw problem(path, "a whole number of 64 bits");
+            throw formatError(path, "a whole number of 64 bits");
         }
     }
 
@@ -84,7 +85,7 @@ public record JsonView(Json value, String path) {
         try {
             return number().intValueExact();
         } catch (ArithmeticException e) {
-            throw problem(path, "a whole number of 32 bits");
+            throw formatError(path, "a whole number of 32 bits");
         }
     }
 
@@ -96,7 +97,7 @@ public record JsonView(Json value, String path) {
         if (value instanceof Json.Bool bool) {
             return bool == Json.Bool.TRUE;
         }
-        throw problem(path, "true or false, not " + kind());
+        throw formatError(path, "true or false, not " + describeType());
     }
 
     public UUID uuid() {
@@ -109,7 +110,7 @@ public record JsonView(Json value, String path) {
         } catch (IllegalArgumentException e) {
             // Reported below, with the key path.
         }
-        throw problem(path, "a UUID, not '" + text + "'");
+        throw formatError(path, "a UUID, not '" + text + "'");
     }
 
     /** The object's fields, all of them strings, by key. */
@@ -148,31 +149,31 @@ public record JsonView(Json value, String path) {
         Set<String> other = new TreeSet<>(fields().keySet());
         other.removeAll(keys);
         if (!other.isEmpty()) {
-            throw problem(path, "no unknown key; found " + other);
+            throw formatError(path, "no unknown key; found " + other);
         }
     }
 
     /** Returns an exception that reports this value's path and what was expected there. */
     public FormatException refuse(String expected) {
-        return problem(path, expected);
+        return formatError(path, expected);
     }
 
     private Map<String, Json> fields() {
         if (value instanceof Json.Obj obj) {
             return obj.fields();
         }
-        throw problem(path, "an object, not " + kind());
+        throw formatError(path, "an object, not " + describeType());
     }
 
-    private String below(String key) {
+    private String childPath(String key) {
         return path.isEmpty() ? key : path + "." + key;
     }
 
-    private static FormatException problem(String path, String expected) {
-        return new FormatException(WHAT, path.isEmpty() ? "(root)" : path, 0, expected);
+    private static FormatException formatError(String path, String expected) {
+        return new FormatException(ERROR_SUBJECT, path.isEmpty() ? "(root)" : path, 0, expected);
     }
 
-    private String kind() {
+    private String describeType() {
         return switch (value) {
             case Json.Null n -> "null";
             case Json.Bool b -> "a truth value";

@@ -34,7 +34,7 @@ public record LinkResource(Optional<Long> rate, Optional<OfficeHours> office) {
             List.of("rate", "officeRate", "officeHours", "officeDays", "zone");
 
     /** In bytes per second. A lower rate probably lacks its unit, and one large chunk would outlast the peer's session. */
-    private static final long LEAST_RATE = 100_000;
+    private static final long MIN_RATE = 100_000;
 
     /**
      * The weekly hours during which a different rate limit applies.
@@ -48,7 +48,7 @@ public record LinkResource(Optional<Long> rate, Optional<OfficeHours> office) {
         }
 
         /** The starts of office hours, from the day before {@code time} to a week after it. */
-        private Stream<ZonedDateTime> starts(Instant time) {
+        private Stream<ZonedDateTime> startTimesAround(Instant time) {
             LocalDate today = LocalDate.ofInstant(time, zone);
             return today.minusDays(1)
                     .datesUntil(today.plusDays(8))
@@ -57,7 +57,7 @@ public record LinkResource(Optional<Long> rate, Optional<OfficeHours> office) {
         }
 
         private boolean includes(Instant time) {
-            return starts(time)
+            return startTimesAround(time)
                     .anyMatch(start ->
                             !time.isBefore(start.toInstant())
                                     && time.isBefore(hours.end(start).toInstant()));
@@ -76,7 +76,7 @@ public record LinkResource(Optional<Long> rate, Optional<OfficeHours> office) {
     /** When office hours next begin or end; empty without them. */
     public Optional<Instant> nextChange(Instant after) {
         return office.flatMap(hours ->
-                hours.starts(after)
+                hours.startTimesAround(after)
                         .flatMap(start -> Stream.of(start, hours.hours().end(start)))
                         .map(ZonedDateTime::toInstant)
                         .filter(after::isBefore)
@@ -93,13 +93,14 @@ public record LinkResource(Optional<Long> rate, Optional<OfficeHours> office) {
                     NAME + ": a cluster has one link, and its rates apply in both directions");
         }
         Optional<Long> rate =
-                info.optional("rate").map(text -> info.parse("rate", text, LinkResource::rate));
+                info.optional("rate")
+                        .map(text -> info.parse("rate", text, LinkResource::parseRate));
         if (info.optional("officeRate").isEmpty()) {
             for (String key : List.of("officeHours", "officeDays", "zone")) {
                 if (info.optional(key).isPresent()) {
-                    throw info.refuse(
+                    throw info.invalidField(
                             key,
-                            info.text(key),
+                            info.required(key),
                             0,
                             "an officeRate (--office-rate) with it; or clear the hours, days and zone too");
                 }
@@ -110,7 +111,7 @@ public record LinkResource(Optional<Long> rate, Optional<OfficeHours> office) {
                 rate,
                 Optional.of(
                         new OfficeHours(
-                                info.parse("officeRate", LinkResource::rate),
+                                info.parse("officeRate", LinkResource::parseRate),
                                 info.parse(
                                         "officeHours",
                                         info.optional("officeHours").orElse("08:00-18:00"),
@@ -118,16 +119,16 @@ public record LinkResource(Optional<Long> rate, Optional<OfficeHours> office) {
                                 info.parse(
                                         "officeDays",
                                         info.optional("officeDays").orElse("mon-fri"),
-                                        LinkResource::days),
+                                        LinkResource::parseDays),
                                 info.parse(
                                         "zone",
                                         info.optional("zone").orElse("UTC"),
                                         TimeZoneParser::parse))));
     }
 
-    private static long rate(String text) {
+    private static long parseRate(String text) {
         long rate = ByteSize.parseRate(text);
-        if (rate < LEAST_RATE) {
+        if (rate < MIN_RATE) {
             throw new FormatException(
                     "rate",
                     text,
@@ -138,12 +139,12 @@ public record LinkResource(Optional<Long> rate, Optional<OfficeHours> office) {
     }
 
     /** Reads {@code mon-fri}, {@code sun-thu} or {@code Monday, Wednesday}. */
-    private static Set<DayOfWeek> days(String text) {
+    private static Set<DayOfWeek> parseDays(String text) {
         Set<DayOfWeek> days = EnumSet.noneOf(DayOfWeek.class);
         for (String item : text.split(",", -1)) {
             String[] ends = item.split("[-–]| to ", 2);
-            DayOfWeek day = day(ends[0], text);
-            DayOfWeek last = day(ends[ends.length - 1], text);
+            DayOfWeek day = parseDay(ends[0], text);
+            DayOfWeek last = parseDay(ends[ends.length - 1], text);
             for (days.add(day); day != last; days.add(day)) {
                 day = day.plus(1);
             }
@@ -151,7 +152,7 @@ public record LinkResource(Optional<Long> rate, Optional<OfficeHours> office) {
         return days;
     }
 
-    private static DayOfWeek day(String word, String text) {
+    private static DayOfWeek parseDay(String word, String text) {
         String start = Letters.lower(ParserSupport.trim(word));
         return Stream.of(DayOfWeek.values())
                 .filter(day -> start.length() >= 3 && Letters.lower(day.name()).startsWith(start))
@@ -161,7 +162,7 @@ public record LinkResource(Optional<Long> rate, Optional<OfficeHours> office) {
                                 "days", text, 0, "days of the week, as in mon-fri or mon,wed,sat"));
     }
 
-    private static String text(Set<DayOfWeek> days) {
+    private static String formatDays(Set<DayOfWeek> days) {
         List<String> ranges = new ArrayList<>();
         for (int first = 1; first <= 7; first++) {
             if (days.contains(DayOfWeek.of(first))) {
@@ -169,14 +170,16 @@ public record LinkResource(Optional<Long> rate, Optional<OfficeHours> office) {
                 while (last < 7 && days.contains(DayOfWeek.of(last + 1))) {
                     last++;
                 }
-                ranges.add(word(first) + (last == first ? "" : "-" + word(last)));
+                ranges.add(
+                        dayAbbreviation(first)
+                                + (last == first ? "" : "-" + dayAbbreviation(last)));
                 first = last;
             }
         }
         return String.join(",", ranges);
     }
 
-    private static String word(int day) {
+    private static String dayAbbreviation(int day) {
         return Letters.lower(DayOfWeek.of(day).name().substring(0, 3));
     }
 
@@ -186,9 +189,9 @@ public record LinkResource(Optional<Long> rate, Optional<OfficeHours> office) {
         office.ifPresent(hours -> {
             info.put("officeRate", ByteSize.of(hours.rate()));
             info.put("officeHours", hours.hours().toString());
-            info.put("officeDays", text(hours.days()));
+            info.put("officeDays", formatDays(hours.days()));
             info.put("zone", hours.zone().equals(ZoneOffset.UTC) ? "UTC" : hours.zone().getId());
         });
-        return ResourceInfo.resource(id, Resource.Type.LINK, NAME, info);
+        return ResourceInfo.newResource(id, Resource.Type.LINK, NAME, info);
     }
 }

@@ -10,7 +10,7 @@ public final class MailAddressParser {
     private static final Pattern COMMENT = Pattern.compile("\\([^()@]{0,200}\\)");
 
     /** Outlook writes "Doe, Jane" without quotes, so a name may have commas. It has no @, so that no address is lost. */
-    private static final Pattern NAMED =
+    private static final Pattern ADDRESS_WITH_NAME =
             Pattern.compile("(?:^|(?<=[,;>\\s]))[^<>@;\\n]{0,200}<([^<>]{1,320})>");
 
     private MailAddressParser() {}
@@ -18,7 +18,11 @@ public final class MailAddressParser {
     /** The addresses without display names; commas, semicolons, spaces and line breaks separate them. */
     public static List<String> split(String text) {
         String unquoted = COMMENT.matcher(QUOTED_NAME.matcher(text).replaceAll("")).replaceAll(" ");
-        return Stream.of(NAMED.matcher(unquoted).replaceAll(" $1 ").split("[,;\\s\\p{Z}]+", -1))
+        return Stream.of(
+                        ADDRESS_WITH_NAME
+                                .matcher(unquoted)
+                                .replaceAll(" $1 ")
+                                .split("[,;\\s\\p{Z}]+", -1))
                 .filter(address -> !address.isEmpty())
                 .map(address -> address.replaceFirst("^mailto:", ""))
                 .distinct()

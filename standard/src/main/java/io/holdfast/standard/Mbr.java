@@ -218,15 +218,15 @@ public record Mbr(
         Map<Site, List<NodeAddress>> next = new EnumMap<>(sites);
         next.put(site, nodes);
         next.values().removeIf(List::isEmpty);
-        return revised(next, Optional.empty());
+        return nextRevision(next, Optional.empty());
     }
 
     /** The next revision, in which a site is being removed. */
     public Mbr withLeaving(Site site) {
-        return revised(sites, Optional.of(site));
+        return nextRevision(sites, Optional.of(site));
     }
 
-    private Mbr revised(Map<Site, List<NodeAddress>> next, Optional<Site> leaves) {
+    private Mbr nextRevision(Map<Site, List<NodeAddress>> next, Optional<Site> leavingSite) {
         String layout =
                 (next.containsKey(Site.WITNESS) ? "p3" : "p2")
                         + (nodes(Site.LOCAL).size() == 1 ? "-small" : "");
@@ -242,6 +242,6 @@ public record Mbr(
                 lineage,
                 chunking,
                 revision + 1,
-                leaves);
+                leavingSite);
     }
 }

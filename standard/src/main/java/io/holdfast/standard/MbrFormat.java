@@ -36,14 +36,15 @@ public final class MbrFormat {
     /** The version that is written, and the only one that is read. */
     public static final int VERSION = 1;
 
-    private static final String WHAT = "MBR";
+    private static final String ERROR_SUBJECT = "MBR";
     private static final String VERSION_KEY = "holdfastMbr";
-    private static final String CHECKSUM = "sha256 ";
-    private static final String SIGNATURE = "signature ";
-    private static final String SEALED_KEYS = "keys ";
+    private static final String CHECKSUM_PREFIX = "sha256 ";
+    private static final String SIGNATURE_PREFIX = "signature ";
+    private static final String KEYS_LINE_PREFIX = "keys ";
     private static final int MAX_CHARS = 1 << 20;
-    private static final byte[] PREFIX = "holdfast-mbr-1\n".getBytes(StandardCharsets.UTF_8);
-    private static final Set<String> KEYS =
+    private static final byte[] SIGNING_CONTEXT =
+            "holdfast-mbr-1\n".getBytes(StandardCharsets.UTF_8);
+    private static final Set<String> TOP_LEVEL_KEYS =
             Set.of(
                     VERSION_KEY,
                     "cluster",
@@ -73,19 +74,19 @@ public final class MbrFormat {
      */
     public static String print(Mbr mbr, PrivateKey key) {
         String body = toJson(mbr).print();
-        String algorithm = algorithm(key.getAlgorithm());
+        String algorithm = signatureAlgorithm(key.getAlgorithm());
         try {
             Signature signer = Signature.getInstance(algorithm);
             signer.initSign(key);
-            signer.update(PREFIX);
+            signer.update(SIGNING_CONTEXT);
             signer.update(body.getBytes(StandardCharsets.UTF_8));
             String signature = Base64.getEncoder().encodeToString(signer.sign());
             return body
                     + "\n"
-                    + CHECKSUM
+                    + CHECKSUM_PREFIX
                     + sha256(body)
                     + "\n"
-                    + SIGNATURE
+                    + SIGNATURE_PREFIX
                     + algorithm
                     + " "
                     + signature
@@ -101,9 +102,9 @@ public final class MbrFormat {
      * @throws FormatException with the position, or with every problem of the fields
      */
     public static Mbr parse(String text, PublicKey key) {
-        Lines lines = lines(text);
+        Lines lines = parseLines(text);
         verify(text, lines, key);
-        return fields(text, lines.body());
+        return parseBody(text, lines.body());
     }
 
     /**
@@ -113,69 +114,70 @@ public final class MbrFormat {
      * @throws FormatException as {@link #parse}
      */
     public static Mbr parseUnverified(String text) {
-        return fields(text, lines(text).body());
+        return parseBody(text, parseLines(text).body());
     }
 
     /** Returns the optional last line of the file, which holds the encrypted recovery keys. */
     public static String keysLine(Json keys) {
-        return SEALED_KEYS + sha256(keys.print()) + " " + keys.print() + "\n";
+        return KEYS_LINE_PREFIX + sha256(keys.print()) + " " + keys.print() + "\n";
     }
 
     /** The keys in a file; empty when it has none. @throws FormatException when their line is damaged */
     public static Optional<Json> keys(String text) {
-        int from = text.indexOf("\n" + SEALED_KEYS) + 1;
+        int from = text.indexOf("\n" + KEYS_LINE_PREFIX) + 1;
         if (from == 0) {
             return Optional.empty();
         }
         Json keys =
                 Json.parse(
-                        text.substring(text.indexOf(' ', from + SEALED_KEYS.length()) + 1),
+                        text.substring(text.indexOf(' ', from + KEYS_LINE_PREFIX.length()) + 1),
                         MAX_CHARS);
         if (!text.substring(from).equals(keysLine(keys))) {
-            throw new FormatException(WHAT, text, from, "keys that fit their sha256");
+            throw new FormatException(ERROR_SUBJECT, text, from, "keys that fit their sha256");
         }
         return Optional.of(keys);
     }
 
     private record Lines(String body, String algorithm, String signature, int signatureAt) {}
 
-    private static Lines lines(String text) {
+    private static Lines parseLines(String text) {
         if (text.length() > MAX_CHARS) {
-            throw new FormatException(WHAT, text, MAX_CHARS, "at most 1 Mi characters");
+            throw new FormatException(ERROR_SUBJECT, text, MAX_CHARS, "at most 1 Mi characters");
         }
         int bodyTo = text.indexOf('\n');
         int sumTo = bodyTo < 0 ? -1 : text.indexOf('\n', bodyTo + 1);
         int end = sumTo < 0 ? -1 : text.indexOf('\n', sumTo + 1);
         if (end < 0
                 || end != text.length() - 1
-                        && !(text.startsWith(SEALED_KEYS, end + 1) && keys(text).isPresent())) {
-            refuseOtherVersion(text, bodyTo < 0 ? text : text.substring(0, bodyTo));
+                        && !(text.startsWith(KEYS_LINE_PREFIX, end + 1)
+                                && keys(text).isPresent())) {
+            requireSupportedVersion(text, bodyTo < 0 ? text : text.substring(0, bodyTo));
             throw new FormatException(
-                    WHAT,
+                    ERROR_SUBJECT,
                     text,
                     end < 0 ? text.length() : end + 1,
                     "three lines: JSON, sha256, signature");
         }
         String body = text.substring(0, bodyTo);
-        refuseOtherVersion(text, body);
-        if (!text.substring(bodyTo + 1, sumTo).equals(CHECKSUM + sha256(body))) {
+        requireSupportedVersion(text, body);
+        if (!text.substring(bodyTo + 1, sumTo).equals(CHECKSUM_PREFIX + sha256(body))) {
             throw new FormatException(
-                    WHAT, text, bodyTo + 1, "a sha256 line that fits the line above");
+                    ERROR_SUBJECT, text, bodyTo + 1, "a sha256 line that fits the line above");
         }
         String last = text.substring(sumTo + 1, end);
-        int space = last.indexOf(' ', SIGNATURE.length());
-        if (!last.startsWith(SIGNATURE) || space < 0) {
-            throw new FormatException(WHAT, text, sumTo + 1, "signature ALGORITHM BASE64");
+        int space = last.indexOf(' ', SIGNATURE_PREFIX.length());
+        if (!last.startsWith(SIGNATURE_PREFIX) || space < 0) {
+            throw new FormatException(ERROR_SUBJECT, text, sumTo + 1, "signature ALGORITHM BASE64");
         }
         return new Lines(
                 body,
-                last.substring(SIGNATURE.length(), space),
+                last.substring(SIGNATURE_PREFIX.length(), space),
                 last.substring(space + 1),
                 sumTo + 1);
     }
 
     /** Reports an unsupported version as such, rather than as corruption, if the JSON is readable. */
-    private static void refuseOtherVersion(String text, String body) {
+    private static void requireSupportedVersion(String text, String body) {
         Optional<JsonView> version;
         try {
             version = Json.parse(body, MAX_CHARS).optional(VERSION_KEY);
@@ -184,7 +186,7 @@ public final class MbrFormat {
         }
         if (version.isPresent() && !version.get().value().equals(Json.of(VERSION))) {
             throw new FormatException(
-                    WHAT,
+                    ERROR_SUBJECT,
                     text,
                     Math.max(0, body.indexOf(VERSION_KEY)),
                     "version "
@@ -196,17 +198,17 @@ public final class MbrFormat {
     }
 
     private static void verify(String text, Lines lines, PublicKey key) {
-        String algorithm = algorithm(key.getAlgorithm());
+        String algorithm = signatureAlgorithm(key.getAlgorithm());
         if (!algorithm.equals(lines.algorithm())) {
             throw new FormatException(
-                    WHAT, text, lines.signatureAt(), "a signature by " + algorithm);
+                    ERROR_SUBJECT, text, lines.signatureAt(), "a signature by " + algorithm);
         }
         boolean good;
         try {
             byte[] signature = Base64.getDecoder().decode(lines.signature());
             Signature verifier = Signature.getInstance(algorithm);
             verifier.initVerify(key);
-            verifier.update(PREFIX);
+            verifier.update(SIGNING_CONTEXT);
             verifier.update(lines.body().getBytes(StandardCharsets.UTF_8));
             good =
                     verifier.verify(signature)
@@ -218,11 +220,11 @@ public final class MbrFormat {
         }
         if (!good) {
             throw new FormatException(
-                    WHAT, text, lines.signatureAt(), "a signature by this cluster's key");
+                    ERROR_SUBJECT, text, lines.signatureAt(), "a signature by this cluster's key");
         }
     }
 
-    private static String algorithm(String keyAlgorithm) {
+    private static String signatureAlgorithm(String keyAlgorithm) {
         return switch (keyAlgorithm) {
             case "Ed25519", "EdDSA" -> "Ed25519";
             case "EC", "ECDSA" -> "SHA256withECDSA";
@@ -249,10 +251,12 @@ public final class MbrFormat {
                 .forEach((site, nodes) ->
                         sites.put(
                                 site.word(),
-                                Json.array(nodes.stream().map(MbrFormat::node).toList())));
+                                Json.array(nodes.stream().map(MbrFormat::nodeToJson).toList())));
         Chunking chunking = mbr.chunking();
         Json.Builder fields = Json.object();
-        if (mbr.revision() > 1) { // Omitted at revision 1, so that older releases can read the file until the sites change.
+        if (mbr.revision()
+                > 1) { // Omitted at revision 1, so that older releases can read the file until the
+            // sites change.
             fields.put("revision", mbr.revision());
         }
         mbr.leaving().ifPresent(site -> fields.put("leaving", site.word()));
@@ -277,7 +281,7 @@ public final class MbrFormat {
                 .build();
     }
 
-    private static Json node(NodeAddress node) {
+    private static Json nodeToJson(NodeAddress node) {
         Json.Builder fields = Json.object();
         if (!node.formerHosts().isEmpty()) {
             fields.put("formerHosts", Json.strings(node.formerHosts()));
@@ -291,11 +295,11 @@ public final class MbrFormat {
                 .build();
     }
 
-    private static Mbr fields(String text, String body) {
+    private static Mbr parseBody(String text, String body) {
         Json json = Json.parse(body, MAX_CHARS);
         if (!json.print().equals(body)) {
             throw new FormatException(
-                    WHAT, text, 0, "canonical JSON: sorted keys and no white space");
+                    ERROR_SUBJECT, text, 0, "canonical JSON: sorted keys and no white space");
         }
         return fromJson(json);
     }
@@ -307,26 +311,27 @@ public final class MbrFormat {
      */
     public static Mbr fromJson(Json json) {
         JsonView view = json.view();
-        Problems problems = new Problems(WHAT, "(fields)");
-        problems.attempt(() -> require(view));
+        Problems problems = new Problems(ERROR_SUBJECT, "(fields)");
+        problems.attempt(() -> checkKeysAndVersion(view));
         var cluster = problems.attempt(() -> view.uuid("cluster"));
         var name = problems.attempt(() -> view.string("name"));
         var profile = problems.attempt(() -> view.string("profile"));
         var resourceDb = problems.attempt(() -> view.string("resourceDb"));
         var defaultCatalog = problems.attempt(() -> view.string("defaultCatalog"));
         var methodRepository = problems.attempt(() -> view.string("methodRepository"));
-        var epoch = problems.attempt(() -> at(view.get("epoch"), Epoch::parse));
+        var epoch = problems.attempt(() -> readWithPath(view.get("epoch"), Epoch::parse));
         var lineage = problems.attempt(() -> view.uuid("lineage"));
-        var chunking = problems.attempt(() -> chunking(view.get("chunking")));
+        var chunking = problems.attempt(() -> parseChunking(view.get("chunking")));
         var revision =
                 problems.attempt(
                         () -> view.optional("revision").map(JsonView::longValue).orElse(1L));
         var leaving =
-                problems.attempt(() -> view.optional("leaving").map(v -> at(v, Site::ofWord)));
+                problems.attempt(
+                        () -> view.optional("leaving").map(v -> readWithPath(v, Site::ofWord)));
         Map<Site, List<NodeAddress>> sites = new EnumMap<>(Site.class);
         problems.attempt(() -> view.get("sites").entries())
                 .orElse(Map.of())
-                .forEach((word, nodes) -> site(problems, sites, word, nodes));
+                .forEach((word, nodes) -> parseSite(problems, sites, word, nodes));
         problems.throwIfAny();
         return new Mbr(
                 cluster.orElseThrow(),
@@ -343,8 +348,8 @@ public final class MbrFormat {
                 leaving.orElseThrow());
     }
 
-    private static JsonView require(JsonView view) {
-        view.requireOnly(KEYS);
+    private static JsonView checkKeysAndVersion(JsonView view) {
+        view.requireOnly(TOP_LEVEL_KEYS);
         JsonView version = view.get(VERSION_KEY);
         if (version.longValue() != VERSION) {
             throw version.refuse("version " + VERSION);
@@ -352,17 +357,17 @@ public final class MbrFormat {
         return version;
     }
 
-    private static void site(
+    private static void parseSite(
             Problems problems, Map<Site, List<NodeAddress>> sites, String word, JsonView view) {
         Optional<Site> site = problems.attempt(() -> Site.ofWord(word));
         List<NodeAddress> nodes = new ArrayList<>();
         for (JsonView node : problems.attempt(view::list).orElse(List.of())) {
-            problems.attempt(() -> node(node)).ifPresent(nodes::add);
+            problems.attempt(() -> parseNode(node)).ifPresent(nodes::add);
         }
         site.ifPresent(s -> sites.put(s, nodes));
     }
 
-    private static NodeAddress node(JsonView view) {
+    private static NodeAddress parseNode(JsonView view) {
         view.requireOnly(NODE_KEYS);
         Set<String> roles = new TreeSet<>();
         view.list("roles").forEach(role -> roles.add(role.string()));
@@ -375,20 +380,21 @@ public final class MbrFormat {
                 view.optional("formerHosts").map(JsonView::list).orElse(List.of()).stream()
                         .map(JsonView::string)
                         .toList();
-        return at(view, all -> new NodeAddress(id, host, rest, raft, site, roles, former));
+        return readWithPath(
+                view, all -> new NodeAddress(id, host, rest, raft, site, roles, former));
     }
 
-    private static Chunking chunking(JsonView view) {
+    private static Chunking parseChunking(JsonView view) {
         view.requireOnly(CHUNKING_KEYS);
         int min = view.intValue("minBytes");
         int average = view.intValue("averageBytes");
         int max = view.intValue("maxBytes");
         int normalization = view.intValue("normalization");
-        return at(view, all -> new Chunking(min, average, max, normalization));
+        return readWithPath(view, all -> new Chunking(min, average, max, normalization));
     }
 
     /** Applies {@code reader} to the value, adding the key path to any error. */
-    private static <T> T at(JsonView view, Function<String, T> reader) {
+    private static <T> T readWithPath(JsonView view, Function<String, T> reader) {
         try {
             return reader.apply(view.value() instanceof Json.Str(String text) ? text : "");
         } catch (FormatException e) {

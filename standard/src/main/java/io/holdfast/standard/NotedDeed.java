@@ -26,13 +26,13 @@ public record NotedDeed(
     /** The maximum length of an audit log line, in characters. */
     public static final int MOST_CHARS = 16_000;
 
-    private static final Instant LATEST = Instant.parse("9999-01-01T00:00:00Z");
+    private static final Instant MAX_TIME = Instant.parse("9999-01-01T00:00:00Z");
 
     public NotedDeed {
-        node = Deed.cut(node, 100);
-        run = Deed.cut(run, 40);
-        from = Deed.cut(from, 50);
-        said = Deed.cut(said, 150);
+        node = Deed.sanitize(node, 100);
+        run = Deed.sanitize(run, 40);
+        from = Deed.sanitize(from, 50);
+        said = Deed.sanitize(said, 150);
         if (serial < 1 || serial > Long.MAX_VALUE / 2 || times < 1) {
             throw new FormatException("audit entry", serial + ", " + times, 0, "counts from 1 on");
         }
@@ -45,14 +45,14 @@ public record NotedDeed(
 
     /** Returns the event as one line of JSON. */
     public String line() {
-        return fields().build().print();
+        return toJsonBuilder().build().print();
     }
 
     public static NotedDeed parse(String line) {
         return of(Json.parse(line, MOST_CHARS));
     }
 
-    Json.Builder fields() {
+    Json.Builder toJsonBuilder() {
         return Json.object()
                 .put("node", node)
                 .put("run", run)
@@ -73,7 +73,7 @@ public record NotedDeed(
                 json.string("node"),
                 json.string("run"),
                 json.longValue("serial"),
-                instant(json.get("time")),
+                parseInstant(json.get("time")),
                 json.string("from"),
                 json.string("said"),
                 json.longValue("times"),
@@ -85,10 +85,10 @@ public record NotedDeed(
                         json.string("detail")));
     }
 
-    static Instant instant(JsonView value) {
+    static Instant parseInstant(JsonView value) {
         try {
             Instant time = Instant.parse(value.string());
-            if (time.isBefore(Instant.EPOCH) || time.isAfter(LATEST)) {
+            if (time.isBefore(Instant.EPOCH) || time.isAfter(MAX_TIME)) {
                 throw value.refuse("a time between 1970 and 9999");
             }
             return time;

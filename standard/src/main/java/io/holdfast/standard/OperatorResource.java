@@ -15,9 +15,9 @@ import java.util.UUID;
  */
 public record OperatorResource(String name, String until, String enrolledBy, Rights rights) {
     public OperatorResource {
-        ResourceInfo.require("operator name", name);
-        ResourceInfo.require("end of an operator's certificate", until);
-        ResourceInfo.require("who enrolled an operator", enrolledBy);
+        ResourceInfo.requireText("operator name", name);
+        ResourceInfo.requireText("end of an operator's certificate", until);
+        ResourceInfo.requireText("who enrolled an operator", enrolledBy);
     }
 
     public OperatorResource(String name, String until, String enrolledBy) {
@@ -28,8 +28,8 @@ public record OperatorResource(String name, String until, String enrolledBy, Rig
         ResourceInfo info = ResourceInfo.of(resource, Resource.Type.OPERATOR);
         return new OperatorResource(
                 resource.name(),
-                info.text("until"),
-                info.text("enrolledBy"),
+                info.required("until"),
+                info.required("enrolledBy"),
                 info.optional("rights")
                         .map(text -> info.parse("rights", text, Rights::parse))
                         .orElse(Rights.ADMINISTRATOR));
@@ -40,6 +40,6 @@ public record OperatorResource(String name, String until, String enrolledBy, Rig
         if (!rights.isAdministrator()) {
             info.put("rights", rights.toString());
         }
-        return ResourceInfo.resource(id, Resource.Type.OPERATOR, name, info);
+        return ResourceInfo.newResource(id, Resource.Type.OPERATOR, name, info);
     }
 }

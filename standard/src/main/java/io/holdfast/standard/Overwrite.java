@@ -22,7 +22,7 @@ public enum Overwrite {
     /** Replaces all existing files. */
     ALWAYS;
 
-    private static final String PARAM = "overwrite";
+    private static final String PARAM_NAME = "overwrite";
 
     /** Returns the lower-case name used in commands. */
     public String word() {
@@ -36,17 +36,18 @@ public enum Overwrite {
 
     /** Reads the mode from a restore's output identifier; {@link #REFUSE} if it has none. */
     public static Overwrite of(Identifier output) {
-        return output.params().contains(new Identifier.Param.Positional(PARAM))
+        return output.params().contains(new Identifier.Param.Positional(PARAM_NAME))
                 ? ALWAYS
-                : output.param(PARAM).map(Overwrite::ofWord).orElse(REFUSE);
+                : output.param(PARAM_NAME).map(Overwrite::ofWord).orElse(REFUSE);
     }
 
     /** Returns the identifier parameter that selects this mode; empty for {@link #REFUSE}. */
     public Optional<Identifier.Param> param() {
         return switch (this) {
             case REFUSE -> Optional.empty();
-            case ALWAYS -> Optional.of(new Identifier.Param.Positional(PARAM));
-            case NEVER, OLDER, CHANGED -> Optional.of(new Identifier.Param.KeyValue(PARAM, word()));
+            case ALWAYS -> Optional.of(new Identifier.Param.Positional(PARAM_NAME));
+            case NEVER, OLDER, CHANGED ->
+                    Optional.of(new Identifier.Param.KeyValue(PARAM_NAME, word()));
         };
     }
 

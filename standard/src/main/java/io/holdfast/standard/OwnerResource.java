@@ -27,15 +27,15 @@ public record OwnerResource(
     /** How many people one owner may have. */
     public static final int MOST_PEOPLE = 100;
 
-    private static final Pattern PERSON = Pattern.compile("[a-z0-9][a-z0-9._@-]{0,99}");
-    private static final Pattern FOLDER =
+    private static final Pattern USER_NAME_PATTERN = Pattern.compile("[a-z0-9][a-z0-9._@-]{0,99}");
+    private static final Pattern TEST_FOLDER_PATTERN =
             Pattern.compile("(/(?!\\.\\.?(/|$))[\\w.@+-]{1,100}){1,20}");
 
     public OwnerResource {
-        ResourceInfo.require("owner name", name);
+        ResourceInfo.requireText("owner name", name);
         people = people.stream().distinct().toList();
         for (String person : people) {
-            if (!PERSON.matcher(person).matches() || people.size() > MOST_PEOPLE) {
+            if (!USER_NAME_PATTERN.matcher(person).matches() || people.size() > MOST_PEOPLE) {
                 throw new FormatException(
                         "person of owner '" + name + "'",
                         person,
@@ -43,7 +43,7 @@ public record OwnerResource(
                         "the name of a user, and at most " + MOST_PEOPLE + " of them");
             }
         }
-        if (testFolder.filter(FOLDER.asMatchPredicate().negate()).isPresent()) {
+        if (testFolder.filter(TEST_FOLDER_PATTERN.asMatchPredicate().negate()).isPresent()) {
             throw new FormatException(
                     "test folder of owner '" + name + "'",
                     testFolder.orElseThrow(),
@@ -69,6 +69,6 @@ public record OwnerResource(
         }
         testFolder.ifPresent(folder -> info.put("testFolder", folder));
         testProgram.ifPresent(program -> info.put("testProgram", program));
-        return ResourceInfo.resource(id, Resource.Type.OWNER, name, info);
+        return ResourceInfo.newResource(id, Resource.Type.OWNER, name, info);
     }
 }

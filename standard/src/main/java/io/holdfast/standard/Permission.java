@@ -31,21 +31,21 @@ public enum Permission {
     /** All the rest: people, keys, nodes, sites, devices, alerts, settings. */
     ADMINISTER(false, "administer the cluster");
 
-    private final boolean aboutClients;
-    private final String deed;
+    private final boolean clientScoped;
+    private final String description;
 
-    Permission(boolean aboutClients, String deed) {
-        this.aboutClients = aboutClients;
-        this.deed = deed;
+    Permission(boolean clientScoped, String description) {
+        this.clientScoped = clientScoped;
+        this.description = description;
     }
 
     /** Whether the permission can be limited to some clients. Scoped roles grant only such permissions. */
     public boolean isAboutClients() {
-        return aboutClients;
+        return clientScoped;
     }
 
     /** Returns a verb phrase for messages, such as {@code change clients}. */
     public String deed() {
-        return deed;
+        return description;
     }
 }

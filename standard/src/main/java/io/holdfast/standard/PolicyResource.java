@@ -56,7 +56,7 @@ public record PolicyResource(
     /** The default {@link #maxShrink}, in percent. */
     public static final int USUAL_SHRINK = 50;
 
-    private static final String MAX_SHRINK = "maxShrink";
+    private static final String MAX_SHRINK_KEY = "maxShrink";
 
     public static final String RETENTION = "retention";
 
@@ -76,17 +76,17 @@ public record PolicyResource(
     /** The value of quota {@code none}, which exempts a client from its policy's quota. */
     public static final long NO_QUOTA = Long.MAX_VALUE;
 
-    private static final String NONE = "none";
+    private static final String NO_QUOTA_TEXT = "none";
 
     public static final String RPO = "rpo";
 
     public static final String RTO = "rto";
 
     /** More frequent backups would overload a client. */
-    private static final Duration LEAST_RPO = Duration.ofMinutes(5);
+    private static final Duration MIN_RPO = Duration.ofMinutes(5);
 
-    private static final Duration LEAST_RTO = Duration.ofMinutes(1);
-    private static final Duration MOST = Duration.ofDays(366);
+    private static final Duration MIN_RTO = Duration.ofMinutes(1);
+    private static final Duration MAX_RECOVERY_OBJECTIVE = Duration.ofDays(366);
 
     /** Ten years, so that a typo cannot lock up disk space for a century. */
     public static final Duration MAX_LOCK = Duration.ofDays(3660);
@@ -122,9 +122,9 @@ public record PolicyResource(
     }
 
     public PolicyResource {
-        ResourceInfo.require("policy name", name);
-        rpo.ifPresent(time -> requireTime(name, RPO, time, LEAST_RPO));
-        rto.ifPresent(time -> requireTime(name, RTO, time, LEAST_RTO));
+        ResourceInfo.requireText("policy name", name);
+        rpo.ifPresent(time -> requireInRange(name, RPO, time, MIN_RPO));
+        rto.ifPresent(time -> requireInRange(name, RTO, time, MIN_RTO));
         if (lockUntilExpiry) {
             requireKnownExpiry(name, retention, drMayExpireFirst);
             Duration kept = retention.keepFor().orElse(Duration.ZERO);
@@ -162,13 +162,13 @@ public record PolicyResource(
         }
     }
 
-    private static void requireTime(String name, String key, Duration time, Duration least) {
-        if (time.compareTo(least) < 0 || time.compareTo(MOST) > 0) {
+    private static void requireInRange(String name, String key, Duration time, Duration min) {
+        if (time.compareTo(min) < 0 || time.compareTo(MAX_RECOVERY_OBJECTIVE) > 0) {
             throw new FormatException(
                     "policy '" + name + "', info '" + key + "'",
                     TimeSpan.of(time),
                     0,
-                    TimeSpan.of(least) + " to " + TimeSpan.of(MOST));
+                    TimeSpan.of(min) + " to " + TimeSpan.of(MAX_RECOVERY_OBJECTIVE));
         }
     }
 
@@ -276,12 +276,14 @@ public record PolicyResource(
     /** Whether this policy is certain to lock every new backup at least as long as {@code other} does. */
     public boolean locksAllOf(PolicyResource other) {
         return other.lockUntilExpiry
-                ? lockUntilExpiry && timed(retention).keepsAllOf(timed(other.retention))
+                ? lockUntilExpiry
+                        && withoutLastClause(retention)
+                                .keepsAllOf(withoutLastClause(other.retention))
                 : lock.compareTo(other.lock) >= 0;
     }
 
     /** Drops the {@code last} clause, which has no known expiry and so locks nothing. */
-    private static Retention timed(Retention all) {
+    private static Retention withoutLastClause(Retention all) {
         return new Retention(
                 all.keepFor(), 0, all.daily(), all.weekly(), all.monthly(), all.yearly());
     }
@@ -308,21 +310,24 @@ public record PolicyResource(
                         .orElse(Duration.ZERO),
                 info.optional(RPO).map(text -> info.parse(RPO, text, TimeSpan::parse)),
                 info.optional(RTO).map(text -> info.parse(RTO, text, TimeSpan::parse)),
-                info.optional(MAX_SHRINK)
-                        .map(text -> info.parse(MAX_SHRINK, text, PolicyResource::percent))
+                info.optional(MAX_SHRINK_KEY)
+                        .map(text -> info.parse(MAX_SHRINK_KEY, text, PolicyResource::parsePercent))
                         .orElse(USUAL_SHRINK),
-                quota(info),
+                parseQuota(info),
                 untilExpiry);
     }
 
-    static Optional<Long> quota(ResourceInfo info) {
-        return info.optional(QUOTA).map(text -> info.parse(QUOTA, text, PolicyResource::quota));
+    static Optional<Long> parseQuota(ResourceInfo info) {
+        return info.optional(QUOTA)
+                .map(text -> info.parse(QUOTA, text, PolicyResource::parseQuota));
     }
 
     /** Rejects quotas below 1 MB: a forgotten unit would stop all backups. */
-    private static long quota(String text) {
+    private static long parseQuota(String text) {
         long bytes =
-                ParserSupport.trim(text).equalsIgnoreCase(NONE) ? NO_QUOTA : ByteSize.parse(text);
+                ParserSupport.trim(text).equalsIgnoreCase(NO_QUOTA_TEXT)
+                        ? NO_QUOTA
+                        : ByteSize.parse(text);
         if (bytes < 1_000_000) {
             throw new FormatException(
                     QUOTA, text, 0, "at least 1MB; a size with its unit, such as 500GB; or none");
@@ -330,11 +335,11 @@ public record PolicyResource(
         return bytes;
     }
 
-    static String quotaText(long bytes) {
-        return bytes == NO_QUOTA ? NONE : ByteSize.of(bytes);
+    static String formatQuota(long bytes) {
+        return bytes == NO_QUOTA ? NO_QUOTA_TEXT : ByteSize.of(bytes);
     }
 
-    private static int percent(String text) {
+    private static int parsePercent(String text) {
         String number = ParserSupport.trim(text).replaceFirst(" ?%$", "");
         if (!number.matches("100|[1-9][0-9]?")) {
             throw new FormatException("percentage", text, 0, "1 to 100");
@@ -352,13 +357,13 @@ public record PolicyResource(
         }
         rpo.ifPresent(time -> info.put(RPO, TimeSpan.of(time)));
         rto.ifPresent(time -> info.put(RTO, TimeSpan.of(time)));
-        quota.ifPresent(bytes -> info.put(QUOTA, quotaText(bytes)));
+        quota.ifPresent(bytes -> info.put(QUOTA, formatQuota(bytes)));
         if (maxShrink != USUAL_SHRINK) {
-            info.put(MAX_SHRINK, Integer.toString(maxShrink));
+            info.put(MAX_SHRINK_KEY, Integer.toString(maxShrink));
         }
         if (drMayExpireFirst) {
             info.put(DR_MAY_EXPIRE_FIRST, "true");
         }
-        return ResourceInfo.resource(id, Resource.Type.POLICY, name, info);
+        return ResourceInfo.newResource(id, Resource.Type.POLICY, name, info);
     }
 }

@@ -24,7 +24,7 @@ public record PoolMap(long version, List<Member> members, List<Integer> owners) 
     public static final Placer RENDEZVOUS =
             nodes ->
                     IntStream.range(0, PARTITIONS)
-                            .mapToObj(partition -> highest(nodes, Set.of(), partition))
+                            .mapToObj(partition -> highestScoringNode(nodes, Set.of(), partition))
                             .toList();
 
     /** Assigns partitions to nodes. */
@@ -114,7 +114,7 @@ public record PoolMap(long version, List<Member> members, List<Integer> owners) 
         int partition = partition(prefix);
         Member owner = members.get(owners.get(partition));
         return absent.contains(owner.node())
-                ? members.get(highest(nodes(), absent, partition))
+                ? members.get(highestScoringNode(nodes(), absent, partition))
                 : owner;
     }
 
@@ -125,18 +125,18 @@ public record PoolMap(long version, List<Member> members, List<Integer> owners) 
 
     /** How many partitions a node owns. */
     public int share(String node) {
-        int place = nodes().indexOf(node);
-        return (int) owners.stream().filter(owner -> owner == place).count();
+        int index = nodes().indexOf(node);
+        return (int) owners.stream().filter(owner -> owner == index).count();
     }
 
-    private static int highest(List<String> nodes, Set<String> absent, int partition) {
+    private static int highestScoringNode(List<String> nodes, Set<String> absent, int partition) {
         int best = -1;
-        long bestLot = 0;
+        long bestScore = 0;
         for (int i = 0; i < nodes.size(); i++) {
-            long lot = lot(nodes.get(i), partition);
-            if (!absent.contains(nodes.get(i)) && (best < 0 || lot > bestLot)) {
+            long score = rendezvousScore(nodes.get(i), partition);
+            if (!absent.contains(nodes.get(i)) && (best < 0 || score > bestScore)) {
                 best = i;
-                bestLot = lot;
+                bestScore = score;
             }
         }
         if (best < 0) {
@@ -146,7 +146,7 @@ public record PoolMap(long version, List<Member> members, List<Integer> owners) 
     }
 
     /** Hashes the partition and node name with the SplitMix64 finalizer. Must be identical in every release. */
-    private static long lot(String node, int partition) {
+    private static long rendezvousScore(String node, int partition) {
         long z = partition;
         for (int i = 0; i < node.length(); i++) {
             z += 0x9e3779b97f4a7c15L * node.charAt(i);

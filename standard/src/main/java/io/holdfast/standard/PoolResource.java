@@ -64,14 +64,14 @@ public record PoolResource(
     }
 
     /** Returns a copy that rebalances towards the given members, replacing any pending map. */
-    public PoolResource wish(List<Member> wished, PoolMap.Placer placer) {
-        if (Set.copyOf(wished).equals(Set.copyOf(goal().members()))) {
+    public PoolResource wish(List<Member> targetMembers, PoolMap.Placer placer) {
+        if (Set.copyOf(targetMembers).equals(Set.copyOf(goal().members()))) {
             return this;
         }
         return new PoolResource(
                 storage,
                 map,
-                Optional.of(PoolMap.of(goal().version() + 1, wished, placer)),
+                Optional.of(PoolMap.of(goal().version() + 1, targetMembers, placer)),
                 leaving);
     }
 
@@ -100,10 +100,10 @@ public record PoolResource(
     }
 
     public Resource toResource(UUID id) {
-        return ResourceInfo.resource(id, Resource.Type.POOL, storage.toString(), info());
+        return ResourceInfo.newResource(id, Resource.Type.POOL, storage.toString(), toFields());
     }
 
-    private Map<String, String> info() {
+    private Map<String, String> toFields() {
         Map<String, String> info = new TreeMap<>(Map.of("map", map.print()));
         next.ifPresent(to -> info.put("next", to.print()));
         if (!leaving.isEmpty()) {
@@ -117,7 +117,7 @@ public record PoolResource(
      * failover can reuse one.
      */
     public String print() {
-        return info().entrySet().stream()
+        return toFields().entrySet().stream()
                 .map(field -> field.getKey() + " " + field.getValue())
                 .collect(Collectors.joining("\n"));
     }

@@ -15,12 +15,12 @@ import java.util.function.Supplier;
  * }</pre>
  */
 public final class Problems {
-    private final String what;
+    private final String subject;
     private final String text;
-    private final List<FormatException> found = new ArrayList<>();
+    private final List<FormatException> errors = new ArrayList<>();
 
-    public Problems(String what, String text) {
-        this.what = what;
+    public Problems(String subject, String text) {
+        this.subject = subject;
         this.text = text;
     }
 
@@ -29,25 +29,25 @@ public final class Problems {
         try {
             return Optional.of(reader.get());
         } catch (FormatException problem) {
-            found.add(problem);
+            errors.add(problem);
             return Optional.empty();
         }
     }
 
     public void add(FormatException problem) {
-        found.add(problem);
+        errors.add(problem);
     }
 
     public List<FormatException> found() {
-        return List.copyOf(found);
+        return List.copyOf(errors);
     }
 
     public void throwIfAny() {
-        if (found.size() == 1) {
-            throw found.getFirst();
+        if (errors.size() == 1) {
+            throw errors.getFirst();
         }
-        if (!found.isEmpty()) {
-            throw new FormatException(what, text, found);
+        if (!errors.isEmpty()) {
+            throw new FormatException(subject, text, errors);
         }
     }
 }

@@ -16,8 +16,8 @@ public record RehearsalResource(String name, String verdict, String report, Stri
     public static final int MAX_CHARS = 1 << 19;
 
     public RehearsalResource {
-        ResourceInfo.require("rehearsal name", name);
-        ResourceInfo.require("rehearsal verdict", verdict);
+        ResourceInfo.requireText("rehearsal name", name);
+        ResourceInfo.requireText("rehearsal verdict", verdict);
         if (report.length() + text.length() > MAX_CHARS) {
             throw new FormatException(
                     "rehearsal report",
@@ -30,11 +30,14 @@ public record RehearsalResource(String name, String verdict, String report, Stri
     public static RehearsalResource of(Resource resource) {
         ResourceInfo info = ResourceInfo.of(resource, Resource.Type.REHEARSAL);
         return new RehearsalResource(
-                resource.name(), info.text("verdict"), info.text("report"), info.text("text"));
+                resource.name(),
+                info.required("verdict"),
+                info.required("report"),
+                info.required("text"));
     }
 
     public Resource toResource(UUID id) {
-        return ResourceInfo.resource(
+        return ResourceInfo.newResource(
                 id,
                 Resource.Type.REHEARSAL,
                 name,

@@ -10,7 +10,7 @@ import java.util.regex.Pattern;
  * numbers of their own.
  */
 public record Release(int major, int minor, int patch) implements Comparable<Release> {
-    private static final Pattern FORM =
+    private static final Pattern VERSION_PATTERN =
             Pattern.compile("([0-9]{1,6})\\.([0-9]{1,6})(?:\\.([0-9]{1,6}))?");
 
     /** This build's version. Must equal the POMs' {@code revision}; packages, images and charts derive theirs from it. */
@@ -20,7 +20,7 @@ public record Release(int major, int minor, int patch) implements Comparable<Rel
     public static final Release OLDEST_PEER = new Release(0, 2, 0);
 
     public static Optional<Release> parse(String text) {
-        Matcher parts = FORM.matcher(text);
+        Matcher parts = VERSION_PATTERN.matcher(text);
         if (!parts.matches()) {
             return Optional.empty();
         }

@@ -30,21 +30,23 @@ public record ReplicationResource(Endpoint local, Endpoint remote) {
     public static ReplicationResource of(Resource resource) {
         ResourceInfo info = ResourceInfo.of(resource, Resource.Type.REPLICATION);
         return new ReplicationResource(
-                endpoint(info, "localIp", "localPort"), endpoint(info, "remoteIp", "remotePort"));
+                parseEndpoint(info, "localIp", "localPort"),
+                parseEndpoint(info, "remoteIp", "remotePort"));
     }
 
-    private static Endpoint endpoint(ResourceInfo info, String hostKey, String portKey) {
-        String host = info.parse(hostKey, ReplicationResource::host);
+    private static Endpoint parseEndpoint(ResourceInfo info, String hostKey, String portKey) {
+        String host = info.parse(hostKey, ReplicationResource::canonicalHost);
         return info.optional(portKey)
-                .map(port -> info.parse(portKey, port, p -> Endpoint.parse(text(host) + ":" + p)))
+                .map(port ->
+                        info.parse(portKey, port, p -> Endpoint.parse(formatHost(host) + ":" + p)))
                 .orElseGet(() -> Endpoint.ofHost(host));
     }
 
-    private static String host(String text) {
+    private static String canonicalHost(String text) {
         return HostNames.canonical(text, "host", text, 0);
     }
 
-    private static String text(String host) {
+    private static String formatHost(String host) {
         return Endpoint.ofHost(host).toString();
     }
 
@@ -54,6 +56,6 @@ public record ReplicationResource(Endpoint local, Endpoint remote) {
         local.port().ifPresent(port -> info.put("localPort", Integer.toString(port)));
         info.put("remoteIp", remote.host());
         remote.port().ifPresent(port -> info.put("remotePort", Integer.toString(port)));
-        return ResourceInfo.resource(id, Resource.Type.REPLICATION, local.toString(), info);
+        return ResourceInfo.newResource(id, Resource.Type.REPLICATION, local.toString(), info);
     }
 }

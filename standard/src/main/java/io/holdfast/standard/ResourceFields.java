@@ -13,9 +13,9 @@ import java.util.stream.Stream;
  */
 public final class ResourceFields {
     /** A known field that ends with this matches every field with the same prefix. */
-    private static final String ANY = "*";
+    private static final String WILDCARD = "*";
 
-    private static final Map<Resource.Type, List<String>> KNOWN =
+    private static final Map<Resource.Type, List<String>> FIELDS_BY_TYPE =
             Map.ofEntries(
                     Map.entry(
                             Resource.Type.CLIENT,
@@ -66,19 +66,20 @@ public final class ResourceFields {
                             Resource.Type.REPLICATION,
                             List.of("localIp", "localPort", "remoteIp", "remotePort")),
                     Map.entry(
-                            Resource.Type.DOMAIN_KEY, List.of("domain", "keyEpoch", "slot." + ANY)),
+                            Resource.Type.DOMAIN_KEY,
+                            List.of("domain", "keyEpoch", "slot." + WILDCARD)),
                     Map.entry(Resource.Type.OWNER, List.of("person", "testFolder", "testProgram")));
 
     private ResourceFields() {}
 
     /** Throws a {@link FormatException} that lists the valid fields if the resource has an unknown one. */
     public static void requireKnown(Resource resource) {
-        Optional<List<String>> known = Optional.ofNullable(KNOWN.get(resource.type()));
+        Optional<List<String>> known = Optional.ofNullable(FIELDS_BY_TYPE.get(resource.type()));
         if (known.isEmpty()) {
             return; // not a user-editable type
         }
         for (String field : resource.info().keySet()) {
-            if (known.get().stream().noneMatch(k -> fits(k, field))) {
+            if (known.get().stream().noneMatch(k -> matches(k, field))) {
                 throw new FormatException(
                         resource.type().word() + " '" + resource.name() + "', info",
                         field,
@@ -100,7 +101,7 @@ public final class ResourceFields {
         Resource typed =
                 switch (resource.type()) {
                     case CLIENT -> ClientResource.of(resource).toResource(id);
-                    case ALERT -> AlertResource.checked(resource);
+                    case ALERT -> AlertResource.normalize(resource);
                     case CONTACT -> ContactResource.of(resource).toResource(id);
                     case LINK -> LinkResource.of(resource).toResource(id);
                     case GROUP -> GroupResource.of(resource).toResource(id);
@@ -130,9 +131,9 @@ public final class ResourceFields {
                 resource.optional());
     }
 
-    private static boolean fits(String known, String field) {
-        return known.endsWith(ANY)
-                ? field.startsWith(known.substring(0, known.length() - ANY.length()))
+    private static boolean matches(String known, String field) {
+        return known.endsWith(WILDCARD)
+                ? field.startsWith(known.substring(0, known.length() - WILDCARD.length()))
                 : field.equals(known);
     }
 }

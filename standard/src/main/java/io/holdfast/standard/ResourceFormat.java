@@ -52,13 +52,13 @@ public final class ResourceFormat {
                 view.optional("domain").map(JsonView::string).orElse(""),
                 view.optional("category").map(JsonView::string).orElse(""),
                 name.string(),
-                type(type),
+                parseType(type),
                 view.get("info").strings(),
                 view.optional("catalog").map(JsonView::string),
                 view.optional("optional").map(JsonView::strings).orElse(Map.of()));
     }
 
-    private static Resource.Type type(JsonView view) {
+    private static Resource.Type parseType(JsonView view) {
         return typeOf(view.string())
                 .orElseThrow(() ->
                         view.refuse(

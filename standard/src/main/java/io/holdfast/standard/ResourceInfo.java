@@ -26,9 +26,9 @@ final class ResourceInfo {
         return new ResourceInfo(resource);
     }
 
-    String text(String key) {
+    String required(String key) {
         return optional(key)
-                .orElseThrow(() -> refuse(key, "", 0, "info '" + key + "'; it is missing"));
+                .orElseThrow(() -> invalidField(key, "", 0, "info '" + key + "'; it is missing"));
     }
 
     Optional<String> optional(String key) {
@@ -36,18 +36,18 @@ final class ResourceInfo {
     }
 
     <T> T parse(String key, Function<String, T> parser) {
-        return parse(key, text(key), parser);
+        return parse(key, required(key), parser);
     }
 
     <T> T parse(String key, String value, Function<String, T> parser) {
         try {
             return parser.apply(value);
         } catch (FormatException e) {
-            throw refuse(key, value, e.position(), e.expected());
+            throw invalidField(key, value, e.position(), e.expected());
         }
     }
 
-    FormatException refuse(String key, String value, int position, String expected) {
+    FormatException invalidField(String key, String value, int position, String expected) {
         return new FormatException(
                 resource.type().word() + " '" + resource.name() + "', info '" + key + "'",
                 value,
@@ -56,15 +56,16 @@ final class ResourceInfo {
     }
 
     /** A resource without region, category and optional fields. */
-    static Resource resource(UUID id, Resource.Type type, String name, Map<String, String> info) {
+    static Resource newResource(
+            UUID id, Resource.Type type, String name, Map<String, String> info) {
         return new Resource(
                 id, "", "", name, type, new TreeMap<>(info), Optional.empty(), Map.of());
     }
 
     /** Refuses a value that is blank or longer than 1000 characters. */
-    static String require(String what, String value) {
+    static String requireText(String subject, String value) {
         if (value.isBlank() || value.length() > 1000) {
-            throw new FormatException(what, value, 0, "1 to 1000 characters, not blank");
+            throw new FormatException(subject, value, 0, "1 to 1000 characters, not blank");
         }
         return value;
     }

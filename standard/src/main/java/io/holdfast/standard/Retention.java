@@ -30,17 +30,17 @@ public record Retention(
     /** Longest {@code keepFor}: about 300 years, so that microseconds fit. */
     public static final Duration MAX_KEEP = Duration.ofDays(110_000);
 
-    private static final String FORM =
+    private static final String EXPECTED_FORMAT =
             "clauses such as 'P30D, last 3, daily 7, weekly 4, monthly 12, yearly 5', or 'forever'";
 
     public Retention {
         if (keepFor.isPresent()
                 && (!keepFor.get().isPositive() || keepFor.get().compareTo(MAX_KEEP) > 0)) {
-            throw refuse(keepFor.get().toString(), "a positive duration of at most " + MAX_KEEP);
+            throw invalid(keepFor.get().toString(), "a positive duration of at most " + MAX_KEEP);
         }
         for (int count : new int[] {last, daily, weekly, monthly, yearly}) {
             if (count < 0 || count > MAX_COUNT) {
-                throw refuse(Integer.toString(count), "a count of 0 to " + MAX_COUNT);
+                throw invalid(Integer.toString(count), "a count of 0 to " + MAX_COUNT);
             }
         }
     }
@@ -93,59 +93,59 @@ public record Retention(
             return FOREVER;
         }
         Optional<Duration> keepFor = Optional.empty();
-        int[] counts = new int[WORDS.size()];
+        int[] counts = new int[COUNT_KEYWORDS.size()];
         for (String part : SEPARATOR.split(ParserSupport.trim(text), -1)) {
             String clause = part.strip();
-            Matcher counted = COUNTED.matcher(Letters.lower(clause));
+            Matcher counted = COUNT_CLAUSE_PATTERN.matcher(Letters.lower(clause));
             if (!counted.matches()) {
                 if (keepFor.isPresent()) {
-                    throw refuse(
+                    throw invalid(
                             clause,
                             clause.isEmpty() ? "a clause after each comma" : "one duration only");
                 }
-                keepFor = Optional.of(duration(clause));
+                keepFor = Optional.of(parseDuration(clause));
                 continue;
             }
-            int word = WORDS.indexOf(counted.group(1));
+            int word = COUNT_KEYWORDS.indexOf(counted.group(1));
             if (word < 0) {
-                throw refuse(clause, FORM);
+                throw invalid(clause, EXPECTED_FORMAT);
             }
             if (counts[word] > 0) {
-                throw refuse(clause, "'" + WORDS.get(word) + "' only once");
+                throw invalid(clause, "'" + COUNT_KEYWORDS.get(word) + "' only once");
             }
-            counts[word] = count(clause, counted.group(2));
+            counts[word] = parseCount(clause, counted.group(2));
         }
         return new Retention(keepFor, counts[0], counts[1], counts[2], counts[3], counts[4]);
     }
 
-    private static final List<String> WORDS =
+    private static final List<String> COUNT_KEYWORDS =
             List.of("last", "daily", "weekly", "monthly", "yearly");
 
     private static final Pattern SEPARATOR =
-            Pattern.compile("(?i)[,;] ?| (?=(?:" + String.join("|", WORDS) + ")[ :=])");
-    private static final Pattern COUNTED = Pattern.compile("([a-z]{3,})[ :=]+(.*)");
+            Pattern.compile("(?i)[,;] ?| (?=(?:" + String.join("|", COUNT_KEYWORDS) + ")[ :=])");
+    private static final Pattern COUNT_CLAUSE_PATTERN = Pattern.compile("([a-z]{3,})[ :=]+(.*)");
 
-    private static Duration duration(String clause) {
+    private static Duration parseDuration(String clause) {
         Duration duration;
         try {
             duration = DurationParser.parseRetention(clause);
         } catch (FormatException e) {
-            throw refuse(clause, FORM + "; as the duration, " + e.expected());
+            throw invalid(clause, EXPECTED_FORMAT + "; as the duration, " + e.expected());
         }
         if (!duration.isPositive() || duration.compareTo(MAX_KEEP) > 0) {
-            throw refuse(clause, FORM);
+            throw invalid(clause, EXPECTED_FORMAT);
         }
         return duration;
     }
 
-    private static int count(String clause, String digits) {
+    private static int parseCount(String clause, String digits) {
         if (digits.matches("[1-9][0-9]{0,5}") && Integer.parseInt(digits) <= MAX_COUNT) {
             return Integer.parseInt(digits);
         }
-        throw refuse(clause, "a count of 1 to " + MAX_COUNT);
+        throw invalid(clause, "a count of 1 to " + MAX_COUNT);
     }
 
-    private static FormatException refuse(String text, String expected) {
+    private static FormatException invalid(String text, String expected) {
         return new FormatException("retention", text, 0, expected);
     }
 
@@ -163,7 +163,7 @@ public record Retention(
         int[] counts = {last, daily, weekly, monthly, yearly};
         for (int i = 0; i < counts.length; i++) {
             if (counts[i] > 0) {
-                clauses.add(WORDS.get(i) + " " + counts[i]);
+                clauses.add(COUNT_KEYWORDS.get(i) + " " + counts[i]);
             }
         }
         return String.join(", ", clauses);

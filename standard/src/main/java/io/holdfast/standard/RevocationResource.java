@@ -16,8 +16,8 @@ import java.util.UUID;
 public record RevocationResource(String name, String signed, String who, String reason) {
 
     public RevocationResource {
-        ResourceInfo.require("revocation name", name);
-        ResourceInfo.require("who revoked", who);
+        ResourceInfo.requireText("revocation name", name);
+        ResourceInfo.requireText("who revoked", who);
         if (signed.isBlank()
                 || signed.length() > RevocationLine.MAX_CHARS
                 || reason.length() > 1000) {
@@ -35,8 +35,8 @@ public record RevocationResource(String name, String signed, String who, String 
         ResourceInfo info = ResourceInfo.of(resource, Resource.Type.REVOCATION);
         return new RevocationResource(
                 resource.name(),
-                info.text("signed"),
-                info.text("who"),
+                info.required("signed"),
+                info.required("who"),
                 info.optional("reason").orElse(""));
     }
 
@@ -46,7 +46,7 @@ public record RevocationResource(String name, String signed, String who, String 
     }
 
     public Resource toResource(UUID id) {
-        return ResourceInfo.resource(
+        return ResourceInfo.newResource(
                 id,
                 Resource.Type.REVOCATION,
                 name,

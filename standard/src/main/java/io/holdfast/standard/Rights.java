@@ -20,7 +20,7 @@ public record Rights(List<Held> roles) {
     /** The maximum number of roles, limited so that they fit into a certificate. */
     public static final int MOST_ROLES = 16;
 
-    private static final int MOST_BYTES = 600;
+    private static final int MAX_TEXT_BYTES = 600;
     private static final String NO_ROLE = "none";
 
     /** All permissions. Also applies to an operator certificate that lists no rights. */
@@ -142,12 +142,12 @@ public record Rights(List<Held> roles) {
                     "ROLE, ROLE:domain=NAME or ROLE:group=NAME");
         }
 
-        private boolean gives(Permission permission) {
+        private boolean grants(Permission permission) {
             return role.permissions().contains(permission)
                     && (scope == Scope.EVERYTHING || permission.isAboutClients());
         }
 
-        private boolean reaches(String domain, String group) {
+        private boolean appliesTo(String domain, String group) {
             return switch (scope) {
                 case EVERYTHING -> true;
                 case DOMAIN -> name.equals(domain);
@@ -155,7 +155,7 @@ public record Rights(List<Held> roles) {
             };
         }
 
-        private boolean reachesAllOf(Held other) {
+        private boolean includesScopeOf(Held other) {
             return scope == Scope.EVERYTHING || (scope == other.scope && name.equals(other.name));
         }
 
@@ -186,8 +186,8 @@ public record Rights(List<Held> roles) {
                                         .thenComparing(Held::name))
                         .toList();
         if (roles.size() > MOST_ROLES
-                || print(roles).getBytes(StandardCharsets.UTF_8).length > MOST_BYTES) {
-            throw tooMany(print(roles));
+                || print(roles).getBytes(StandardCharsets.UTF_8).length > MAX_TEXT_BYTES) {
+            throw tooManyRoles(print(roles));
         }
         if (roles.stream().anyMatch(h -> h.role() == Role.DATA_OWNER)
                 && (roles.size() > 1 || roles.getFirst().scope() != Scope.EVERYTHING)) {
@@ -196,12 +196,12 @@ public record Rights(List<Held> roles) {
         }
     }
 
-    private static FormatException tooMany(String text) {
+    private static FormatException tooManyRoles(String text) {
         return new FormatException(
                 "list of roles",
                 text,
                 0,
-                "at most " + MOST_ROLES + " roles, of " + MOST_BYTES + " bytes together");
+                "at most " + MOST_ROLES + " roles, of " + MAX_TEXT_BYTES + " bytes together");
     }
 
     /** Returns rights that consist of one unscoped role. */
@@ -211,8 +211,8 @@ public record Rights(List<Held> roles) {
 
     /** Reads {@link #toString}. @throws FormatException also for an empty text */
     public static Rights parse(String text) {
-        if (text.length() > MOST_BYTES) {
-            throw tooMany(text);
+        if (text.length() > MAX_TEXT_BYTES) {
+            throw tooManyRoles(text);
         }
         return text.equals(NO_ROLE)
                 ? NONE
@@ -221,12 +221,12 @@ public record Rights(List<Held> roles) {
 
     /** Whether the permission is granted cluster-wide. */
     public boolean may(Permission permission) {
-        return roles.stream().anyMatch(h -> h.scope() == Scope.EVERYTHING && h.gives(permission));
+        return roles.stream().anyMatch(h -> h.scope() == Scope.EVERYTHING && h.grants(permission));
     }
 
     /** Whether the permission is granted for clients of this domain and group. */
     public boolean may(Permission permission, String domain, String group) {
-        return roles.stream().anyMatch(h -> h.reaches(domain, group) && h.gives(permission));
+        return roles.stream().anyMatch(h -> h.appliesTo(domain, group) && h.grants(permission));
     }
 
     public boolean may(Permission permission, Resource client) {
@@ -235,7 +235,7 @@ public record Rights(List<Held> roles) {
 
     /** Whether the permission is granted in any scope. */
     public boolean maySomewhere(Permission permission) {
-        return roles.stream().anyMatch(h -> h.gives(permission));
+        return roles.stream().anyMatch(h -> h.grants(permission));
     }
 
     /** Whether more than viewing and restoring is allowed. Only then does two-person approval apply. */
@@ -259,8 +259,9 @@ public record Rights(List<Held> roles) {
 
     private boolean covers(Held wanted) {
         return Arrays.stream(Permission.values())
-                .filter(wanted::gives)
-                .allMatch(p -> roles.stream().anyMatch(h -> h.gives(p) && h.reachesAllOf(wanted)));
+                .filter(wanted::grants)
+                .allMatch(p ->
+                        roles.stream().anyMatch(h -> h.grants(p) && h.includesScopeOf(wanted)));
     }
 
     /** Returns the roles for display, such as {@code viewer, restore operator of group web}. */

@@ -42,8 +42,8 @@ public record ScheduleResource(
     }
 
     public ScheduleResource {
-        ResourceInfo.require("schedule name", name);
-        if (level(level).equals(REHEARSAL)
+        ResourceInfo.requireText("schedule name", name);
+        if (requireLevel(level).equals(REHEARSAL)
                 && (window.isPresent() || !atOnce.equals(AtOnce.UNLIMITED))) {
             throw new FormatException(
                     "schedule '" + name + "'",
@@ -98,29 +98,29 @@ public record ScheduleResource(
                         "cron",
                         window.isPresent()
                                 ? info.optional("cron").orElse("@daily")
-                                : info.text("cron"),
+                                : info.required("cron"),
                         CronSchedule::parse),
                 info.parse("zone", info.optional("zone").orElse("UTC"), TimeZoneParser::parse),
                 info.parse(
                         "level",
                         info.optional("level").orElse("incremental"),
-                        ScheduleResource::level),
+                        ScheduleResource::requireLevel),
                 window,
                 new AtOnce(
-                        limit(info, "perGroup"),
-                        limit(info, "perStorage"),
-                        limit(info, "perNetwork")));
+                        parseLimit(info, "perGroup"),
+                        parseLimit(info, "perStorage"),
+                        parseLimit(info, "perNetwork")));
     }
 
-    private static int limit(ResourceInfo info, String key) {
+    private static int parseLimit(ResourceInfo info, String key) {
         Optional<String> text = info.optional(key);
         if (text.isPresent() && !text.get().matches("[1-9][0-9]{0,5}")) {
-            throw info.refuse(key, text.get(), 0, "a number of backups, from 1 on");
+            throw info.invalidField(key, text.get(), 0, "a number of backups, from 1 on");
         }
         return text.map(Integer::parseInt).orElse(AtOnce.ANY);
     }
 
-    private static String level(String text) {
+    private static String requireLevel(String text) {
         if (!List.of("full", "incremental", REHEARSAL).contains(text)) {
             throw new FormatException(
                     "schedule level", text, 0, "full, incremental or " + REHEARSAL);
@@ -141,11 +141,11 @@ public record ScheduleResource(
                         atOnce.perStorage(),
                         "perNetwork",
                         atOnce.perNetwork())
-                .forEach((key, most) -> {
-                    if (most != AtOnce.ANY) {
-                        info.put(key, Integer.toString(most));
+                .forEach((key, limit) -> {
+                    if (limit != AtOnce.ANY) {
+                        info.put(key, Integer.toString(limit));
                     }
                 });
-        return ResourceInfo.resource(id, Resource.Type.SCHEDULE, name, info);
+        return ResourceInfo.newResource(id, Resource.Type.SCHEDULE, name, info);
     }
 }

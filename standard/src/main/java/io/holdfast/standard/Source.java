@@ -46,19 +46,22 @@ public record Source(String method, String what, List<Param> params) {
     /** The key of the parameter that lists each source of a multi-source input. */
     public static final String PARAM = "source";
 
-    private static final String NAME = "[a-z][a-z0-9_.-]{0,63}";
-    private static final Pattern METHOD = Pattern.compile(NAME);
-    private static final Pattern NAMED = Pattern.compile("(" + NAME + ")://([^?]*)(?:\\?(.+))?");
-    private static final Pattern FOLDER = Pattern.compile("/(" + NAME + "):/([^/]+)");
-    private static final Pattern FOLDERS = Pattern.compile("/" + NAME + ":(/|$)");
+    private static final String METHOD_REGEX = "[a-z][a-z0-9_.-]{0,63}";
+    private static final Pattern METHOD = Pattern.compile(METHOD_REGEX);
+    private static final Pattern NAMED_SOURCE_PATTERN =
+            Pattern.compile("(" + METHOD_REGEX + ")://([^?]*)(?:\\?(.+))?");
+    private static final Pattern SOURCE_FOLDER_PATTERN =
+            Pattern.compile("/(" + METHOD_REGEX + "):/([^/]+)");
+    private static final Pattern METHOD_FOLDER_PATTERN =
+            Pattern.compile("/" + METHOD_REGEX + ":(/|$)");
     private static final String SETTINGS = "SETTINGS";
 
     /** Positional parameters of the files method, which must not be mistaken for a method name. */
-    private static final Set<String> OF_FILES =
+    private static final Set<String> FILE_FLAGS =
             Set.of("one-file-system", "overwrite", "dry-run", "numeric-owners", "unprivileged");
 
     /** The parameters that a node adds to the output of any restore. A trailing colon marks a key. */
-    private static final Set<String> HOW =
+    private static final Set<String> RESTORE_OPTIONS =
             Set.of(
                     "from:",
                     "include:",
@@ -75,7 +78,7 @@ public record Source(String method, String what, List<Param> params) {
             throw new FormatException(
                     "method", method, 0, "a name of lower-case letters, digits, '_', '.' and '-'");
         }
-        if (isOwnFiles(method, params)) {
+        if (isLocalFiles(method, params)) {
             throw new FormatException(
                     "source",
                     method + "://" + what,
@@ -84,12 +87,12 @@ public record Source(String method, String what, List<Param> params) {
         }
     }
 
-    private static boolean isOwnFiles(String method, List<Param> params) {
+    private static boolean isLocalFiles(String method, List<Param> params) {
         return (method.equals(FILES) || method.equals(SNAP))
-                && params.stream().noneMatch(Source::leadsElsewhere);
+                && params.stream().noneMatch(Source::namesOtherSystem);
     }
 
-    private static boolean leadsElsewhere(Param param) {
+    private static boolean namesOtherSystem(Param param) {
         return switch (param) {
             case KeyValue(String key, _) -> key.equals("device") || key.equals("IP");
             case Positional(String word) -> Endpoint.ofAddress(word).isPresent();
@@ -103,7 +106,7 @@ public record Source(String method, String what, List<Param> params) {
 
     /** Reads {@code METHOD://what} or {@code METHOD://what?param,param}. @throws FormatException when it is neither */
     public static Source parse(String text) {
-        Matcher parts = NAMED.matcher(text);
+        Matcher parts = NAMED_SOURCE_PATTERN.matcher(text);
         if (!parts.matches() || text.length() > Identifier.MAX_CHARS) {
             throw new FormatException(
                     "source", text, 0, "an absolute path, or METHOD://NAME as postgres://orders");
@@ -114,7 +117,7 @@ public record Source(String method, String what, List<Param> params) {
                 Identifier.decode(text, parts.start(2), parts.end(2)),
                 parts.group(3) == null
                         ? List.of()
-                        : Identifier.params(text, parts.start(3), parts.end(3)));
+                        : Identifier.parseParams(text, parts.start(3), parts.end(3)));
     }
 
     /**
@@ -129,8 +132,8 @@ public record Source(String method, String what, List<Param> params) {
         if (!params.isEmpty()
                 && params.getFirst() instanceof Positional(String first)
                 && !first.isBlank()
-                && !OF_FILES.contains(first)
-                && !leadsElsewhere(params.getFirst())) {
+                && !FILE_FLAGS.contains(first)
+                && !namesOtherSystem(params.getFirst())) {
             List<String> words = Arrays.asList(first.strip().split(" +", -1));
             method = first.equals(SETTINGS) ? "settings" : words.getFirst();
             params.removeFirst();
@@ -138,11 +141,11 @@ public record Source(String method, String what, List<Param> params) {
         }
         if (method.equals(FILES)) {
             params.replaceAll(p ->
-                    p instanceof Positional && leadsElsewhere(p)
+                    p instanceof Positional && namesOtherSystem(p)
                             ? new KeyValue("IP", p.value())
                             : p);
         }
-        return isOwnFiles(method, params)
+        return isLocalFiles(method, params)
                 ? Optional.empty()
                 : Optional.of(new Source(method, identifier.location(), params));
     }
@@ -195,7 +198,7 @@ public record Source(String method, String what, List<Param> params) {
                 output.method(),
                 output.params().stream()
                         .filter(p ->
-                                !HOW.contains(
+                                !RESTORE_OPTIONS.contains(
                                         p instanceof KeyValue(String key, _)
                                                 ? key + ":"
                                                 : p.value()))
@@ -216,7 +219,7 @@ public record Source(String method, String what, List<Param> params) {
     /** The identifier by which an agent reads it ({@code READ}) or writes it ({@code WRITE}). */
     public Identifier identifier(Endpoint agent, String direction) {
         List<Param> all = new ArrayList<>(params);
-        if (!method.equals(FILES) || !leadsElsewhere(params.getFirst())) {
+        if (!method.equals(FILES) || !namesOtherSystem(params.getFirst())) {
             all.addFirst(new Positional(word()));
         }
         return new Identifier(agent, direction, all, what);
@@ -227,10 +230,10 @@ public record Source(String method, String what, List<Param> params) {
      *
      * @param fileParams the parameters for a path; ignored for a named source
      */
-    public static Identifier input(Endpoint agent, String source, List<Param> ofFiles) {
+    public static Identifier input(Endpoint agent, String source, List<Param> fileParams) {
         return isNamed(source)
                 ? parse(source).identifier(agent, "READ")
-                : new Identifier(agent, "READ", ofFiles, source);
+                : new Identifier(agent, "READ", fileParams, source);
     }
 
     /** Returns a source's path within a backup. Paths are unchanged; named sources become {@code /METHOD:/NAME}. */
@@ -248,12 +251,12 @@ public record Source(String method, String what, List<Param> params) {
 
     /** Whether a path in a backup is under a {@code /METHOD:} folder rather than from the client's file system. */
     public static boolean isInFolder(String path) {
-        return FOLDERS.matcher(path).lookingAt();
+        return METHOD_FOLDER_PATTERN.matcher(path).lookingAt();
     }
 
     /** The inverse of {@link #path}: returns the named source stored at this path, if any. */
     public static Optional<String> at(String path) {
-        Matcher folder = FOLDER.matcher(path);
+        Matcher folder = SOURCE_FOLDER_PATTERN.matcher(path);
         return folder.matches()
                 ? Optional.of(
                         folder.group(1)

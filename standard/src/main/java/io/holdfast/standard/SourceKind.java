@@ -55,11 +55,11 @@ public enum SourceKind {
     /** Returns the methods that can restore this method's dumps, the default first. */
     public static List<String> targetsOf(String method) {
         return of(method)
-                .map(kind -> kind.targets().map(SourceKind::method).toList())
+                .map(kind -> kind.restoreTargets().map(SourceKind::method).toList())
                 .orElse(List.of(method));
     }
 
-    private Stream<SourceKind> targets() {
+    private Stream<SourceKind> restoreTargets() {
         return switch (this) {
             case PGWAL -> Stream.of(PGBASE);
             case MARIADB -> Stream.of(MARIADB, MYSQL);

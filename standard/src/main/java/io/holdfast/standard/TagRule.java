@@ -43,28 +43,28 @@ public record TagRule(String tag, boolean pattern, int reference) {
     }
 
     /** The first rule that fits a device's tag. */
-    public static Optional<TagRule> choose(List<TagRule> rules, String device) {
-        return rules.stream().filter(rule -> rule.fits(device)).findFirst();
+    public static Optional<TagRule> choose(List<TagRule> rules, String deviceTag) {
+        return rules.stream().filter(rule -> rule.fits(deviceTag)).findFirst();
     }
 
     /** Whether the rule matches a device's tag. Does not backtrack, so a crafted tag cannot make it slow. */
-    public boolean fits(String device) {
+    public boolean fits(String deviceTag) {
         if (!pattern || !tag.contains("*")) {
-            return tag.equals(device);
+            return tag.equals(deviceTag);
         }
         String[] parts = tag.split("\\*", -1);
-        if (!device.startsWith(parts[0])) {
+        if (!deviceTag.startsWith(parts[0])) {
             return false;
         }
         int at = parts[0].length();
         for (int i = 1; i < parts.length - 1; i++) {
-            at = device.indexOf(parts[i], at);
+            at = deviceTag.indexOf(parts[i], at);
             if (at < 0) {
                 return false;
             }
             at += parts[i].length();
         }
         String last = parts[parts.length - 1];
-        return device.length() - last.length() >= at && device.endsWith(last);
+        return deviceTag.length() - last.length() >= at && deviceTag.endsWith(last);
     }
 }

@@ -31,11 +31,11 @@ public final class TextFiles {
     /** The text without a byte order mark, and with LF for each CRLF and CR. */
     public static String decode(byte[] bytes) {
         String text =
-                wideCharset(bytes)
+                detectWideCharset(bytes)
                         .map(charset -> new String(bytes, charset))
-                        .or(() -> utf8(bytes))
+                        .or(() -> tryDecodeUtf8(bytes))
                         .orElseGet(() -> decodeByLine(bytes));
-        return withLf(text.startsWith(BOM) ? text.substring(1) : text);
+        return normalizeLineEnds(text.startsWith(BOM) ? text.substring(1) : text);
     }
 
     /** The first line without its line end; empty for an empty file. */
@@ -45,12 +45,12 @@ public final class TextFiles {
 
     /** A warning that names the first line whose encoding {@link #decode} has to guess, if any. */
     public static Optional<String> encodingWarning(String file, byte[] bytes) {
-        if (wideCharset(bytes).isPresent() || utf8(bytes).isPresent()) {
+        if (detectWideCharset(bytes).isPresent() || tryDecodeUtf8(bytes).isPresent()) {
             return Optional.empty();
         }
-        List<byte[]> lines = lines(bytes);
+        List<byte[]> lines = splitLines(bytes);
         return IntStream.range(0, lines.size())
-                .filter(i -> utf8(lines.get(i)).isEmpty())
+                .filter(i -> tryDecodeUtf8(lines.get(i)).isEmpty())
                 .mapToObj(i ->
                         file
                                 + ":"
@@ -62,24 +62,24 @@ public final class TextFiles {
 
     /** Decodes each line on its own, because a file that two editors have changed mixes encodings. */
     private static String decodeByLine(byte[] bytes) {
-        return lines(bytes).stream()
-                .map(line -> utf8(line).orElseGet(() -> new String(line, WINDOWS_1252)))
+        return splitLines(bytes).stream()
+                .map(line -> tryDecodeUtf8(line).orElseGet(() -> new String(line, WINDOWS_1252)))
                 .collect(Collectors.joining("\n"));
     }
 
-    private static List<byte[]> lines(byte[] bytes) {
+    private static List<byte[]> splitLines(byte[] bytes) {
         int start = startsWithBom(bytes, UTF_8) ? 3 : 0;
         String raw = new String(bytes, start, bytes.length - start, ISO_8859_1);
-        return Arrays.stream(withLf(raw).split("\n", -1))
+        return Arrays.stream(normalizeLineEnds(raw).split("\n", -1))
                 .map(line -> line.getBytes(ISO_8859_1))
                 .toList();
     }
 
-    private static String withLf(String text) {
+    private static String normalizeLineEnds(String text) {
         return text.replace("\r\n", "\n").replace('\r', '\n');
     }
 
-    private static Optional<String> utf8(byte[] bytes) {
+    private static Optional<String> tryDecodeUtf8(byte[] bytes) {
         try {
             return Optional.of(UTF_8.newDecoder().decode(ByteBuffer.wrap(bytes)).toString());
         } catch (CharacterCodingException _) {
@@ -87,7 +87,7 @@ public final class TextFiles {
         }
     }
 
-    private static Optional<Charset> wideCharset(byte[] bytes) {
+    private static Optional<Charset> detectWideCharset(byte[] bytes) {
         for (Charset charset : List.of(UTF_32LE, UTF_32BE, UTF_16LE, UTF_16BE)) {
             if (startsWithBom(bytes, charset)) {
                 return Optional.of(charset);

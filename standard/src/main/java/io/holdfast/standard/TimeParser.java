@@ -107,14 +107,14 @@ public final class TimeParser {
         }
         Matcher dateTime = DATE_TIME.matcher(typed);
         if (dateTime.matches()) {
-            return dateTime(dateTime, here);
+            return parseDateTime(dateTime, here);
         }
         try {
             return new Span(
                     here.minus(DurationParser.parse(typed.replaceFirst("(?i) ago$", ""))),
                     MICROSECOND);
         } catch (FormatException _) {
-            LocalDate day = date(typed, here.toLocalDate());
+            LocalDate day = parseDate(typed, here.toLocalDate());
             ZonedDateTime start = day.atStartOfDay(zone);
             ZonedDateTime end =
                     typed.equalsIgnoreCase("today")
@@ -128,10 +128,12 @@ public final class TimeParser {
     public static LocalTime timeOfDay(String text) {
         Matcher time = TIME_OF_DAY.matcher(ParserSupport.trim(text));
         if (time.matches()) {
-            int hour = number(time.group(1));
-            int minute = number(time.group(2));
-            int second = number(time.group(3));
-            int nanos = number((Objects.toString(time.group(4), "") + "000000000").substring(0, 9));
+            int hour = parseOrZero(time.group(1));
+            int minute = parseOrZero(time.group(2));
+            int second = parseOrZero(time.group(3));
+            int nanos =
+                    parseOrZero(
+                            (Objects.toString(time.group(4), "") + "000000000").substring(0, 9));
             String half = time.group(5);
             boolean validHour =
                     half == null
@@ -145,11 +147,11 @@ public final class TimeParser {
         throw new FormatException("time of day", text, 0, "a time of day such as 9:00 or 22:30");
     }
 
-    private static Span dateTime(Matcher parts, ZonedDateTime now) {
+    private static Span parseDateTime(Matcher parts, ZonedDateTime now) {
         String date = parts.group("date");
         String year = Objects.toString(parts.group("year"), "");
         LocalDateTime local =
-                date(Objects.toString(date, "today") + year, now.toLocalDate())
+                parseDate(Objects.toString(date, "today") + year, now.toLocalDate())
                         .plusDays(parts.group("time").startsWith("24") ? 1 : 0)
                         .atTime(timeOfDay(parts.group("time")));
         String zone = parts.group("zone");
@@ -172,7 +174,7 @@ public final class TimeParser {
                         : Duration.ofSeconds(1).dividedBy(Math.powExact(10L, decimals)));
     }
 
-    private static LocalDate date(String text, LocalDate today) {
+    private static LocalDate parseDate(String text, LocalDate today) {
         if (text.matches("(?i)today|yesterday")) {
             return text.equalsIgnoreCase("today") ? today : today.minusDays(1);
         }
@@ -201,7 +203,7 @@ public final class TimeParser {
         throw invalid(text);
     }
 
-    private static int number(@Nullable String digits) {
+    private static int parseOrZero(@Nullable String digits) {
         return digits == null ? 0 : Integer.parseInt(digits);
     }
 

@@ -5,7 +5,7 @@ import java.util.regex.Pattern;
 
 /** A duration in the form that the cluster stores and every release reads: {@code 90s}, {@code 5m}, {@code 3h}, {@code 2d}. */
 public final class TimeSpan {
-    private static final Pattern FORM = Pattern.compile("[0-9]{1,5}[smhd]");
+    private static final Pattern STORED_FORM_PATTERN = Pattern.compile("[0-9]{1,5}[smhd]");
 
     private TimeSpan() {}
 
@@ -21,7 +21,7 @@ public final class TimeSpan {
 
     /** Whether every release reads this text. */
     public static boolean isStoredForm(String text) {
-        return FORM.matcher(text).matches();
+        return STORED_FORM_PATTERN.matcher(text).matches();
     }
 
     /** The shortest text for whole seconds. */

@@ -24,11 +24,11 @@ public final class TimeZoneParser {
                     .filter(name::equalsIgnoreCase)
                     .findFirst()
                     .map(ZoneId::of)
-                    .orElseGet(() -> offset(text));
+                    .orElseGet(() -> parseOffset(text));
         }
     }
 
-    private static ZoneId offset(String text) {
+    private static ZoneId parseOffset(String text) {
         String compact = ParserSupport.trim(text).replace(" ", "").replace('−', '-');
         try {
             return ZoneId.of(
@@ -42,14 +42,14 @@ public final class TimeZoneParser {
      * The zone that follows a time, which may also be an abbreviation such as {@code CEST}. An abbreviation
      * with several meanings, such as {@code IST}, is accepted only if the reader's own zone uses it.
      */
-    static ZoneId parseAt(String text, LocalDateTime time, ZoneId own) {
+    static ZoneId parseAt(String text, LocalDateTime time, ZoneId userZone) {
         if (!text.matches("(?i)(?!utc|gmt)[a-z]{3,5}")) {
             return parse(text);
         }
-        List<ZoneOffset> offsets = offsetsCalled(text, time, Stream.of(own));
+        List<ZoneOffset> offsets = offsetsForAbbreviation(text, time, Stream.of(userZone));
         if (offsets.isEmpty()) {
             offsets =
-                    offsetsCalled(
+                    offsetsForAbbreviation(
                             text, time, ZoneId.getAvailableZoneIds().stream().map(ZoneId::of));
         }
         if (offsets.size() > 1) {
@@ -62,7 +62,7 @@ public final class TimeZoneParser {
         return offsets.isEmpty() ? parse(text) : offsets.getFirst();
     }
 
-    private static List<ZoneOffset> offsetsCalled(
+    private static List<ZoneOffset> offsetsForAbbreviation(
             String name, LocalDateTime time, Stream<ZoneId> zones) {
         DateTimeFormatter abbreviation = DateTimeFormatter.ofPattern("z", Locale.ENGLISH);
         return zones.map(time::atZone)

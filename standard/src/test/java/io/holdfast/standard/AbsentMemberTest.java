@@ -35,7 +35,7 @@ class AbsentMemberTest {
 
     private static DeviceResource device(String rebuildAfter) {
         return DeviceResource.of(
-                ResourceInfo.resource(
+                ResourceInfo.newResource(
                         ID,
                         Resource.Type.DEVICE,
                         "pool",

@@ -158,7 +158,7 @@ class FormatsTest {
                                 "nightly",
                                 Optional.of("main"))
                         .toResource(ID, "North Africa", Map.of("rack", "7")),
-                ResourceInfo.resource(ID, Resource.Type.ALERT, "ops", Map.of("via", "slack")),
+                ResourceInfo.newResource(ID, Resource.Type.ALERT, "ops", Map.of("via", "slack")),
                 new GroupResource("nightly", "night", "month", "dd1").toResource(ID),
                 new ContactResource("the porter", "+90 (262) 555-0119", Optional.of(Site.DR))
                         .toResource(ID),
@@ -301,7 +301,7 @@ class FormatsTest {
             assertThat(PolicyResource.of(stored).greenAt()).isEqualTo(level);
         }
         Resource old =
-                ResourceInfo.resource(
+                ResourceInfo.newResource(
                         ID,
                         Resource.Type.POLICY,
                         "p",
@@ -316,7 +316,7 @@ class FormatsTest {
         for (int i = 0; i < info.length; i += 2) {
             all.put(info[i], info[i + 1]);
         }
-        return ResourceInfo.resource(ID, Resource.Type.POLICY, "p", all);
+        return ResourceInfo.newResource(ID, Resource.Type.POLICY, "p", all);
     }
 
     @Test

@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Test;
 class ScheduleResourceTest {
     private static ScheduleResource read(Map<String, String> info) {
         return ScheduleResource.of(
-                ResourceInfo.resource(new UUID(1, 1), Resource.Type.SCHEDULE, "night", info));
+                ResourceInfo.newResource(new UUID(1, 1), Resource.Type.SCHEDULE, "night", info));
     }
 
     @Test

@@ -50,7 +50,7 @@ public final class ChaosCommand implements Callable<Integer> {
     /** A soak is checked in runs of this length, so that a history fits in memory and on a page. */
     private static final double SOAK_RUN_MINUTES = 10;
 
-    private static final double MOST_MINUTES = 60;
+    private static final double MAX_MINUTES = 60;
 
     @Option(
             names = "--list",
@@ -115,7 +115,8 @@ public final class ChaosCommand implements Callable<Integer> {
             names = "--out",
             paramLabel = "FOLDER",
             description = "Where each run leaves a folder. Default: target/chaos.")
-    private Path results = Path.of(System.getProperty("holdfast.sources", "."), "target", "chaos");
+    private Path resultsFolder =
+            Path.of(System.getProperty("holdfast.sources", "."), "target", "chaos");
 
     @Option(
             names = "--json",
@@ -132,18 +133,21 @@ public final class ChaosCommand implements Callable<Integer> {
             description = "Show this help.")
     boolean help;
 
-    private final CommandLine line = new CommandLine(this);
+    private final CommandLine commandLine = new CommandLine(this);
 
     private ChaosCommand() {
-        convert(Layout.class, name -> Names.parse(Layout.class, name));
-        convert(Backend.class, name -> Names.parse(Backend.class, name));
-        convert(PlantedBug.class, name -> Names.parse(PlantedBug.class, name));
-        convert(Suite.class, name -> Names.parse(Suite.class, name));
-        convert(Duration.class, ChaosCommand::duration);
-        line.setOverwrittenOptionsAllowed(false)
+        registerConverter(Layout.class, name -> Names.parse(Layout.class, name));
+        registerConverter(Backend.class, name -> Names.parse(Backend.class, name));
+        registerConverter(PlantedBug.class, name -> Names.parse(PlantedBug.class, name));
+        registerConverter(Suite.class, name -> Names.parse(Suite.class, name));
+        registerConverter(Duration.class, ChaosCommand::parseDuration);
+        commandLine
+                .setOverwrittenOptionsAllowed(false)
                 .setExitCodeExceptionMapper(_ -> exitCode(Verdict.UNKNOWN));
-        line.setParameterExceptionHandler((error, _) -> {
-            line.getErr().println("ops/chaos: " + error.getMessage() + "\nSee: ops/chaos --help");
+        commandLine.setParameterExceptionHandler((error, _) -> {
+            commandLine
+                    .getErr()
+                    .println("ops/chaos: " + error.getMessage() + "\nSee: ops/chaos --help");
             return CommandLine.ExitCode.USAGE;
         });
     }
@@ -153,11 +157,11 @@ public final class ChaosCommand implements Callable<Integer> {
     }
 
     static CommandLine commandLine() {
-        return new ChaosCommand().line;
+        return new ChaosCommand().commandLine;
     }
 
-    private <T> void convert(Class<T> type, Function<String, T> parser) {
-        line.registerConverter(
+    private <T> void registerConverter(Class<T> type, Function<String, T> parser) {
+        commandLine.registerConverter(
                 type,
                 text -> {
                     try {
@@ -168,7 +172,7 @@ public final class ChaosCommand implements Callable<Integer> {
                 });
     }
 
-    private static Duration duration(String text) {
+    private static Duration parseDuration(String text) {
         if (!text.matches("[1-9][0-9]{0,4}[mh]")) {
             throw new IllegalArgumentException("'" + text + "' is no time such as 90m or 8h");
         }
@@ -177,7 +181,7 @@ public final class ChaosCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException, InterruptedException {
-        PrintWriter out = line.getOut();
+        PrintWriter out = commandLine.getOut();
         if (list) {
             out.print(
                     json
@@ -186,7 +190,7 @@ public final class ChaosCommand implements Callable<Integer> {
             out.flush();
             return 0;
         }
-        Iterator<RunSpec> runs = runs();
+        Iterator<RunSpec> runs = planRuns();
         if (checkUsage) {
             return 0;
         }
@@ -194,22 +198,23 @@ public final class ChaosCommand implements Callable<Integer> {
         Verdict worst = Verdict.VALID;
         int passed = 0;
         int failed = 0;
-        try (RunSeries series = new RunSeries(results, line.getErr()::println)) {
+        try (RunSeries series = new RunSeries(resultsFolder, commandLine.getErr()::println)) {
             RunSpec spec = runs.next();
             while (spec != null) {
                 RunSpec next = runs.hasNext() ? runs.next() : null;
                 RunResult result =
-                        series.play(spec, Optional.ofNullable(next).map(RunSpec::cluster));
+                        series.execute(spec, Optional.ofNullable(next).map(RunSpec::cluster));
                 out.print(
                         json
-                                ? new ObjectMapper().writeValueAsString(result.json()) + "\n"
-                                : result.text());
+                                ? new ObjectMapper().writeValueAsString(result.toJson()) + "\n"
+                                : result.toText());
                 Verdict verdict = result.verdict();
                 if (suite == Suite.BUGS) {
-                    verdict = result.foundItsBug() ? Verdict.VALID : Verdict.INVALID;
-                    line.getErr()
+                    verdict = result.foundPlantedBug() ? Verdict.VALID : Verdict.INVALID;
+                    commandLine
+                            .getErr()
                             .println(
-                                    result.foundItsBug()
+                                    result.foundPlantedBug()
                                             ? "The planted bug was found."
                                             : "The planted bug was NOT found.");
                 }
@@ -223,7 +228,7 @@ public final class ChaosCommand implements Callable<Integer> {
                                 : next;
             }
         }
-        line.getErr().println("chaos: " + passed + " passed, " + failed + " failed");
+        commandLine.getErr().println("chaos: " + passed + " passed, " + failed + " failed");
         return exitCode(worst);
     }
 
@@ -235,7 +240,7 @@ public final class ChaosCommand implements Callable<Integer> {
         };
     }
 
-    private Iterator<RunSpec> runs() {
+    private Iterator<RunSpec> planRuns() {
         List<FaultChoice> choices =
                 switch (faults) {
                     case "none" -> List.of();
@@ -244,30 +249,33 @@ public final class ChaosCommand implements Callable<Integer> {
                                     .filter(fault -> layout == Layout.POOL || !fault.needsPool())
                                     .map(fault -> new FaultChoice(fault, Optional.empty()))
                                     .toList();
-                    default -> parse("--fault", faults, FaultChoice::parse);
+                    default -> parseList("--fault", faults, FaultChoice::parse);
                 };
         if (layout != Layout.POOL
                 && choices.stream().anyMatch(choice -> choice.fault().needsPool())) {
-            throw new ParameterException(line, "task-kill and task-partition need --layout pool");
+            throw new ParameterException(
+                    commandLine, "task-kill and task-partition need --layout pool");
         }
         if (suite != null) {
-            refuseWith("--suite", "--workload", "--minutes", "--plant", "--soak");
+            rejectCombination("--suite", "--workload", "--minutes", "--plant", "--soak");
             if (suite != Suite.MATRIX) {
-                refuseWith("--suite " + Names.of(suite), "--fault");
+                rejectCombination("--suite " + Names.of(suite), "--fault");
             } else if (choices.isEmpty()) {
-                throw new ParameterException(line, "--suite matrix needs at least one fault");
+                throw new ParameterException(
+                        commandLine, "--suite matrix needs at least one fault");
             }
             if (suite == Suite.LAYOUTS || suite == Suite.POOL || suite == Suite.BUGS) {
-                refuseWith("--suite " + Names.of(suite), "--layout");
+                rejectCombination("--suite " + Names.of(suite), "--layout");
             }
             return suite.runs(layout, backend, choices, seed == null ? 1 : seed).iterator();
         }
-        if (!(minutes > 0 && minutes <= MOST_MINUTES)) {
+        if (!(minutes > 0 && minutes <= MAX_MINUTES)) {
             throw new ParameterException(
-                    line, "--minutes must be above 0 and at most 60; for longer, use --soak");
+                    commandLine,
+                    "--minutes must be above 0 and at most 60; for longer, use --soak");
         }
         if (soak != null) {
-            refuseWith("--soak", "--minutes");
+            rejectCombination("--soak", "--minutes");
         }
         double length =
                 soak == null ? minutes : Math.min(SOAK_RUN_MINUTES, (double) soak.toMinutes());
@@ -276,7 +284,7 @@ public final class ChaosCommand implements Callable<Integer> {
                 workloads.equals("all")
                         ? EnumSet.allOf(Workload.class)
                         : Set.copyOf(
-                                parse(
+                                parseList(
                                         "--workload",
                                         workloads,
                                         name -> Names.parse(Workload.class, name)));
@@ -294,7 +302,7 @@ public final class ChaosCommand implements Callable<Integer> {
                 .iterator();
     }
 
-    private <T> List<T> parse(String option, String names, Function<String, T> parser) {
+    private <T> List<T> parseList(String option, String names, Function<String, T> parser) {
         try {
             return Arrays.stream(names.split(",", -1))
                     .map(String::strip)
@@ -303,17 +311,17 @@ public final class ChaosCommand implements Callable<Integer> {
                     .toList();
         } catch (IllegalArgumentException e) {
             throw new ParameterException(
-                    line, "Invalid value for option '" + option + "': " + e.getMessage(), e);
+                    commandLine, "Invalid value for option '" + option + "': " + e.getMessage(), e);
         }
     }
 
-    private void refuseWith(String option, String... others) {
+    private void rejectCombination(String option, String... others) {
         String given =
                 Arrays.stream(others)
-                        .filter(line.getParseResult()::hasMatchedOption)
+                        .filter(commandLine.getParseResult()::hasMatchedOption)
                         .collect(Collectors.joining(", "));
         if (!given.isEmpty()) {
-            throw new ParameterException(line, option + " cannot be combined with " + given);
+            throw new ParameterException(commandLine, option + " cannot be combined with " + given);
         }
     }
 }

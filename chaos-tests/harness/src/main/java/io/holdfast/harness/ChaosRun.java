@@ -27,12 +27,12 @@ import java.util.function.Consumer;
 /** One run on a started cluster: workloads under faults, then heal, wait, final reads, and the checkers. */
 final class ChaosRun {
     private final RunSpec spec;
-    private final RunContext run;
+    private final RunContext context;
     private final Consumer<String> progress;
     private final Map<Workload, Generator> generators = new EnumMap<>(Workload.class);
 
     /** Why the run did not go as planned. Any of these makes the verdict unknown at best. */
-    private final List<String> interruptions = new CopyOnWriteArrayList<>();
+    private final List<String> harnessErrors = new CopyOnWriteArrayList<>();
 
     private interface Phase {
         void run() throws OperationFailed, IOException, FaultUnavailable, InterruptedException;
@@ -41,102 +41,105 @@ final class ChaosRun {
     ChaosRun(RunSpec spec, ClusterUnderTest cluster, History history, Consumer<String> progress)
             throws IOException {
         this.spec = spec;
-        this.run = RunContext.of(cluster, history);
-        this.progress = line -> progress.accept("%5.0f s  %s".formatted(history.now() / 1e6, line));
+        this.context = RunContext.of(cluster, history);
+        this.progress =
+                line ->
+                        progress.accept(
+                                "%5.0f s  %s".formatted(history.elapsedMicros() / 1e6, line));
     }
 
     /** @param cleanUp whether to leave the cluster ready for another run */
-    List<CheckResult> play(boolean cleanUp) throws InterruptedException {
-        ClientThreads monitors = new ClientThreads(spec.seed(), interruptions::add);
-        ClientThreads clients = new ClientThreads(spec.seed(), interruptions::add);
-        for (String machine : run.machines().all()) {
+    List<CheckResult> execute(boolean cleanUp) throws InterruptedException {
+        ClientThreads monitors = new ClientThreads(spec.seed(), harnessErrors::add);
+        ClientThreads clients = new ClientThreads(spec.seed(), harnessErrors::add);
+        for (String machine : context.machines().all()) {
             monitors.start(
                     new Generator.Client(
                             "monitor-" + machine,
-                            NodeMonitor.INTERVAL,
-                            _ -> run.monitor().poll(machine)));
+                            NodeMonitor.POLL_INTERVAL,
+                            _ -> context.monitor().poll(machine)));
         }
-        attempt(() -> injectFaults(clients));
+        runPhase(() -> injectFaults(clients));
         clients.stop();
         progress.accept("final reads");
         finalReads();
-        if (cleanUp && interruptions.isEmpty()) {
-            attempt(run.resources()::deleteAll);
-            attempt(run.backups()::expireAll);
+        if (cleanUp && harnessErrors.isEmpty()) {
+            runPhase(context.resources()::deleteAll);
+            runPhase(context.backups()::expireAll);
         }
         monitors.stop();
         generators.values().forEach(Generator::close);
-        return check(run.history().operations());
+        return runCheckers(context.history().operations());
     }
 
     private void injectFaults(ClientThreads clients)
             throws OperationFailed, IOException, FaultUnavailable, InterruptedException {
-        run.operator().awaitRecovery(true);
+        context.operator().awaitRecovery(true);
         // An earlier run may have ended at DR.
-        if (!run.operator().status().activeSite().equals(Site.LOCAL.word())) {
-            var _ = run.operator().switchover(Site.LOCAL);
-            run.operator().awaitRecovery(true);
+        if (!context.operator().status().activeSite().equals(Site.LOCAL.word())) {
+            var _ = context.operator().switchover(Site.LOCAL);
+            context.operator().awaitRecovery(true);
         }
         List<Generator.Client> all = new ArrayList<>();
         for (Workload workload : spec.workloads()) {
-            Generator generator = workload.generator(run);
+            Generator generator = workload.generator(context);
             generators.put(workload, generator);
             all.addAll(generator.start());
         }
         all.forEach(clients::start);
         progress.accept(all.size() + " clients run");
-        new Nemesis(run, progress).play(spec.faults(), spec.seed(), spec.duration());
-        run.operator().awaitRecovery(false);
+        new Nemesis(context, progress).runSchedule(spec.faults(), spec.seed(), spec.duration());
+        context.operator().awaitRecovery(false);
     }
 
     /** Makes the final reads, even on a cluster that has not recovered, since they may show why. */
     private void finalReads() throws InterruptedException {
         // Before the wait for replication, which does not count as part of an outage.
         finalReads(Workload.RECOVERY);
-        if (interruptions.isEmpty()) {
-            attempt(() -> run.operator().awaitRecovery(true));
+        if (harnessErrors.isEmpty()) {
+            runPhase(() -> context.operator().awaitRecovery(true));
         }
         for (Workload workload : EnumSet.complementOf(EnumSet.of(Workload.RECOVERY))) {
             finalReads(workload);
         }
-        attempt(run.resources()::finalRead);
+        runPhase(context.resources()::finalRead);
     }
 
     private void finalReads(Workload workload) throws InterruptedException {
         Generator generator = generators.get(workload);
         if (generator != null) {
-            attempt(generator::finalReads);
+            runPhase(generator::finalReads);
         }
     }
 
-    private void attempt(Phase phase) throws InterruptedException {
+    private void runPhase(Phase phase) throws InterruptedException {
         try {
             phase.run();
         } catch (OperationFailed | FaultUnavailable e) {
-            interruptions.add(String.valueOf(e.getMessage()));
+            harnessErrors.add(String.valueOf(e.getMessage()));
         } catch (IOException | RuntimeException e) {
-            interruptions.add(e.toString());
+            harnessErrors.add(e.toString());
         }
     }
 
-    private List<CheckResult> check(List<Operation> history) {
+    private List<CheckResult> runCheckers(List<Operation> history) {
         List<CheckResult> results = new ArrayList<>();
         spec.workloads().forEach(workload -> results.add(workload.check(history)));
-        List<String> atTasks =
+        List<String> poolFaults =
                 spec.faults().stream()
                         .filter(choice -> choice.fault().needsPool())
                         .flatMap(choice -> choice.expanded().stream())
                         .map(Object::toString)
                         .toList();
-        if (!atTasks.isEmpty()) {
-            results.add(PoolTaskChecker.check(history, atTasks));
+        if (!poolFaults.isEmpty()) {
+            results.add(PoolTaskChecker.check(history, poolFaults));
         }
-        results.add(RunChecker.faults(history));
-        results.add(RunChecker.liveness(history));
-        if (!interruptions.isEmpty()) {
+        results.add(RunChecker.checkFaults(history));
+        results.add(RunChecker.checkLiveness(history));
+        if (!harnessErrors.isEmpty()) {
             results.add(
                     new CheckResult(
-                            "harness", Verdict.UNKNOWN, "the run was cut short", interruptions));
+                            "harness", Verdict.UNKNOWN, "the run was cut short", harnessErrors));
         }
         return results;
     }

@@ -13,14 +13,14 @@ import java.util.function.Consumer;
 /** Runs clients, each on its own thread and with its own random numbers, until they are stopped. */
 final class ClientThreads {
     private final long seed;
-    private final Consumer<String> crashes;
+    private final Consumer<String> onCrash;
     private final List<Thread> threads = new ArrayList<>();
     private final CountDownLatch stopped = new CountDownLatch(1);
 
     /** @param onCrash notified when a client ends because of a harness error */
-    ClientThreads(long seed, Consumer<String> crashes) {
+    ClientThreads(long seed, Consumer<String> onCrash) {
         this.seed = seed;
-        this.crashes = crashes;
+        this.onCrash = onCrash;
     }
 
     void start(Client client) {
@@ -29,16 +29,16 @@ final class ClientThreads {
                         .name(client.name())
                         .start(() -> {
                             try {
-                                repeat(
+                                runUntilStopped(
                                         client,
                                         new SplittableRandom(seed * 31 + client.name().hashCode()));
                             } catch (IOException | InterruptedException | RuntimeException e) {
-                                crashes.accept("Client " + client.name() + " crashed: " + e);
+                                onCrash.accept("Client " + client.name() + " crashed: " + e);
                             }
                         }));
     }
 
-    private void repeat(Client client, SplittableRandom random)
+    private void runUntilStopped(Client client, SplittableRandom random)
             throws IOException, InterruptedException {
         long pause = client.pause().toMillis();
         do {

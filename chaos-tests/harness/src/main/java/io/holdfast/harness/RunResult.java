@@ -10,16 +10,16 @@ import java.util.TreeMap;
 
 /** A run's verdicts, and the folder with its history, logs and page. */
 record RunResult(RunSpec spec, Path folder, List<CheckResult> checks) {
-    private static final int SHOWN_PROBLEMS = 3;
+    private static final int MAX_SHOWN_PROBLEMS = 3;
 
     Verdict verdict() {
         return Verdict.of(checks);
     }
 
     /** Whether the checker that should find the planted bug has found a violation. */
-    boolean foundItsBug() {
+    boolean foundPlantedBug() {
         return spec.bug()
-                .map(bug -> Names.of(Suite.finder(bug)))
+                .map(bug -> Names.of(Suite.detectingWorkload(bug)))
                 .filter(name ->
                         checks.stream()
                                 .anyMatch(check ->
@@ -28,25 +28,25 @@ record RunResult(RunSpec spec, Path folder, List<CheckResult> checks) {
                 .isPresent();
     }
 
-    String text() {
+    String toText() {
         StringBuilder text = new StringBuilder();
         for (CheckResult check : checks) {
             text.append(
                     "  %-8s %-9s %s%n"
                             .formatted(Names.of(check.verdict()), check.name(), check.summary()));
             check.problems().stream()
-                    .limit(SHOWN_PROBLEMS)
+                    .limit(MAX_SHOWN_PROBLEMS)
                     .forEach(problem -> text.append("           ! ").append(problem).append('\n'));
-            if (check.problems().size() > SHOWN_PROBLEMS) {
+            if (check.problems().size() > MAX_SHOWN_PROBLEMS) {
                 text.append(
                         "           ! and %d more, in result.json%n"
-                                .formatted(check.problems().size() - SHOWN_PROBLEMS));
+                                .formatted(check.problems().size() - MAX_SHOWN_PROBLEMS));
             }
         }
         return text + Names.of(verdict()) + ": " + folder.resolve("report.html") + "\n";
     }
 
-    Map<String, Object> json() {
+    Map<String, Object> toJson() {
         return new TreeMap<>(
                 Map.of(
                         "verdict", Names.of(verdict()),

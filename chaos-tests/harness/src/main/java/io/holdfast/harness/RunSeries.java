@@ -23,12 +23,12 @@ import org.jspecify.annotations.Nullable;
 
 /** Executes runs one after another and saves their results. A cluster is reused while its runs are valid. */
 final class RunSeries implements AutoCloseable {
-    private final Path results;
+    private final Path resultsFolder;
     private final Consumer<String> progress;
     private @Nullable ClusterUnderTest cluster;
 
-    RunSeries(Path results, Consumer<String> progress) {
-        this.results = results;
+    RunSeries(Path resultsFolder, Consumer<String> progress) {
+        this.resultsFolder = resultsFolder;
         this.progress = progress;
         Runtime.getRuntime().addShutdownHook(new Thread(this::closeAtExit));
     }
@@ -42,13 +42,14 @@ final class RunSeries implements AutoCloseable {
         }
     }
 
-    /** @param next the cluster that the following run needs, if there is one */
-    RunResult play(RunSpec spec, Optional<ClusterSpec> next)
+    /** @param nextCluster the cluster that the following run needs, if there is one */
+    RunResult execute(RunSpec spec, Optional<ClusterSpec> nextCluster)
             throws IOException, InterruptedException {
         String time =
                 DateTimeFormatter.ofPattern("yyyyMMdd-HHmmss")
                         .format(LocalDateTime.now(ZoneId.systemDefault()));
-        Path folder = Files.createDirectories(results.resolve(time + "-" + spec.name()));
+        Path folder =
+                Files.createDirectories(resultsFolder.resolve(time + "-" + spec.folderName()));
         Path repeat =
                 Files.writeString(
                         folder.resolve("repeat.sh"),
@@ -57,7 +58,7 @@ final class RunSeries implements AutoCloseable {
                                 + "\n");
         Files.setPosixFilePermissions(repeat, PosixFilePermissions.fromString("rwxr-xr-x"));
         progress.accept("== " + spec.command());
-        boolean reuse = next.equals(Optional.of(spec.cluster()));
+        boolean reuse = nextCluster.equals(Optional.of(spec.cluster()));
         List<CheckResult> checks;
         List<Operation> operations = List.of();
         List<String> machines = List.of();
@@ -68,7 +69,7 @@ final class RunSeries implements AutoCloseable {
             }
             machines = cluster.machines().all();
             try (History history = new History(folder.resolve("history.jsonl"))) {
-                checks = new ChaosRun(spec, cluster, history, progress).play(reuse);
+                checks = new ChaosRun(spec, cluster, history, progress).execute(reuse);
                 operations = history.operations();
             }
             cluster.copyLogs(folder.resolve("logs"));
@@ -87,7 +88,7 @@ final class RunSeries implements AutoCloseable {
                 ReportPage.render(spec.command(), checks, machines, operations));
         new ObjectMapper()
                 .writerWithDefaultPrettyPrinter()
-                .writeValue(folder.resolve("result.json").toFile(), result.json());
+                .writeValue(folder.resolve("result.json").toFile(), result.toJson());
         if (!reuse || result.verdict() != Verdict.VALID) {
             close();
         }

@@ -43,7 +43,7 @@ record RunSpec(
                 bug);
     }
 
-    String name() {
+    String folderName() {
         String what =
                 bug.map(Names::of)
                         .orElse(

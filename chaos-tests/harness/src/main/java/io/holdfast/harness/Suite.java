@@ -41,12 +41,12 @@ enum Suite {
             case CI ->
                     List.of(
                             backend == Backend.NAMESPACES
-                                    ? run(
+                                    ? mixedRun(
                                             layout,
                                             backend,
                                             "kill,pause,partition,one-way,delay,loss,full-disk,power-loss,bit-rot,wipe,site-loss,server-loss,forced-failover:partitioned,switchover",
                                             seed)
-                                    : run(
+                                    : mixedRun(
                                             layout,
                                             backend,
                                             "kill,partition,power-loss,site-loss",
@@ -54,7 +54,7 @@ enum Suite {
             case LAYOUTS ->
                     Stream.of(Layout.SIX_NODES, Layout.WITNESS, Layout.POOL)
                             .map(shape ->
-                                    run(
+                                    mixedRun(
                                             shape,
                                             backend,
                                             "kill,pause,partition,bridge,site-loss",
@@ -67,7 +67,7 @@ enum Suite {
                                     backend,
                                     Optional.empty(),
                                     Set.of(Workload.BACKUPS, Workload.GC),
-                                    faults("task-kill,task-partition"),
+                                    parseFaults("task-kill,task-partition"),
                                     seed,
                                     MIN_MINUTES));
             // The clock fault comes last, because it needs a cluster of its own.
@@ -91,19 +91,19 @@ enum Suite {
         };
     }
 
-    private static RunSpec run(Layout layout, Backend backend, String faults, long seed) {
+    private static RunSpec mixedRun(Layout layout, Backend backend, String faults, long seed) {
         return new RunSpec(
                 layout,
                 backend,
                 Optional.empty(),
                 EnumSet.allOf(Workload.class),
-                faults(faults),
+                parseFaults(faults),
                 seed,
                 MIN_MINUTES);
     }
 
     /** The workload whose checker must find a bug. */
-    static Workload finder(PlantedBug bug) {
+    static Workload detectingWorkload(PlantedBug bug) {
         return switch (bug) {
             case NO_FSYNC -> Workload.BACKUPS;
             case NO_EPOCH_CHECK -> Workload.FENCING;
@@ -127,13 +127,13 @@ enum Suite {
                 Layout.TWO_NODES,
                 backend,
                 Optional.of(bug),
-                Set.of(finder(bug), Workload.RECOVERY),
-                faults(fault),
+                Set.of(detectingWorkload(bug), Workload.RECOVERY),
+                parseFaults(fault),
                 seed,
                 0.4);
     }
 
-    private static List<FaultChoice> faults(String names) {
+    private static List<FaultChoice> parseFaults(String names) {
         return Arrays.stream(names.split(",")).map(FaultChoice::parse).toList();
     }
 }

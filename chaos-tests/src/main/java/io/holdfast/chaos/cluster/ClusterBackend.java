@@ -10,10 +10,10 @@ import java.util.Optional;
 
 /**
  * The machines of a test cluster, with fault injection. Faults come from outside the programs; each ends with its counterpart
- * ({@link #resume}, {@link #heal}, {@link #free}) or with {@link #close}, which leaves nothing behind. Thread-safe.
+ * ({@link #resume}, {@link #heal}, {@link #freeDisk}) or with {@link #close}, which leaves nothing behind. Thread-safe.
  *
  * <p>Every machine has a supervisor, as systemd would be with {@code Restart=always}: a program that
- * ends by itself is started again after a second, and {@link #endings} says so. One that was {@link
+ * ends by itself is started again after a second, and {@link #exits} says so. One that was {@link
  * #kill}ed stays down until it is started.
  */
 public interface ClusterBackend extends AutoCloseable {
@@ -33,7 +33,7 @@ public interface ClusterBackend extends AutoCloseable {
     }
 
     /** An unrequested exit of a program. */
-    record ProgramExit(int exit, Path log) {}
+    record ProgramExit(int exitCode, Path log) {}
 
     /** Adds a machine to the network, without starting its program. */
     void add(Machine machine) throws IOException;
@@ -42,7 +42,7 @@ public interface ClusterBackend extends AutoCloseable {
     void limitDisk(String machine, long bytes) throws IOException, FaultUnavailable;
 
     /** Enables {@link #shiftClock} for a machine. Call before the machine starts. */
-    void ownClock(String machine) throws IOException, FaultUnavailable;
+    void enableClockShift(String machine) throws IOException, FaultUnavailable;
 
     /** Starts programs. From now on they are supervised. */
     void start(Collection<String> machines) throws IOException;
@@ -84,34 +84,34 @@ public interface ClusterBackend extends AutoCloseable {
     long heal() throws IOException;
 
     /** Fills a size-limited disk until only {@code freeBytes} remain. */
-    void fill(String machine, long leave) throws IOException;
+    void fillDisk(String machine, long freeBytes) throws IOException;
 
     /** Frees the space that {@link #fillDisk} has taken. */
-    void free(String machine) throws IOException;
+    void freeDisk(String machine) throws IOException;
 
     /** Deletes everything on a machine's disk, as if it were a new one. */
-    void wipe(String machine) throws IOException;
+    void wipeDisk(String machine) throws IOException;
 
     /** Shifts a machine's wall clock by this offset. Monotonic time is unaffected. */
-    void clock(String machine, Duration ahead) throws IOException;
+    void shiftClock(String machine, Duration offset) throws IOException;
 
     /** Whether the program's process is running; it may not be ready yet. */
     boolean isAlive(String machine);
 
     /** Returns the program's unrequested exits, oldest first. */
-    List<ProgramExit> endings(String machine);
+    List<ProgramExit> exits(String machine);
 
     /** Starts a command on the operator's host, which reaches every machine despite any cut. */
-    Process atDesk(List<String> command) throws IOException;
+    Process startOnOperatorHost(List<String> command) throws IOException;
 
     /** Starts an unsupervised command in a machine's network. */
-    Process beside(String machine, List<String> command) throws IOException;
+    Process startOnMachine(String machine, List<String> command) throws IOException;
 
     /** The last lines of a program's newest log. */
-    List<String> tail(String machine, int lines);
+    List<String> logTail(String machine, int lines);
 
     /** The newest log of a program; empty before its first start. */
-    Optional<Path> log(String machine);
+    Optional<Path> logFile(String machine);
 
     /** Stops all programs and removes the machines. */
     @Override

@@ -14,18 +14,18 @@ import org.jspecify.annotations.Nullable;
 /** The data folder of a test machine, with fault injection. Thread-safe. */
 public final class FaultInjectingDisk implements AutoCloseable {
     private final Path folder;
-    private volatile @Nullable FillableDisk small;
+    private volatile @Nullable FillableDisk limitedDisk;
 
     public FaultInjectingDisk(Path folder) {
         this.folder = folder;
     }
 
     /** Moves the folder, with its content, to a file system of this size. */
-    public synchronized void limit(long bytes) throws IOException, FaultUnavailable {
+    public synchronized void limitSize(long bytes) throws IOException, FaultUnavailable {
         Path before = folder.resolveSibling(folder.getFileName() + ".before");
         Files.createDirectories(folder);
         Files.move(folder, before);
-        small = FillableDisk.mount(folder, bytes);
+        limitedDisk = FillableDisk.mount(folder, bytes);
         List<String> copy = List.of("cp", "-a", before + "/.", folder.toString());
         try {
             if (new ProcessBuilder(copy).inheritIO().start().waitFor() != 0) {
@@ -37,12 +37,12 @@ public final class FaultInjectingDisk implements AutoCloseable {
         }
     }
 
-    /** The file system that {@link #limit} has made. */
-    public FillableDisk limited() {
-        if (small == null) {
+    /** The file system that {@link #limitSize} has made. */
+    public FillableDisk limitedDisk() {
+        if (limitedDisk == null) {
             throw new IllegalStateException("the disk " + folder + " has no limit");
         }
-        return small;
+        return limitedDisk;
     }
 
     /** Deletes everything in the folder. */
@@ -70,8 +70,8 @@ public final class FaultInjectingDisk implements AutoCloseable {
 
     @Override
     public void close() throws IOException {
-        if (small != null) {
-            small.close();
+        if (limitedDisk != null) {
+            limitedDisk.close();
         }
     }
 }

@@ -18,20 +18,20 @@ import org.jspecify.annotations.Nullable;
 
 /** Simulates machines with network namespaces, a bridge and nftables. Requires root. */
 public final class NamespaceBackend implements ClusterBackend {
-    private static final long RESTART_MILLIS = 1000;
+    private static final long RESTART_DELAY_MILLIS = 1000;
 
     private final VirtualNetwork network;
     private final ClusterProcesses processes;
-    private final Path work;
+    private final Path workFolder;
     private final Map<String, Host> hosts = new ConcurrentHashMap<>();
-    private final List<Process> guests = new ArrayList<>();
+    private final List<Process> helperProcesses = new ArrayList<>();
     private boolean closed;
 
     /** A machine and its supervision state. */
     private static final class Host {
         final Machine machine;
-        final List<ProgramExit> endings = new ArrayList<>();
-        boolean wanted;
+        final List<ProgramExit> exits = new ArrayList<>();
+        boolean shouldRun;
         final FaultInjectingDisk disk;
         @Nullable ClockShift clock;
 
@@ -41,16 +41,16 @@ public final class NamespaceBackend implements ClusterBackend {
         }
     }
 
-    private NamespaceBackend(VirtualNetwork network, Path work, Runnable atInterrupt)
+    private NamespaceBackend(VirtualNetwork network, Path workFolder, Runnable onShutdown)
             throws IOException {
         this.network = network;
-        this.work = work;
+        this.workFolder = workFolder;
         this.processes =
                 new ClusterProcesses(
-                        work.resolve("logs"),
+                        workFolder.resolve("logs"),
                         () -> {
-                            takeAway(network, hosts);
-                            atInterrupt.run();
+                            tearDown(network, hosts);
+                            onShutdown.run();
                         });
     }
 
@@ -60,8 +60,8 @@ public final class NamespaceBackend implements ClusterBackend {
      * @param workFolder the folder for logs and other files
      * @throws FaultUnavailable if this host cannot create one
      */
-    public static NamespaceBackend create(Path work) throws IOException, FaultUnavailable {
-        return new NamespaceBackend(VirtualNetwork.create(), work, () -> {});
+    public static NamespaceBackend create(Path workFolder) throws IOException, FaultUnavailable {
+        return new NamespaceBackend(VirtualNetwork.create(), workFolder, () -> {});
     }
 
     /**
@@ -71,9 +71,9 @@ public final class NamespaceBackend implements ClusterBackend {
      * @param onShutdown called after cleanup if the JVM exits while the backend is open
      * @throws FaultUnavailable if this host cannot create one, or this process is not in a network namespace of its own
      */
-    public static NamespaceBackend createHere(Path work, Runnable atInterrupt)
+    public static NamespaceBackend createInOwnNamespace(Path workFolder, Runnable onShutdown)
             throws IOException, FaultUnavailable {
-        return new NamespaceBackend(VirtualNetwork.createHere(), work, atInterrupt);
+        return new NamespaceBackend(VirtualNetwork.createInOwnNamespace(), workFolder, onShutdown);
     }
 
     private Host host(String machine) {
@@ -93,12 +93,12 @@ public final class NamespaceBackend implements ClusterBackend {
     @Override
     public synchronized void limitDisk(String machine, long bytes)
             throws IOException, FaultUnavailable {
-        host(machine).disk.limit(bytes);
+        host(machine).disk.limitSize(bytes);
     }
 
     @Override
-    public synchronized void ownClock(String machine) throws IOException, FaultUnavailable {
-        host(machine).clock = ClockShift.at(work.resolve(machine + ".clock"));
+    public synchronized void enableClockShift(String machine) throws IOException, FaultUnavailable {
+        host(machine).clock = ClockShift.create(workFolder.resolve(machine + ".clock"));
     }
 
     @Override
@@ -115,10 +115,11 @@ public final class NamespaceBackend implements ClusterBackend {
     }
 
     private void start(Host host, List<String> program) throws IOException {
-        host.wanted = true;
-        List<String> command = host.clock == null ? program : host.clock.around(program);
+        host.shouldRun = true;
+        List<String> command = host.clock == null ? program : host.clock.wrap(program);
         String name = host.machine.name();
-        ClusterProcesses.Running running = processes.start(name, network.on(name, command), work);
+        ClusterProcesses.Running running =
+                processes.start(name, network.commandOn(name, command), workFolder);
         Thread.ofVirtual()
                 .name("supervisor of " + name)
                 .start(() -> supervise(host, program, running));
@@ -129,14 +130,14 @@ public final class NamespaceBackend implements ClusterBackend {
         try {
             int exit = running.process().waitFor();
             synchronized (this) {
-                if (closed || !host.wanted || isSucceeded(running)) {
+                if (closed || !host.shouldRun || isReplaced(running)) {
                     return;
                 }
-                host.endings.add(new ProgramExit(exit, running.log()));
+                host.exits.add(new ProgramExit(exit, running.log()));
             }
-            Thread.sleep(RESTART_MILLIS);
+            Thread.sleep(RESTART_DELAY_MILLIS);
             synchronized (this) {
-                if (!closed && host.wanted && !isSucceeded(running)) {
+                if (!closed && host.shouldRun && !isReplaced(running)) {
                     start(host, program);
                 }
             }
@@ -147,7 +148,7 @@ public final class NamespaceBackend implements ClusterBackend {
         }
     }
 
-    private boolean isSucceeded(ClusterProcesses.Running running) {
+    private boolean isReplaced(ClusterProcesses.Running running) {
         return !processes.get(running.name()).equals(running);
     }
 
@@ -156,7 +157,7 @@ public final class NamespaceBackend implements ClusterBackend {
             throws IOException, InterruptedException {
         List<String> running = new ArrayList<>();
         for (String machine : machines) {
-            host(machine).wanted = false;
+            host(machine).shouldRun = false;
             if (processes.names().contains(machine)) {
                 running.add(machine);
             }
@@ -196,27 +197,27 @@ public final class NamespaceBackend implements ClusterBackend {
     }
 
     @Override
-    public void fill(String machine, long leave) throws IOException {
-        host(machine).disk.limited().fill(leave);
+    public void fillDisk(String machine, long freeBytes) throws IOException {
+        host(machine).disk.limitedDisk().fill(freeBytes);
     }
 
     @Override
-    public void free(String machine) throws IOException {
-        host(machine).disk.limited().free();
+    public void freeDisk(String machine) throws IOException {
+        host(machine).disk.limitedDisk().free();
     }
 
     @Override
-    public synchronized void wipe(String machine) throws IOException {
+    public synchronized void wipeDisk(String machine) throws IOException {
         host(machine).disk.wipe();
     }
 
     @Override
-    public synchronized void clock(String machine, Duration ahead) throws IOException {
+    public synchronized void shiftClock(String machine, Duration offset) throws IOException {
         ClockShift clock = host(machine).clock;
         if (clock == null) {
             throw new IllegalStateException(machine + " has no clock of its own");
         }
-        clock.set(ahead);
+        clock.setOffset(offset);
     }
 
     @Override
@@ -225,43 +226,43 @@ public final class NamespaceBackend implements ClusterBackend {
     }
 
     @Override
-    public synchronized List<ProgramExit> endings(String machine) {
-        return List.copyOf(host(machine).endings);
+    public synchronized List<ProgramExit> exits(String machine) {
+        return List.copyOf(host(machine).exits);
     }
 
     @Override
-    public Process atDesk(List<String> command) throws IOException {
-        return guest(network.atHub(command));
+    public Process startOnOperatorHost(List<String> command) throws IOException {
+        return startHelper(network.commandAtHub(command));
     }
 
     @Override
-    public Process beside(String machine, List<String> command) throws IOException {
-        return guest(network.on(machine, command));
+    public Process startOnMachine(String machine, List<String> command) throws IOException {
+        return startHelper(network.commandOn(machine, command));
     }
 
-    private synchronized Process guest(List<String> command) throws IOException {
+    private synchronized Process startHelper(List<String> command) throws IOException {
         if (closed) {
             throw new IOException("the network is closed");
         }
-        Process guest =
+        Process helper =
                 new ProcessBuilder(command)
                         .redirectError(
                                 ProcessBuilder.Redirect.appendTo(
-                                        work.resolve("logs").resolve("guests.log").toFile()))
-                        .directory(new File(work.toString()))
+                                        workFolder.resolve("logs").resolve("guests.log").toFile()))
+                        .directory(new File(workFolder.toString()))
                         .start();
-        guests.removeIf(g -> !g.isAlive());
-        guests.add(guest);
-        return guest;
+        helperProcesses.removeIf(g -> !g.isAlive());
+        helperProcesses.add(helper);
+        return helper;
     }
 
     @Override
-    public List<String> tail(String machine, int lines) {
-        return processes.tail(machine, lines);
+    public List<String> logTail(String machine, int lines) {
+        return processes.logTail(machine, lines);
     }
 
     @Override
-    public Optional<Path> log(String machine) {
+    public Optional<Path> logFile(String machine) {
         return processes.names().contains(machine)
                 ? Optional.of(processes.get(machine).log())
                 : Optional.empty();
@@ -270,12 +271,12 @@ public final class NamespaceBackend implements ClusterBackend {
     @Override
     public synchronized void close() throws IOException {
         closed = true;
-        guests.forEach(Process::destroyForcibly);
+        helperProcesses.forEach(Process::destroyForcibly);
         processes.close();
-        takeAway(network, hosts);
+        tearDown(network, hosts);
     }
 
-    private static void takeAway(VirtualNetwork network, Map<String, Host> hosts) {
+    private static void tearDown(VirtualNetwork network, Map<String, Host> hosts) {
         network.close();
         for (Host host : hosts.values()) {
             try {

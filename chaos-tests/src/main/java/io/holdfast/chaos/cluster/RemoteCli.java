@@ -20,20 +20,20 @@ import org.jspecify.annotations.Nullable;
  */
 public final class RemoteCli implements CliDriver.Holdfast, AutoCloseable {
     /** The exit code that a shell reports after SIGKILL. */
-    public static final int KILLED = 128 + 9;
+    public static final int KILLED_EXIT_CODE = 128 + 9;
 
     private static final ObjectMapper JSON = new ObjectMapper();
 
     private final Process process;
-    private final BufferedWriter in;
-    private final BufferedReader out;
+    private final BufferedWriter requests;
+    private final BufferedReader responses;
 
     private RemoteCli(Process process) {
         this.process = process;
-        this.in =
+        this.requests =
                 new BufferedWriter(
                         new OutputStreamWriter(process.getOutputStream(), StandardCharsets.UTF_8));
-        this.out =
+        this.responses =
                 new BufferedReader(
                         new InputStreamReader(process.getInputStream(), StandardCharsets.UTF_8));
     }
@@ -46,7 +46,7 @@ public final class RemoteCli implements CliDriver.Holdfast, AutoCloseable {
     /** Starts the process with the {@code holdfast} command of another class path. It ends with its backend at the latest. */
     public static RemoteCli of(ClusterBackend backend, String classPath) throws IOException {
         return new RemoteCli(
-                backend.atDesk(
+                backend.startOnOperatorHost(
                         List.of(
                                 Path.of(System.getProperty("java.home"), "bin", "java").toString(),
                                 "-Xmx256m",
@@ -63,21 +63,21 @@ public final class RemoteCli implements CliDriver.Holdfast, AutoCloseable {
     public synchronized int run(PrintWriter stdout, PrintWriter stderr, String... args) {
         @Nullable String answer;
         try {
-            in.write(JSON.writeValueAsString(args));
-            in.newLine();
-            in.flush();
-            answer = out.readLine();
+            requests.write(JSON.writeValueAsString(args));
+            requests.newLine();
+            requests.flush();
+            answer = responses.readLine();
             if (answer == null) {
-                return KILLED;
+                return KILLED_EXIT_CODE;
             }
-            JsonNode said = JSON.readTree(answer);
-            stdout.print(said.get("out").asText());
+            JsonNode response = JSON.readTree(answer);
+            stdout.print(response.get("out").asText());
             stdout.flush();
-            stderr.print(said.get("err").asText());
+            stderr.print(response.get("err").asText());
             stderr.flush();
-            return said.get("exit").asInt();
+            return response.get("exit").asInt();
         } catch (IOException e) {
-            return KILLED;
+            return KILLED_EXIT_CODE;
         }
     }
 

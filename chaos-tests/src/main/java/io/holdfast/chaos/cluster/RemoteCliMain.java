@@ -20,7 +20,7 @@ public final class RemoteCliMain {
 
     private RemoteCliMain() {}
 
-    public static void main(String[] none) throws IOException {
+    public static void main(String[] args) throws IOException {
         PrintStream answers = System.out;
         System.setOut(System.err);
         BufferedReader in =

@@ -17,11 +17,11 @@ public final class ClockShift {
     private static final String LIBRARY = "faketime/libfaketimeMT.so.1";
 
     private final Path library;
-    private final Path file;
+    private final Path offsetFile;
 
-    private ClockShift(Path library, Path file) {
+    private ClockShift(Path library, Path offsetFile) {
         this.library = library;
-        this.file = file;
+        this.offsetFile = offsetFile;
     }
 
     /**
@@ -30,12 +30,12 @@ public final class ClockShift {
      * @param offsetFile the file from which libfaketime reads the offset
      * @throws FaultUnavailable without libfaketime
      */
-    public static ClockShift at(Path file) throws IOException, FaultUnavailable {
+    public static ClockShift create(Path offsetFile) throws IOException, FaultUnavailable {
         for (String folder : new String[] {"x86_64-linux-gnu", "aarch64-linux-gnu", "."}) {
             Path library = Path.of("/usr/lib", folder, LIBRARY).normalize();
             if (Files.isReadable(library)) {
-                ClockShift clock = new ClockShift(library, file);
-                clock.set(Duration.ZERO);
+                ClockShift clock = new ClockShift(library, offsetFile);
+                clock.setOffset(Duration.ZERO);
                 return clock;
             }
         }
@@ -58,11 +58,11 @@ public final class ClockShift {
                 // Shared memory would stay behind after each kill.
                 "FAKETIME_DISABLE_SHM", "1",
                 "FAKETIME_NO_CACHE", "1",
-                "FAKETIME_TIMESTAMP_FILE", file.toString());
+                "FAKETIME_TIMESTAMP_FILE", offsetFile.toString());
     }
 
     /** Wraps a command so that it runs with this clock. */
-    public List<String> around(List<String> command) {
+    public List<String> wrap(List<String> command) {
         List<String> all = new ArrayList<>(List.of("env"));
         environment().forEach((name, value) -> all.add(name + "=" + value));
         all.addAll(command);
@@ -70,9 +70,9 @@ public final class ClockShift {
     }
 
     /** Sets the clock's offset from real time. */
-    public void set(Duration ahead) throws IOException {
-        Path next = file.resolveSibling(file.getFileName() + ".next");
-        Files.writeString(next, (ahead.isNegative() ? "" : "+") + ahead.toSeconds() + "s\n");
-        Files.move(next, file, StandardCopyOption.ATOMIC_MOVE);
+    public void setOffset(Duration offset) throws IOException {
+        Path next = offsetFile.resolveSibling(offsetFile.getFileName() + ".next");
+        Files.writeString(next, (offset.isNegative() ? "" : "+") + offset.toSeconds() + "s\n");
+        Files.move(next, offsetFile, StandardCopyOption.ATOMIC_MOVE);
     }
 }

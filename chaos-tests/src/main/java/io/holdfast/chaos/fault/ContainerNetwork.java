@@ -14,7 +14,7 @@ import java.util.Objects;
  * dropped where they enter a bridge, so a cut holds between two networks and within one. Thread-safe.
  */
 public final class ContainerNetwork implements AutoCloseable {
-    private static final String RULES =
+    private static final String NFT_RULES =
             """
             table bridge chaos {
               set cut { type ipv4_addr . ipv4_addr; }
@@ -25,46 +25,47 @@ public final class ContainerNetwork implements AutoCloseable {
             }
             """;
 
-    private final long engine;
-    private final Map<String, NetworkDelays.End> ends = new HashMap<>();
+    private final long enginePid;
+    private final Map<String, NetworkDelays.End> endpointsByMachine = new HashMap<>();
     private final NetworkDelays delays = new NetworkDelays();
-    private long droppedBefore;
+    private long droppedAtLastHeal;
 
     /** Installs the filter rules in the network namespace of the engine's process. */
-    public ContainerNetwork(long engine) throws IOException {
-        this.engine = engine;
-        SystemCommand.mustInside(engine, "nft", RULES);
+    public ContainerNetwork(long enginePid) throws IOException {
+        this.enginePid = enginePid;
+        SystemCommand.runCheckedInNamespace(enginePid, "nft", NFT_RULES);
     }
 
     /** Registers a machine that already has the first address, and assigns it the others. */
     public synchronized void attach(String machine, long pid, List<String> addresses)
             throws IOException {
-        ends.put(machine, new NetworkDelays.End(pid, addresses));
+        endpointsByMachine.put(machine, new NetworkDelays.End(pid, addresses));
         for (String address : addresses.subList(1, addresses.size())) {
-            SystemCommand.mustInside(pid, "ip", "addr", "add", address + "/16", "dev", "eth0");
+            SystemCommand.runCheckedInNamespace(
+                    pid, "ip", "addr", "add", address + "/16", "dev", "eth0");
         }
     }
 
-    private synchronized NetworkDelays.End end(String machine) {
-        return Objects.requireNonNull(ends.get(machine), machine);
+    private synchronized NetworkDelays.End endpointOf(String machine) {
+        return Objects.requireNonNull(endpointsByMachine.get(machine), machine);
     }
 
     /** Wraps a command so that it runs in a machine's network. */
-    public List<String> on(String machine, List<String> command) {
-        return SystemCommand.inside(end(machine).pid(), command);
+    public List<String> commandOn(String machine, List<String> command) {
+        return SystemCommand.inNamespace(endpointOf(machine).pid(), command);
     }
 
     /** Wraps a command so that it runs in the engine's namespace, which reaches every machine. */
-    public List<String> atDesk(List<String> command) {
-        return SystemCommand.inside(engine, command);
+    public List<String> commandAtHub(List<String> command) {
+        return SystemCommand.inNamespace(enginePid, command);
     }
 
     /** Packets from one machine to another are dropped. */
     public void cut(String from, String to) throws IOException {
-        for (String source : end(from).addresses()) {
-            for (String target : end(to).addresses()) {
-                SystemCommand.mustInside(
-                        engine,
+        for (String source : endpointOf(from).addresses()) {
+            for (String target : endpointOf(to).addresses()) {
+                SystemCommand.runCheckedInNamespace(
+                        enginePid,
                         "nft",
                         "add element bridge chaos cut { " + source + " . " + target + " }");
             }
@@ -76,26 +77,27 @@ public final class ContainerNetwork implements AutoCloseable {
             Collection<String> left, Collection<String> right, Duration oneWay)
             throws IOException, FaultUnavailable {
         delays.add(
-                left.stream().map(this::end).toList(),
-                right.stream().map(this::end).toList(),
+                left.stream().map(this::endpointOf).toList(),
+                right.stream().map(this::endpointOf).toList(),
                 oneWay);
     }
 
     /** As {@link VirtualNetwork#heal}. */
     public synchronized long heal() throws IOException {
         delays.heal();
-        SystemCommand.mustInside(engine, "nft", "flush set bridge chaos cut");
+        SystemCommand.runCheckedInNamespace(enginePid, "nft", "flush set bridge chaos cut");
         long since =
-                VirtualNetwork.dropped(
-                                SystemCommand.mustInside(engine, "nft", "list table bridge chaos"))
-                        - droppedBefore;
-        droppedBefore += since;
+                VirtualNetwork.parseDroppedPackets(
+                                SystemCommand.runCheckedInNamespace(
+                                        enginePid, "nft", "list table bridge chaos"))
+                        - droppedAtLastHeal;
+        droppedAtLastHeal += since;
         return since;
     }
 
     @Override
     public synchronized void close() throws IOException {
         delays.close();
-        SystemCommand.mustInside(engine, "nft", "delete table bridge chaos");
+        SystemCommand.runCheckedInNamespace(enginePid, "nft", "delete table bridge chaos");
     }
 }

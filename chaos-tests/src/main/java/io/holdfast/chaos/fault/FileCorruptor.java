@@ -14,7 +14,7 @@ public final class FileCorruptor {
      * @param offset byte, from 0; from the end when negative
      * @param bit 0 (lowest) to 7
      */
-    public static void flip(Path file, long offset, int bit) throws IOException {
+    public static void flipBit(Path file, long offset, int bit) throws IOException {
         try (RandomAccessFile bytes = new RandomAccessFile(file.toFile(), "rw")) {
             long at = offset < 0 ? bytes.length() + offset : offset;
             bytes.seek(at);
@@ -28,7 +28,7 @@ public final class FileCorruptor {
     }
 
     /** Removes the last {@code bytes}, to simulate an append that a crash interrupted. */
-    public static void tear(Path file, long bytes) throws IOException {
+    public static void truncateTail(Path file, long bytes) throws IOException {
         try (RandomAccessFile open = new RandomAccessFile(file.toFile(), "rw")) {
             open.setLength(Math.max(0, open.length() - bytes));
         }

@@ -27,7 +27,7 @@ public final class FillableDisk implements AutoCloseable {
         SystemCommand.Result result =
                 SystemCommand.run(
                         "mount", "-t", "tmpfs", "-o", "size=" + bytes, "tmpfs", folder.toString());
-        if (!result.good()) {
+        if (!result.succeeded()) {
             throw new FaultUnavailable("tmpfs cannot be mounted: " + result.output());
         }
         return new FillableDisk(folder);
@@ -39,10 +39,10 @@ public final class FillableDisk implements AutoCloseable {
     }
 
     /** Fills the disk with a file of zeros until only {@code freeBytes} remain. */
-    public void fill(long leave) throws IOException {
+    public void fill(long freeBytes) throws IOException {
         byte[] block = new byte[4096];
-        try (OutputStream out = Files.newOutputStream(ballast())) {
-            while (Files.getFileStore(folder).getUsableSpace() > leave + block.length) {
+        try (OutputStream out = Files.newOutputStream(fillerFile())) {
+            while (Files.getFileStore(folder).getUsableSpace() > freeBytes + block.length) {
                 out.write(block);
             }
         }
@@ -50,15 +50,15 @@ public final class FillableDisk implements AutoCloseable {
 
     /** Deletes the file that {@link #fill} wrote. */
     public void free() throws IOException {
-        Files.deleteIfExists(ballast());
+        Files.deleteIfExists(fillerFile());
     }
 
-    private Path ballast() {
+    private Path fillerFile() {
         return folder.resolve("ballast");
     }
 
     @Override
     public void close() throws IOException {
-        SystemCommand.must("umount", "-l", folder.toString());
+        SystemCommand.runChecked("umount", "-l", folder.toString());
     }
 }

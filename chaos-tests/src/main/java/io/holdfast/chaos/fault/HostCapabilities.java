@@ -8,13 +8,13 @@ import java.nio.file.Path;
 final class HostCapabilities {
     private HostCapabilities() {}
 
-    static void requireRoot(String what) throws FaultUnavailable {
+    static void requireRoot(String feature) throws FaultUnavailable {
         try {
             if ((int) Files.getAttribute(Path.of("/proc/self"), "unix:uid") != 0) {
-                throw new FaultUnavailable(what + " needs root");
+                throw new FaultUnavailable(feature + " needs root");
             }
         } catch (IOException e) {
-            throw new FaultUnavailable(what + " needs Linux with /proc: " + e.getMessage());
+            throw new FaultUnavailable(feature + " needs Linux with /proc: " + e.getMessage());
         }
     }
 

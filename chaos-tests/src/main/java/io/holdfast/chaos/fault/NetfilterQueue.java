@@ -8,7 +8,7 @@ import java.nio.ByteOrder;
 import java.util.function.IntConsumer;
 
 /**
- * One queue of a network namespace's packet filter (NFQUEUE): the kernel puts packets there, keeps them, and reports only their ids; each is delivered once it is {@linkplain #pass passed}. Not thread-safe.
+ * One queue of a network namespace's packet filter (NFQUEUE): the kernel puts packets there, keeps them, and reports only their ids; each is delivered once it is {@linkplain #acceptUpTo passed}. Not thread-safe.
  *
  * <p>A message is a netlink header, a netfilter header, and attributes, as {@code
  * linux/netfilter/nfnetlink_queue.h} has them; numbers inside are big endian, headers are the
@@ -21,43 +21,43 @@ import java.util.function.IntConsumer;
  * </pre>
  */
 final class NetfilterQueue implements AutoCloseable {
-    private static final int HEADERS = 20;
-    private static final int ERROR = 2;
-    private static final int SUBSYSTEM = 3 << 8;
-    private static final int PACKET = SUBSYSTEM;
-    private static final int CONFIG = SUBSYSTEM | 2;
-    private static final int VERDICT_BATCH = SUBSYSTEM | 3;
-    private static final int REQUEST = 1;
-    private static final int ACKNOWLEDGE = 4;
+    private static final int HEADER_BYTES = 20;
+    private static final int NLMSG_ERROR = 2;
+    private static final int QUEUE_SUBSYSTEM = 3 << 8;
+    private static final int NFQNL_MSG_PACKET = QUEUE_SUBSYSTEM;
+    private static final int NFQNL_MSG_CONFIG = QUEUE_SUBSYSTEM | 2;
+    private static final int NFQNL_MSG_VERDICT_BATCH = QUEUE_SUBSYSTEM | 3;
+    private static final int NLM_F_REQUEST = 1;
+    private static final int NLM_F_ACK = 4;
 
-    private static final int PACKET_HEADER = 1;
-    private static final int VERDICT_HEADER = 2;
-    private static final int ACCEPT = 1;
+    private static final int NFQA_PACKET_HDR = 1;
+    private static final int NFQA_VERDICT_HDR = 2;
+    private static final int NF_ACCEPT = 1;
 
-    private static final int COMMAND = 1;
-    private static final int PARAMETERS = 2;
-    private static final int LENGTH = 3;
-    private static final int MASK = 4;
-    private static final int FLAGS = 5;
-    private static final int BIND = 1;
-    private static final int COPY_NOTHING = 1;
-    private static final int KEEP_LARGE = 4;
+    private static final int NFQA_CFG_CMD = 1;
+    private static final int NFQA_CFG_PARAMS = 2;
+    private static final int NFQA_CFG_QUEUE_MAXLEN = 3;
+    private static final int NFQA_CFG_MASK = 4;
+    private static final int NFQA_CFG_FLAGS = 5;
+    private static final int NFQNL_CFG_CMD_BIND = 1;
+    private static final int NFQNL_COPY_META = 1;
+    private static final int NFQA_CFG_F_GSO = 4;
 
     /** The number of packets that the kernel may hold in the queue. */
-    private static final int MOST_PACKETS = 1 << 16;
+    private static final int MAX_QUEUED_PACKETS = 1 << 16;
 
-    private static final int BUFFER = 16 << 20;
-    private static final int MESSAGE = 1 << 14;
-    private static final long ANSWER_NANOS = 1_000_000_000;
+    private static final int SOCKET_BUFFER_BYTES = 16 << 20;
+    private static final int MAX_MESSAGE_BYTES = 1 << 14;
+    private static final long BIND_TIMEOUT_NANOS = 1_000_000_000;
 
     private final int socket;
-    private final int number;
+    private final int queueNumber;
     private final Arena arena = Arena.ofShared();
-    private final MemorySegment in = arena.allocate(MESSAGE, Long.BYTES);
+    private final MemorySegment receiveBuffer = arena.allocate(MAX_MESSAGE_BYTES, Long.BYTES);
 
-    private NetfilterQueue(int socket, int number) {
+    private NetfilterQueue(int socket, int queueNumber) {
         this.socket = socket;
-        this.number = number;
+        this.queueNumber = queueNumber;
     }
 
     /**
@@ -65,9 +65,10 @@ final class NetfilterQueue implements AutoCloseable {
      *
      * @throws IOException also if the kernel has no NFQUEUE support
      */
-    static NetfilterQueue open(long pid, int number) throws IOException {
+    static NetfilterQueue open(long pid, int queueNumber) throws IOException {
         NetfilterQueue queue =
-                new NetfilterQueue(NetlinkSyscalls.netfilterSocket(pid, BUFFER), number);
+                new NetfilterQueue(
+                        NetlinkSyscalls.netfilterSocket(pid, SOCKET_BUFFER_BYTES), queueNumber);
         try {
             queue.bind();
             return queue;
@@ -79,25 +80,31 @@ final class NetfilterQueue implements AutoCloseable {
 
     private void bind() throws IOException {
         ByteBuffer attributes = ByteBuffer.allocate(64);
-        attribute(attributes, COMMAND, 4).put((byte) BIND).put((byte) 0).putShort((short) 0);
-        attribute(attributes, PARAMETERS, 5).putInt(0).put((byte) COPY_NOTHING);
+        putAttributeHeader(attributes, NFQA_CFG_CMD, 4)
+                .put((byte) NFQNL_CFG_CMD_BIND)
+                .put((byte) 0)
+                .putShort((short) 0);
+        putAttributeHeader(attributes, NFQA_CFG_PARAMS, 5).putInt(0).put((byte) NFQNL_COPY_META);
         pad(attributes);
-        attribute(attributes, LENGTH, 4).putInt(MOST_PACKETS);
+        putAttributeHeader(attributes, NFQA_CFG_QUEUE_MAXLEN, 4).putInt(MAX_QUEUED_PACKETS);
         // Keep segmentation and checksum offload, so that no packet is modified.
-        attribute(attributes, MASK, 4).putInt(KEEP_LARGE);
-        attribute(attributes, FLAGS, 4).putInt(KEEP_LARGE);
-        send(CONFIG, REQUEST | ACKNOWLEDGE, attributes.flip());
+        putAttributeHeader(attributes, NFQA_CFG_MASK, 4).putInt(NFQA_CFG_F_GSO);
+        putAttributeHeader(attributes, NFQA_CFG_FLAGS, 4).putInt(NFQA_CFG_F_GSO);
+        send(NFQNL_MSG_CONFIG, NLM_F_REQUEST | NLM_F_ACK, attributes.flip());
         MemorySegment polled = arena.allocate(Long.BYTES, Long.BYTES);
-        pollfd(polled.asByteBuffer());
-        NetlinkSyscalls.poll(polled, ANSWER_NANOS);
-        ByteBuffer answer = received();
-        if (answer.getShort(4) != ERROR || answer.getInt(16) != 0) {
+        writePollFd(polled.asByteBuffer());
+        NetlinkSyscalls.poll(polled, BIND_TIMEOUT_NANOS);
+        ByteBuffer answer = receive();
+        if (answer.getShort(4) != NLMSG_ERROR || answer.getInt(16) != 0) {
             throw new IOException(
-                    "queue " + number + ": " + NetlinkSyscalls.reason(-answer.getInt(16)));
+                    "queue "
+                            + queueNumber
+                            + ": "
+                            + NetlinkSyscalls.errorMessage(-answer.getInt(16)));
         }
     }
 
-    private static ByteBuffer attribute(ByteBuffer into, int type, int length) {
+    private static ByteBuffer putAttributeHeader(ByteBuffer into, int type, int length) {
         into.order(ByteOrder.nativeOrder());
         into.putShort((short) (4 + length)).putShort((short) type);
         return into.order(ByteOrder.BIG_ENDIAN);
@@ -111,7 +118,8 @@ final class NetfilterQueue implements AutoCloseable {
 
     private void send(int type, int flags, ByteBuffer attributes) throws IOException {
         try (Arena call = Arena.ofConfined()) {
-            MemorySegment message = call.allocate(HEADERS + attributes.remaining(), Long.BYTES);
+            MemorySegment message =
+                    call.allocate(HEADER_BYTES + attributes.remaining(), Long.BYTES);
             message.asByteBuffer()
                     .order(ByteOrder.nativeOrder())
                     .putInt((int) message.byteSize())
@@ -121,19 +129,19 @@ final class NetfilterQueue implements AutoCloseable {
                     .putInt(0)
                     .putShort((short) 0)
                     .order(ByteOrder.BIG_ENDIAN)
-                    .putShort((short) number)
+                    .putShort((short) queueNumber)
                     .put(attributes);
             NetlinkSyscalls.send(socket, message);
         }
     }
 
-    private ByteBuffer received() throws IOException {
-        int length = NetlinkSyscalls.receive(socket, in);
-        return in.asSlice(0, length).asByteBuffer().order(ByteOrder.nativeOrder());
+    private ByteBuffer receive() throws IOException {
+        int length = NetlinkSyscalls.receive(socket, receiveBuffer);
+        return receiveBuffer.asSlice(0, length).asByteBuffer().order(ByteOrder.nativeOrder());
     }
 
     /** Writes the {@code struct pollfd} that waits for this queue's packets. */
-    void pollfd(ByteBuffer into) {
+    void writePollFd(ByteBuffer into) {
         into.order(ByteOrder.nativeOrder())
                 .putInt(socket)
                 .putShort((short) NetlinkSyscalls.POLLIN)
@@ -141,13 +149,13 @@ final class NetfilterQueue implements AutoCloseable {
     }
 
     /** Reports the ids of all packets that have arrived, in order, without blocking. */
-    void arrived(IntConsumer told) throws IOException {
+    void drainArrivals(IntConsumer onPacket) throws IOException {
         while (true) {
             try {
-                ByteBuffer messages = received();
+                ByteBuffer messages = receive();
                 for (int at = 0; at < messages.limit(); at += padded(messages.getInt(at))) {
-                    if (messages.getShort(at + 4) == PACKET) {
-                        told.accept(packet(messages, at));
+                    if (messages.getShort(at + 4) == NFQNL_MSG_PACKET) {
+                        onPacket.accept(readPacketId(messages, at));
                     }
                 }
             } catch (NetlinkSyscalls.Refused e) {
@@ -165,10 +173,10 @@ final class NetfilterQueue implements AutoCloseable {
         return (length + 3) & ~3;
     }
 
-    private static int packet(ByteBuffer messages, int at) throws IOException {
+    private static int readPacketId(ByteBuffer messages, int at) throws IOException {
         int end = at + messages.getInt(at);
-        for (int a = at + HEADERS; a < end; a += padded(messages.getShort(a) & 0xffff)) {
-            if (messages.getShort(a + 2) == PACKET_HEADER) {
+        for (int a = at + HEADER_BYTES; a < end; a += padded(messages.getShort(a) & 0xffff)) {
+            if (messages.getShort(a + 2) == NFQA_PACKET_HDR) {
                 return Integer.reverseBytes(messages.getInt(a + 4));
             }
         }
@@ -176,10 +184,10 @@ final class NetfilterQueue implements AutoCloseable {
     }
 
     /** Releases a packet, and all that arrived before it. */
-    void pass(int packet) throws IOException {
+    void acceptUpTo(int packetId) throws IOException {
         ByteBuffer attributes = ByteBuffer.allocate(12);
-        attribute(attributes, VERDICT_HEADER, 8).putInt(ACCEPT).putInt(packet);
-        send(VERDICT_BATCH, REQUEST, attributes.flip());
+        putAttributeHeader(attributes, NFQA_VERDICT_HDR, 8).putInt(NF_ACCEPT).putInt(packetId);
+        send(NFQNL_MSG_VERDICT_BATCH, NLM_F_REQUEST, attributes.flip());
     }
 
     /** Drops the packets that are still queued. */

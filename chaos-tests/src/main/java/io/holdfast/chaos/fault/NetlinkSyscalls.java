@@ -35,9 +35,9 @@ final class NetlinkSyscalls {
     private static final int MSG_DONTWAIT = 0x40;
 
     private static final Linker LINKER = Linker.nativeLinker();
-    private static final MemoryLayout STATE = Linker.Option.captureStateLayout();
+    private static final MemoryLayout CALL_STATE_LAYOUT = Linker.Option.captureStateLayout();
     private static final VarHandle ERRNO =
-            STATE.varHandle(MemoryLayout.PathElement.groupElement("errno"));
+            CALL_STATE_LAYOUT.varHandle(MemoryLayout.PathElement.groupElement("errno"));
 
     private static final MethodHandle OPEN =
             downcall(
@@ -45,24 +45,25 @@ final class NetlinkSyscalls {
                     FunctionDescriptor.of(JAVA_INT, ADDRESS, JAVA_INT),
                     Linker.Option.captureCallState("errno"),
                     Linker.Option.firstVariadicArg(2));
-    private static final MethodHandle CLOSE = handle("close", JAVA_INT, JAVA_INT);
-    private static final MethodHandle SETNS = handle("setns", JAVA_INT, JAVA_INT, JAVA_INT);
+    private static final MethodHandle CLOSE = errnoDowncall("close", JAVA_INT, JAVA_INT);
+    private static final MethodHandle SETNS = errnoDowncall("setns", JAVA_INT, JAVA_INT, JAVA_INT);
     private static final MethodHandle SOCKET =
-            handle("socket", JAVA_INT, JAVA_INT, JAVA_INT, JAVA_INT);
+            errnoDowncall("socket", JAVA_INT, JAVA_INT, JAVA_INT, JAVA_INT);
     private static final MethodHandle SETSOCKOPT =
-            handle("setsockopt", JAVA_INT, JAVA_INT, JAVA_INT, JAVA_INT, ADDRESS, JAVA_INT);
+            errnoDowncall("setsockopt", JAVA_INT, JAVA_INT, JAVA_INT, JAVA_INT, ADDRESS, JAVA_INT);
     private static final MethodHandle SEND =
-            handle("send", JAVA_LONG, JAVA_INT, ADDRESS, JAVA_LONG, JAVA_INT);
+            errnoDowncall("send", JAVA_LONG, JAVA_INT, ADDRESS, JAVA_LONG, JAVA_INT);
     private static final MethodHandle RECV =
-            handle("recv", JAVA_LONG, JAVA_INT, ADDRESS, JAVA_LONG, JAVA_INT);
+            errnoDowncall("recv", JAVA_LONG, JAVA_INT, ADDRESS, JAVA_LONG, JAVA_INT);
     private static final MethodHandle PPOLL =
-            handle("ppoll", JAVA_INT, ADDRESS, JAVA_LONG, ADDRESS, ADDRESS);
+            errnoDowncall("ppoll", JAVA_INT, ADDRESS, JAVA_LONG, ADDRESS, ADDRESS);
     private static final MethodHandle STRERROR =
             downcall("strerror", FunctionDescriptor.of(ADDRESS, JAVA_INT));
 
     private NetlinkSyscalls() {}
 
-    private static MethodHandle handle(String name, MemoryLayout result, MemoryLayout... args) {
+    private static MethodHandle errnoDowncall(
+            String name, MemoryLayout result, MemoryLayout... args) {
         return downcall(
                 name, FunctionDescriptor.of(result, args), Linker.Option.captureCallState("errno"));
     }
@@ -79,7 +80,7 @@ final class NetlinkSyscalls {
         private final int errno;
 
         Refused(String call, int errno) {
-            super(call + ": " + reason(errno));
+            super(call + ": " + errorMessage(errno));
             this.errno = errno;
         }
 
@@ -90,7 +91,7 @@ final class NetlinkSyscalls {
 
     /** Returns the system's message for an error number. */
     @SuppressWarnings("restricted") // a C string does not say how long it is
-    static String reason(int errno) {
+    static String errorMessage(int errno) {
         try {
             return ((MemorySegment) STRERROR.invokeExact(errno)).reinterpret(256).getString(0);
         } catch (Throwable e) {
@@ -100,15 +101,15 @@ final class NetlinkSyscalls {
 
     /** A native call that returns -1 on failure, and leaves {@code errno} in {@code state}. */
     private interface Call {
-        long with(MemorySegment state, Arena arena) throws Throwable;
+        long invoke(MemorySegment state, Arena arena) throws Throwable;
     }
 
-    private static long call(String name, Call call) throws Refused {
+    private static long callChecked(String name, Call call) throws Refused {
         long result;
         int errno;
         try (Arena arena = Arena.ofConfined()) {
-            MemorySegment state = arena.allocate(STATE);
-            result = call.with(state, arena);
+            MemorySegment state = arena.allocate(CALL_STATE_LAYOUT);
+            result = call.invoke(state, arena);
             errno = (int) ERRNO.get(state, 0L);
         } catch (Throwable e) {
             throw new AssertionError(e);
@@ -124,7 +125,7 @@ final class NetlinkSyscalls {
      *
      * @param bufferBytes the size of the receive buffer
      */
-    static int netfilterSocket(long pid, int buffer) throws IOException {
+    static int netfilterSocket(long pid, int bufferBytes) throws IOException {
         // setns affects the calling thread, so use a throwaway thread.
         CompletableFuture<Integer> opened = new CompletableFuture<>();
         Thread visitor =
@@ -132,8 +133,8 @@ final class NetlinkSyscalls {
                         .name("visitor of the namespace of " + pid)
                         .start(() -> {
                             try {
-                                enter(pid);
-                                opened.complete(socket(buffer));
+                                enterNamespace(pid);
+                                opened.complete(openSocket(bufferBytes));
                             } catch (Throwable e) {
                                 opened.completeExceptionally(e);
                             }
@@ -150,11 +151,11 @@ final class NetlinkSyscalls {
         }
     }
 
-    private static void enter(long pid) throws Refused {
+    private static void enterNamespace(long pid) throws Refused {
         String path = "/proc/" + pid + "/ns/net";
         int namespace =
                 (int)
-                        call(
+                        callChecked(
                                 "open " + path,
                                 (state, arena) ->
                                         (int)
@@ -163,16 +164,17 @@ final class NetlinkSyscalls {
                                                         arena.allocateFrom(path),
                                                         O_CLOEXEC));
         try {
-            call("setns", (state, _) -> (int) SETNS.invokeExact(state, namespace, CLONE_NEWNET));
+            callChecked(
+                    "setns", (state, _) -> (int) SETNS.invokeExact(state, namespace, CLONE_NEWNET));
         } finally {
             close(namespace);
         }
     }
 
-    private static int socket(int buffer) throws Refused {
+    private static int openSocket(int bufferBytes) throws Refused {
         int socket =
                 (int)
-                        call(
+                        callChecked(
                                 "socket",
                                 (state, _) ->
                                         (int)
@@ -182,7 +184,7 @@ final class NetlinkSyscalls {
                                                         SOCK_RAW | O_CLOEXEC,
                                                         NETLINK_NETFILTER));
         try {
-            call(
+            callChecked(
                     "setsockopt",
                     (state, arena) ->
                             (int)
@@ -191,7 +193,7 @@ final class NetlinkSyscalls {
                                             socket,
                                             SOL_SOCKET,
                                             SO_RCVBUFFORCE,
-                                            arena.allocateFrom(JAVA_INT, buffer),
+                                            arena.allocateFrom(JAVA_INT, bufferBytes),
                                             Integer.BYTES));
             return socket;
         } catch (Refused e) {
@@ -202,14 +204,14 @@ final class NetlinkSyscalls {
 
     static void close(int descriptor) {
         try (Arena arena = Arena.ofConfined()) {
-            var _ = (int) CLOSE.invokeExact(arena.allocate(STATE), descriptor);
+            var _ = (int) CLOSE.invokeExact(arena.allocate(CALL_STATE_LAYOUT), descriptor);
         } catch (Throwable e) {
             throw new AssertionError(e);
         }
     }
 
     static void send(int socket, MemorySegment message) throws Refused {
-        call(
+        callChecked(
                 "send",
                 (state, _) ->
                         (long) SEND.invokeExact(state, socket, message, message.byteSize(), 0));
@@ -218,7 +220,7 @@ final class NetlinkSyscalls {
     /** Reads without blocking, and returns the number of bytes read. */
     static int receive(int socket, MemorySegment into) throws Refused {
         return (int)
-                call(
+                callChecked(
                         "recv",
                         (state, _) ->
                                 (long)
@@ -235,19 +237,19 @@ final class NetlinkSyscalls {
      *
      * @param pollFds an array of {@code struct pollfd}
      */
-    static void poll(MemorySegment polled, long nanos) throws Refused {
-        call(
+    static void poll(MemorySegment pollFds, long timeoutNanos) throws Refused {
+        callChecked(
                 "ppoll",
                 (state, arena) ->
                         (int)
                                 PPOLL.invokeExact(
                                         state,
-                                        polled,
-                                        polled.byteSize() / Long.BYTES,
+                                        pollFds,
+                                        pollFds.byteSize() / Long.BYTES,
                                         arena.allocateFrom(
                                                 JAVA_LONG,
-                                                nanos / 1_000_000_000,
-                                                nanos % 1_000_000_000),
+                                                timeoutNanos / 1_000_000_000,
+                                                timeoutNanos % 1_000_000_000),
                                         MemorySegment.NULL));
     }
 }

@@ -12,9 +12,9 @@ import java.util.stream.Stream;
 
 /** Adds WAN latency between existing network namespaces. Not thread-safe. */
 final class NetworkDelays implements AutoCloseable {
-    private final List<PacketDelayer> slow = new ArrayList<>();
-    private final Set<Long> filtered = new HashSet<>();
-    private int queues;
+    private final List<PacketDelayer> delayers = new ArrayList<>();
+    private final Set<Long> filteredPids = new HashSet<>();
+    private int nextQueueNumber;
 
     /** A machine: a process in its network namespace, and its addresses. */
     record End(long pid, List<String> addresses) {}
@@ -23,26 +23,27 @@ final class NetworkDelays implements AutoCloseable {
     void add(List<End> left, List<End> right, Duration oneWay)
             throws IOException, FaultUnavailable {
         HostCapabilities.requireTool("iptables", "iptables");
-        int queue = queues++;
+        int queue = nextQueueNumber++;
         List<Long> pids = Stream.concat(left.stream(), right.stream()).map(End::pid).toList();
         try {
-            slow.add(new PacketDelayer(pids, queue, oneWay));
+            delayers.add(new PacketDelayer(pids, queue, oneWay));
         } catch (IOException e) {
             throw new FaultUnavailable("packets cannot be queued here: " + e.getMessage());
         }
-        filtered.addAll(pids);
-        hold(left, right, queue);
-        hold(right, left, queue);
+        filteredPids.addAll(pids);
+        addQueueRule(left, right, queue);
+        addQueueRule(right, left, queue);
     }
 
     /** Routes the packets that the receivers get from the senders through a queue. */
-    private static void hold(List<End> at, List<End> from, int queue) throws IOException {
+    private static void addQueueRule(List<End> receivers, List<End> senders, int queue)
+            throws IOException {
         String sources =
-                from.stream()
+                senders.stream()
                         .flatMap(end -> end.addresses().stream())
                         .collect(Collectors.joining(","));
-        for (End end : at) {
-            SystemCommand.mustInside(
+        for (End end : receivers) {
+            SystemCommand.runCheckedInNamespace(
                     end.pid(),
                     "iptables",
                     "-I",
@@ -58,16 +59,16 @@ final class NetworkDelays implements AutoCloseable {
 
     /** Removes all delays. */
     void heal() throws IOException {
-        for (long pid : filtered) {
-            SystemCommand.mustInside(pid, "iptables", "-F", "INPUT");
+        for (long pid : filteredPids) {
+            SystemCommand.runCheckedInNamespace(pid, "iptables", "-F", "INPUT");
         }
         close();
     }
 
     @Override
     public void close() {
-        slow.forEach(PacketDelayer::close);
-        slow.clear();
-        filtered.clear();
+        delayers.forEach(PacketDelayer::close);
+        delayers.clear();
+        filteredPids.clear();
     }
 }

@@ -17,17 +17,17 @@ import org.jspecify.annotations.Nullable;
  */
 final class PacketDelayer implements AutoCloseable {
     /** Bounds how long the thread takes to notice {@link #close} when no packets arrive. */
-    private static final long LOOK_NANOS = 20_000_000;
+    private static final long MAX_POLL_NANOS = 20_000_000;
 
-    private static final long END_MILLIS = 10_000;
+    private static final long STOP_TIMEOUT_MILLIS = 10_000;
 
-    private final List<Line> lines = new ArrayList<>();
-    private final Duration oneWay;
+    private final List<Line> links = new ArrayList<>();
+    private final Duration oneWayDelay;
     private final Thread thread;
-    private volatile boolean ends;
+    private volatile boolean stopping;
 
     /** A held packet, with its release time by {@link System#nanoTime}. */
-    private record Waiting(int packet, long until) {}
+    private record Waiting(int packetId, long releaseNanos) {}
 
     /** The queue and the held packets of one machine. */
     private record Line(NetfilterQueue queue, Deque<Waiting> waiting) {}
@@ -37,14 +37,14 @@ final class PacketDelayer implements AutoCloseable {
      *
      * @param pids one process in each namespace
      */
-    PacketDelayer(List<Long> pids, int queue, Duration oneWay) throws IOException {
-        this.oneWay = oneWay;
+    PacketDelayer(List<Long> pids, int queue, Duration oneWayDelay) throws IOException {
+        this.oneWayDelay = oneWayDelay;
         try {
             for (long pid : pids) {
-                lines.add(new Line(NetfilterQueue.open(pid, queue), new ArrayDeque<>()));
+                links.add(new Line(NetfilterQueue.open(pid, queue), new ArrayDeque<>()));
             }
         } catch (IOException | RuntimeException e) {
-            lines.forEach(line -> line.queue().close());
+            links.forEach(line -> line.queue().close());
             throw e;
         }
         // A platform thread: a virtual thread shares its carrier, which would add to the delay.
@@ -53,49 +53,50 @@ final class PacketDelayer implements AutoCloseable {
 
     private void run() {
         try (Arena arena = Arena.ofConfined()) {
-            MemorySegment polled = arena.allocate((long) lines.size() * Long.BYTES, Long.BYTES);
+            MemorySegment polled = arena.allocate((long) links.size() * Long.BYTES, Long.BYTES);
             ByteBuffer entries = polled.asByteBuffer();
-            lines.forEach(line -> line.queue().pollfd(entries));
-            while (!ends) {
-                NetlinkSyscalls.poll(polled, Math.clamp(untilNext(), 0, LOOK_NANOS));
-                step(false);
+            links.forEach(line -> line.queue().writePollFd(entries));
+            while (!stopping) {
+                NetlinkSyscalls.poll(
+                        polled, Math.clamp(nanosUntilNextRelease(), 0, MAX_POLL_NANOS));
+                releaseDuePackets(false);
             }
-            step(true);
+            releaseDuePackets(true);
         } catch (IOException e) {
             // The link is now cut by accident: held and future packets are dropped.
             System.err.println("The slow link fails: " + e);
         } finally {
-            lines.forEach(line -> line.queue().close());
+            links.forEach(line -> line.queue().close());
         }
     }
 
-    private long untilNext() {
+    private long nanosUntilNextRelease() {
         long now = System.nanoTime();
-        return lines.stream()
+        return links.stream()
                 .map(line -> line.waiting().peek())
-                .mapToLong(first -> first == null ? LOOK_NANOS : first.until() - now)
+                .mapToLong(first -> first == null ? MAX_POLL_NANOS : first.releaseNanos() - now)
                 .min()
-                .orElse(LOOK_NANOS);
+                .orElse(MAX_POLL_NANOS);
     }
 
     /** Reads new arrivals, and releases the packets that are due, or all of them. */
-    private void step(boolean everything) throws IOException {
-        for (Line line : lines) {
+    private void releaseDuePackets(boolean releaseAll) throws IOException {
+        for (Line line : links) {
             long now = System.nanoTime();
             line.queue()
-                    .arrived(packet -> {
+                    .drainArrivals(packetId -> {
                         // Read the clock again: a packet that arrived after `now` would otherwise
                         // leave early.
-                        long until = System.nanoTime() + oneWay.toNanos();
-                        line.waiting().add(new Waiting(packet, until));
+                        long releaseNanos = System.nanoTime() + oneWayDelay.toNanos();
+                        line.waiting().add(new Waiting(packetId, releaseNanos));
                     });
             @Nullable Waiting last = null;
             while (!line.waiting().isEmpty()
-                    && (everything || line.waiting().element().until() - now <= 0)) {
+                    && (releaseAll || line.waiting().element().releaseNanos() - now <= 0)) {
                 last = line.waiting().remove();
             }
             if (last != null) {
-                line.queue().pass(last.packet());
+                line.queue().acceptUpTo(last.packetId());
             }
         }
     }
@@ -103,9 +104,9 @@ final class PacketDelayer implements AutoCloseable {
     /** Releases all held packets. Remove the filter rules that use the queue first. */
     @Override
     public void close() {
-        ends = true;
+        stopping = true;
         try {
-            thread.join(END_MILLIS);
+            thread.join(STOP_TIMEOUT_MILLIS);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }

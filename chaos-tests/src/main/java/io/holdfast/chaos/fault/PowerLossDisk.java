@@ -8,9 +8,9 @@ import java.nio.file.Path;
 import java.util.Locale;
 
 /**
- * A disk whose power can be cut: a file system in a file, loop-mounted. {@link #cut} shuts it down
+ * A disk whose power can be cut: a file system in a file, loop-mounted. {@link #cutPower} shuts it down
  * without flushing anything, so that what was not fsynced is lost and every later call fails with
- * EIO; {@link #restore} mounts again what a machine would find after the power is back.
+ * EIO; {@link #restorePower} mounts again what a machine would find after the power is back.
  *
  * <p>Needs root, loop devices, xfsprogs (its {@code xfs_io} shuts ext4 down, too).
  */
@@ -60,32 +60,32 @@ public final class PowerLossDisk implements AutoCloseable {
             bytes.setLength(megabytes * (1L << 20));
         }
         switch (type) {
-            case EXT4 -> SystemCommand.must("mkfs.ext4", "-q", "-F", image.toString());
-            case XFS -> SystemCommand.must("mkfs.xfs", "-q", "-f", image.toString());
+            case EXT4 -> SystemCommand.runChecked("mkfs.ext4", "-q", "-F", image.toString());
+            case XFS -> SystemCommand.runChecked("mkfs.xfs", "-q", "-f", image.toString());
         }
         PowerLossDisk disk = new PowerLossDisk(image, mountPoint);
         SystemCommand.Result result = disk.tryMount();
-        if (!result.good()) {
+        if (!result.succeeded()) {
             throw new FaultUnavailable("loop mount of " + name + " failed: " + result.output());
         }
         return disk;
     }
 
-    /** The mount point; before {@link #cut} and after {@link #restore} an ordinary folder. */
+    /** The mount point; before {@link #cutPower} and after {@link #restorePower} an ordinary folder. */
     public Path folder() {
         return folder;
     }
 
     /** Simulates a power loss. Further I/O on open files fails with EIO. */
-    public void cut() throws IOException {
-        SystemCommand.must("xfs_io", "-x", "-c", "shutdown", folder.toString());
+    public void cutPower() throws IOException {
+        SystemCommand.runChecked("xfs_io", "-x", "-c", "shutdown", folder.toString());
     }
 
     /** Remounts the disk after a power loss. The processes that used it must have exited. */
-    public void restore() throws IOException {
+    public void restorePower() throws IOException {
         unmount();
         SystemCommand.Result result = tryMount();
-        if (!result.good()) {
+        if (!result.succeeded()) {
             throw new IOException("cannot mount after the power loss: " + result.output());
         }
     }
@@ -93,19 +93,19 @@ public final class PowerLossDisk implements AutoCloseable {
     private SystemCommand.Result tryMount() throws IOException {
         SystemCommand.Result result =
                 SystemCommand.run("mount", "-o", "loop", image.toString(), folder.toString());
-        mounted = result.good();
+        mounted = result.succeeded();
         return result;
     }
 
     private void unmount() throws IOException {
-        SystemCommand.must("umount", folder.toString());
+        SystemCommand.runChecked("umount", folder.toString());
         mounted = false;
     }
 
     @Override
     public void close() throws IOException {
         if (mounted) {
-            SystemCommand.must("umount", "-l", folder.toString());
+            SystemCommand.runChecked("umount", "-l", folder.toString());
             mounted = false;
         }
         Files.deleteIfExists(image);

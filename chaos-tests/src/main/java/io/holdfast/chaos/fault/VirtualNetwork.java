@@ -25,11 +25,12 @@ import org.jspecify.annotations.Nullable;
  */
 public final class VirtualNetwork implements AutoCloseable {
     /** The address of the hub, which serves as the operator's host: no cut separates it from a machine. */
-    public static final String DESK = "10.255.255.254";
+    public static final String HUB_ADDRESS = "10.255.255.254";
 
-    private static final int PREFIX = 8;
-    private static final Pattern COUNTER = Pattern.compile("counter packets ([0-9]+)");
-    private static final String RULES =
+    private static final int PREFIX_LENGTH = 8;
+    private static final Pattern PACKET_COUNTER_PATTERN =
+            Pattern.compile("counter packets ([0-9]+)");
+    private static final String NFT_RULES =
             """
             table bridge chaos {
               set cut { type ifname . ifname; }
@@ -40,19 +41,19 @@ public final class VirtualNetwork implements AutoCloseable {
             }
             """;
 
-    private final Map<String, Cable> cables = new LinkedHashMap<>();
+    private final Map<String, Cable> cablesByMachine = new LinkedHashMap<>();
     private final NetworkDelays delays = new NetworkDelays();
-    private final @Nullable Process hub;
-    private long droppedBefore;
+    private final @Nullable Process hubHolder;
+    private long droppedAtLastHeal;
 
     /** A machine's attachment: the process that holds its namespace, its bridge port, and its addresses. */
     private record Cable(Process holder, String port, List<String> addresses) {}
 
     /**
-     * @param hub holds the hub's namespace; null for this process' own
+     * @param hubHolder holds the hub's namespace; null for this process' own
      */
-    private VirtualNetwork(@Nullable Process hub) {
-        this.hub = hub;
+    private VirtualNetwork(@Nullable Process hubHolder) {
+        this.hubHolder = hubHolder;
     }
 
     /**
@@ -62,7 +63,7 @@ public final class VirtualNetwork implements AutoCloseable {
      */
     public static VirtualNetwork create() throws IOException, FaultUnavailable {
         requireTools();
-        return prepared(new VirtualNetwork(hold()));
+        return setUpBridge(new VirtualNetwork(startNamespaceHolder()));
     }
 
     /**
@@ -70,7 +71,7 @@ public final class VirtualNetwork implements AutoCloseable {
      *
      * @throws FaultUnavailable if this host cannot create one, or this process is not in a namespace of its own
      */
-    public static VirtualNetwork createHere() throws IOException, FaultUnavailable {
+    public static VirtualNetwork createInOwnNamespace() throws IOException, FaultUnavailable {
         requireTools();
         for (NetworkInterface one : Collections.list(NetworkInterface.getNetworkInterfaces())) {
             if (!one.isLoopback()) {
@@ -80,7 +81,7 @@ public final class VirtualNetwork implements AutoCloseable {
                                 + one.getName());
             }
         }
-        return prepared(new VirtualNetwork(null));
+        return setUpBridge(new VirtualNetwork(null));
     }
 
     private static void requireTools() throws FaultUnavailable {
@@ -90,13 +91,14 @@ public final class VirtualNetwork implements AutoCloseable {
         HostCapabilities.requireTool("nsenter", "util-linux");
     }
 
-    private static VirtualNetwork prepared(VirtualNetwork network) throws FaultUnavailable {
+    private static VirtualNetwork setUpBridge(VirtualNetwork network) throws FaultUnavailable {
         try {
-            network.hub("ip", "link", "set", "lo", "up");
-            network.hub("ip", "link", "add", "switch", "type", "bridge");
-            network.hub("ip", "addr", "add", DESK + "/" + PREFIX, "dev", "switch");
-            network.hub("ip", "link", "set", "switch", "up");
-            network.hub("nft", RULES);
+            network.runAtHub("ip", "link", "set", "lo", "up");
+            network.runAtHub("ip", "link", "add", "switch", "type", "bridge");
+            network.runAtHub(
+                    "ip", "addr", "add", HUB_ADDRESS + "/" + PREFIX_LENGTH, "dev", "switch");
+            network.runAtHub("ip", "link", "set", "switch", "up");
+            network.runAtHub("nft", NFT_RULES);
         } catch (IOException e) {
             network.close();
             throw new FaultUnavailable(
@@ -106,7 +108,7 @@ public final class VirtualNetwork implements AutoCloseable {
     }
 
     /** A new namespace, held by a process that ends when this JVM closes its standard input. */
-    private static Process hold() throws IOException {
+    private static Process startNamespaceHolder() throws IOException {
         Process holder =
                 new ProcessBuilder("unshare", "--net", "sh", "-c", "echo ready; exec cat")
                         .redirectError(new File("/dev/null"))
@@ -119,25 +121,25 @@ public final class VirtualNetwork implements AutoCloseable {
 
     /** Puts a machine on the network. */
     public synchronized void attach(String machine, List<String> addresses) throws IOException {
-        if (cables.containsKey(machine)) {
+        if (cablesByMachine.containsKey(machine)) {
             throw new IllegalStateException("machine " + machine + " is attached already");
         }
-        Process holder = hold();
-        String port = "port" + cables.size();
-        cables.put(machine, new Cable(holder, port, List.copyOf(addresses)));
+        Process holder = startNamespaceHolder();
+        String port = "port" + cablesByMachine.size();
+        cablesByMachine.put(machine, new Cable(holder, port, List.copyOf(addresses)));
         String pid = Long.toString(holder.pid());
-        hub("ip", "link", "add", port, "type", "veth", "peer", "name", "eth0", "netns", pid);
-        hub("ip", "link", "set", port, "master", "switch");
-        hub("ip", "link", "set", port, "up");
-        at(machine, "ip", "link", "set", "lo", "up");
+        runAtHub("ip", "link", "add", port, "type", "veth", "peer", "name", "eth0", "netns", pid);
+        runAtHub("ip", "link", "set", port, "master", "switch");
+        runAtHub("ip", "link", "set", port, "up");
+        runOn(machine, "ip", "link", "set", "lo", "up");
         for (String address : addresses) {
-            at(machine, "ip", "addr", "add", address + "/" + PREFIX, "dev", "eth0");
+            runOn(machine, "ip", "addr", "add", address + "/" + PREFIX_LENGTH, "dev", "eth0");
         }
-        at(machine, "ip", "link", "set", "eth0", "up");
+        runOn(machine, "ip", "link", "set", "eth0", "up");
     }
 
     private Cable cable(String machine) {
-        Cable cable = cables.get(machine);
+        Cable cable = cablesByMachine.get(machine);
         if (cable == null) {
             throw new IllegalArgumentException("no machine " + machine + " on this network");
         }
@@ -145,26 +147,26 @@ public final class VirtualNetwork implements AutoCloseable {
     }
 
     /** Wraps a command so that it runs on a machine. {@code Process.pid()} is then that of the wrapped command. */
-    public synchronized List<String> on(String machine, List<String> command) {
-        return SystemCommand.inside(cable(machine).holder().pid(), command);
+    public synchronized List<String> commandOn(String machine, List<String> command) {
+        return SystemCommand.inNamespace(cable(machine).holder().pid(), command);
     }
 
     /** Wraps a command so that it runs at the hub. */
-    public List<String> atHub(List<String> command) {
-        return hub == null ? command : SystemCommand.inside(hub.pid(), command);
+    public List<String> commandAtHub(List<String> command) {
+        return hubHolder == null ? command : SystemCommand.inNamespace(hubHolder.pid(), command);
     }
 
-    private void hub(String... command) throws IOException {
-        SystemCommand.must(atHub(List.of(command)).toArray(String[]::new));
+    private void runAtHub(String... command) throws IOException {
+        SystemCommand.runChecked(commandAtHub(List.of(command)).toArray(String[]::new));
     }
 
-    private void at(String machine, String... command) throws IOException {
-        SystemCommand.must(on(machine, List.of(command)).toArray(String[]::new));
+    private void runOn(String machine, String... command) throws IOException {
+        SystemCommand.runChecked(commandOn(machine, List.of(command)).toArray(String[]::new));
     }
 
     /** Packets from one machine to another are dropped. */
     public synchronized void cut(String from, String to) throws IOException {
-        hub("nft", "add element bridge chaos cut { " + pair(from, to) + " }");
+        runAtHub("nft", "add element bridge chaos cut { " + portPair(from, to) + " }");
     }
 
     /**
@@ -175,23 +177,23 @@ public final class VirtualNetwork implements AutoCloseable {
     public synchronized void delay(
             Collection<String> left, Collection<String> right, Duration oneWay)
             throws IOException, FaultUnavailable {
-        delays.add(ends(left), ends(right), oneWay);
+        delays.add(endpointsOf(left), endpointsOf(right), oneWay);
     }
 
     /** Limits what a machine receives, behind a queue of 50 ms. {@link #heal} leaves the limit in place. */
     public synchronized void limitRate(String machine, int megabitsPerSecond) throws IOException {
         String tbf = " root tbf rate " + megabitsPerSecond + "mbit burst 512kb latency 50ms";
-        hub(("tc qdisc replace dev " + cable(machine).port() + tbf).split(" ", -1));
+        runAtHub(("tc qdisc replace dev " + cable(machine).port() + tbf).split(" ", -1));
     }
 
-    private List<NetworkDelays.End> ends(Collection<String> machines) {
+    private List<NetworkDelays.End> endpointsOf(Collection<String> machines) {
         return machines.stream()
                 .map(this::cable)
                 .map(cable -> new NetworkDelays.End(cable.holder().pid(), cable.addresses()))
                 .toList();
     }
 
-    private String pair(String from, String to) {
+    private String portPair(String from, String to) {
         return cable(from).port() + " . " + cable(to).port();
     }
 
@@ -202,19 +204,20 @@ public final class VirtualNetwork implements AutoCloseable {
      */
     public synchronized long heal() throws IOException {
         delays.heal();
-        hub("nft", "flush set bridge chaos cut");
+        runAtHub("nft", "flush set bridge chaos cut");
         String rules =
-                SystemCommand.must(
-                        atHub(List.of("nft", "list table bridge chaos")).toArray(String[]::new));
-        long all = dropped(rules);
-        long since = all - droppedBefore;
-        droppedBefore = all;
+                SystemCommand.runChecked(
+                        commandAtHub(List.of("nft", "list table bridge chaos"))
+                                .toArray(String[]::new));
+        long all = parseDroppedPackets(rules);
+        long since = all - droppedAtLastHeal;
+        droppedAtLastHeal = all;
         return since;
     }
 
     /** Parses the dropped-packet counter from the output of {@code nft list}. */
-    static long dropped(String rules) throws IOException {
-        Matcher counter = COUNTER.matcher(rules);
+    static long parseDroppedPackets(String rules) throws IOException {
+        Matcher counter = PACKET_COUNTER_PATTERN.matcher(rules);
         if (!counter.find()) {
             throw new IOException("no counter in: " + rules);
         }
@@ -226,11 +229,11 @@ public final class VirtualNetwork implements AutoCloseable {
     public synchronized void close() {
         delays.close();
         List<Process> holders = new ArrayList<>();
-        cables.values().forEach(c -> holders.add(c.holder()));
-        if (hub != null) {
-            holders.add(hub);
+        cablesByMachine.values().forEach(c -> holders.add(c.holder()));
+        if (hubHolder != null) {
+            holders.add(hubHolder);
         }
-        cables.clear();
+        cablesByMachine.clear();
         holders.forEach(Process::destroyForcibly);
         for (Process holder : holders) {
             try {

@@ -55,7 +55,8 @@ final class BenchCluster implements AutoCloseable {
                                     programs,
                                     options)
                             : WanEnvironment.lay(
-                                    NamespaceBackend.createHere(folder, () -> delete(folder)),
+                                    NamespaceBackend.createInOwnNamespace(
+                                            folder, () -> delete(folder)),
                                     programs,
                                     ClusterLayout.of(profile),
                                     oneWay);
@@ -79,7 +80,7 @@ final class BenchCluster implements AutoCloseable {
         this.commands = new CliDriver(new InProcessCli(), _ -> {}, cluster);
         Path passphrase = Files.writeString(folder.resolve("passphrase"), UUID.randomUUID() + "\n");
         commands.init(profile, passphrase, environment.hosts());
-        this.context = OperatorContext.read(commands.context());
+        this.context = OperatorContext.read(commands.contextFile());
         try (Stream<Path> homes = Files.list(cluster.resolve("nodes"))) {
             this.servers = homes.map(home -> home.getFileName().toString()).sorted().toList();
         }

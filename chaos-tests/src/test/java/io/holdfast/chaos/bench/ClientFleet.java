@@ -105,7 +105,7 @@ final class ClientFleet implements AutoCloseable {
                 List<String> command = programs.manyAgents(FleetAgents.class, heapGigabytes);
                 command.addAll(
                         List.of(
-                                programs.cluster().toString(),
+                                programs.clusterFolder().toString(),
                                 site.word(),
                                 "" + from,
                                 "" + Math.min(size, from + TOGETHER)));
@@ -119,7 +119,7 @@ final class ClientFleet implements AutoCloseable {
                             name
                                     + " has ended: "
                                     + String.join(
-                                            "\n", processes.tail(name, BenchEnvironment.TAIL)));
+                                            "\n", processes.logTail(name, BenchEnvironment.TAIL)));
                 }
                 Thread.sleep(500);
             }
@@ -127,7 +127,9 @@ final class ClientFleet implements AutoCloseable {
     }
 
     private List<String> at(Site site) {
-        return processes.alive().stream().filter(name -> name.startsWith(site.word())).toList();
+        return processes.aliveNames().stream()
+                .filter(name -> name.startsWith(site.word()))
+                .toList();
     }
 
     /** The processes of one site's agents. */

@@ -269,7 +269,7 @@ public final class FleetBench implements Callable<Integer> {
         rows.add(
                 new BenchResultRow(
                         "the leader's Raft folder",
-                        megabytes(programs.data("d1").resolve("raft")),
+                        megabytes(programs.dataFolder("d1").resolve("raft")),
                         1024,
                         "MB",
                         "",
@@ -554,7 +554,7 @@ public final class FleetBench implements Callable<Integer> {
                                         .toAbsolutePath()
                                         .toString()));
         command.addAll(List.of(words));
-        command.addAll(List.of("--context", holdfast.context().toString()));
+        command.addAll(List.of("--context", holdfast.contextFile().toString()));
         List<Double> whole = new ArrayList<>();
         List<Double> warm = new ArrayList<>();
         for (int i = 0; i < 5; i++) {
@@ -587,7 +587,7 @@ public final class FleetBench implements Callable<Integer> {
     /** Any command. @return the seconds that it took */
     private static double run(CliDriver holdfast, String... words) throws BenchFailed {
         long from = System.nanoTime();
-        CliDriver.Result said = holdfast.say(words);
+        CliDriver.Result said = holdfast.execute(words);
         if (said.exit() != ExitCode.DONE && said.exit() != ExitCode.NEEDS_ATTENTION) {
             throw new BenchFailed("holdfast " + String.join(" ", words) + ": " + said.err());
         }

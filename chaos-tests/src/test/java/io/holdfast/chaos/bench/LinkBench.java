@@ -92,7 +92,7 @@ public final class LinkBench implements Callable<Integer> {
         List<BenchResultRow> rows = new ArrayList<>();
         Path folder = Files.createTempDirectory("holdfast-bench-");
         try (NamespaceBackend backend =
-                NamespaceBackend.createHere(folder, () -> BenchCluster.delete(folder))) {
+                NamespaceBackend.createInOwnNamespace(folder, () -> BenchCluster.delete(folder))) {
             Sites sites = new Sites(folder, backend);
             for (int millis : roundTrips) {
                 System.err.println("Measuring at a round trip of " + millis + " ms");
@@ -128,17 +128,17 @@ public final class LinkBench implements Callable<Integer> {
             this.backend = backend;
             this.source = Files.createDirectory(folder.resolve("source"));
             this.programs = new ProgramCommandLines(folder.resolve("cluster"));
-            this.holdfast = new CliDriver(new InProcessCli(), _ -> {}, programs.cluster());
+            this.holdfast = new CliDriver(new InProcessCli(), _ -> {}, programs.clusterFolder());
             ClusterLayout layout = ClusterLayout.of("p2-small");
             Path passphrase =
                     Files.writeString(folder.resolve("passphrase"), UUID.randomUUID() + "\n");
-            holdfast.init(layout.name(), passphrase, layout.hosts());
+            holdfast.init(layout.name(), passphrase, layout.hostOptions());
             for (String node : layout.servers()) {
                 backend.add(
                         new Machine(
                                 node,
                                 layout.addresses(node),
-                                programs.data(node),
+                                programs.dataFolder(node),
                                 programs.server(node)));
             }
             backend.start(layout.servers());
@@ -154,7 +154,7 @@ public final class LinkBench implements Callable<Integer> {
             backend.start(AGENT);
             await(
                     "the agent",
-                    () -> backend.tail(AGENT.getFirst(), 100).toString().contains("listens on"));
+                    () -> backend.logTail(AGENT.getFirst(), 100).toString().contains("listens on"));
             backend.limitRate(DR.getFirst(), megabits);
             backend.limitRate(AGENT.getFirst(), megabits);
         }
@@ -208,7 +208,7 @@ public final class LinkBench implements Callable<Integer> {
 
         private long packBytes() throws IOException {
             try (Stream<Path> files =
-                    Files.list(programs.data(DR.getFirst()).resolve("store/packs"))) {
+                    Files.list(programs.dataFolder(DR.getFirst()).resolve("store/packs"))) {
                 return files.filter(file -> file.toString().endsWith(".pack"))
                         .mapToLong(file -> file.toFile().length())
                         .sum();

@@ -29,7 +29,7 @@ final class LoopbackEnvironment implements BenchEnvironment {
     @Override
     public void start(Collection<String> servers) throws IOException {
         for (String server : servers) {
-            processes.start(server, programs.server(server, options), programs.cluster());
+            processes.start(server, programs.server(server, options), programs.clusterFolder());
         }
     }
 
@@ -40,13 +40,13 @@ final class LoopbackEnvironment implements BenchEnvironment {
 
     @Override
     public Optional<String> ended() {
-        return processes.ended(processes.names());
+        return processes.describeFirstExited(processes.names());
     }
 
     @Override
     public List<String> tail(String server) {
-        List<String> lines = new ArrayList<>(processes.tail(server, TAIL));
-        lines.add(processes.ending(server));
+        List<String> lines = new ArrayList<>(processes.logTail(server, TAIL));
+        lines.add(processes.exitDescription(server));
         return lines;
     }
 

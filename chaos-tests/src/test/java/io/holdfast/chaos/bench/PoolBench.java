@@ -52,7 +52,7 @@ public final class PoolBench implements Callable<Integer> {
             new ClusterProcesses(folder.resolve("logs"), () -> BenchCluster.delete(folder));
     private final ProgramCommandLines programs = new ProgramCommandLines(folder.resolve("cluster"));
     private final CliDriver holdfast =
-            new CliDriver(new InProcessCli(), _ -> {}, programs.cluster());
+            new CliDriver(new InProcessCli(), _ -> {}, programs.clusterFolder());
     private final List<String> members = new ArrayList<>();
     private final List<Result> results = new ArrayList<>();
     private long files;
@@ -100,7 +100,7 @@ public final class PoolBench implements Callable<Integer> {
                     .names()
                     .forEach(name ->
                             processes
-                                    .tail(name, BenchEnvironment.TAIL)
+                                    .logTail(name, BenchEnvironment.TAIL)
                                     .forEach(line -> System.err.println(name + ": " + line)));
             System.err.println("FAILED: " + e.getMessage());
             ok = false;
@@ -123,7 +123,7 @@ public final class PoolBench implements Callable<Integer> {
                 Files.createDirectory(folder.resolve("tree")),
                 "--address",
                 "127.73.2.1:3456");
-        var _ = new ProgramLauncher(processes, programs.cluster()).agent("big-local");
+        var _ = new ProgramLauncher(processes, programs.clusterFolder()).startAgent("big-local");
         var _ =
                 await(
                         "the agent",
@@ -181,7 +181,9 @@ public final class PoolBench implements Callable<Integer> {
 
     private void start(String node) throws IOException {
         processes.start(
-                node, FaultAgent.server(programs, node, "disk=" + rate * MB), programs.cluster());
+                node,
+                FaultAgent.server(programs, node, "disk=" + rate * MB),
+                programs.clusterFolder());
         members.add(node);
     }
 
@@ -233,8 +235,9 @@ public final class PoolBench implements Callable<Integer> {
         for (long end = System.nanoTime() + PATIENCE.toNanos();
                 System.nanoTime() - end < 0;
                 Thread.sleep(500)) {
-            if (processes.ended(processes.names()).isPresent()) {
-                throw new BenchFailed(processes.ended(processes.names()).orElseThrow());
+            if (processes.describeFirstExited(processes.names()).isPresent()) {
+                throw new BenchFailed(
+                        processes.describeFirstExited(processes.names()).orElseThrow());
             }
             try {
                 T now = asked.call();

@@ -38,9 +38,9 @@ final class ResourceSeeder {
         return ResourceView.of(
                 new GroupResource(
                                 "bench-" + id,
-                                ClusterFolderCreator.GROUP,
-                                ClusterFolderCreator.GROUP + "-" + i,
-                                ClusterFolderCreator.GROUP)
+                                ClusterFolderCreator.DEFAULT_GROUP,
+                                ClusterFolderCreator.DEFAULT_GROUP + "-" + i,
+                                ClusterFolderCreator.DEFAULT_GROUP)
                         .toResource(id),
                 -1);
     }

@@ -24,7 +24,7 @@ final class ResourceWriter implements AutoCloseable {
 
     ResourceWriter(OperatorContext context) throws IOException {
         TlsMaterial tls = TlsMaterial.load(context.identity());
-        this.pool = TlsIdentity.pool(tls);
+        this.pool = TlsIdentity.newHttpClient(tls);
         context.nodes()
                 .forEach(n ->
                         nodes.put(

@@ -123,7 +123,7 @@ public final class StreamsBench implements Callable<Integer> {
             cluster.restart(List.of("l1"));
         }
         var _ = cluster.awaitWell(Site.LOCAL);
-        holdfast.shown("schedule", "set", "nightly", "--cron", NEVER, "--yes");
+        holdfast.runEchoed("schedule", "set", "nightly", "--cron", NEVER, "--yes");
         FleetBench.addGroup(holdfast, "one");
         FleetBench.addGroup(holdfast, "three");
         int probe = 3 * due();
@@ -136,7 +136,7 @@ public final class StreamsBench implements Callable<Integer> {
                         List.of(Site.LOCAL),
                         n -> n < due() ? "one" : n < probe ? "three" : "",
                         n -> n < probe ? BYTES_A_SECOND / 1000 + "kB" : "");
-        holdfast.shown("client", "add", "--from", hosts.toString());
+        holdfast.runEchoed("client", "add", "--from", hosts.toString());
         fleet.start(List.of(Site.LOCAL), 14);
 
         int one = crowd("one storage", List.of("one"), List.of("l1"), backups);
@@ -196,7 +196,7 @@ public final class StreamsBench implements Callable<Integer> {
                 InstantSource.system().instant().plusSeconds(65).truncatedTo(ChronoUnit.MINUTES);
         LocalTime at = LocalTime.ofInstant(due, ZoneOffset.UTC);
         for (String group : groups) {
-            holdfast.shown(
+            holdfast.runEchoed(
                     "schedule",
                     "set",
                     group,

@@ -52,7 +52,7 @@ public final class VmBench implements Callable<Integer> {
                 PrivateLibvirt host = new PrivateLibvirt(cluster.folder().resolve("host"))) {
             var _ = cluster.awaitWell(Site.LOCAL);
             cluster.commands()
-                    .shown(
+                    .runEchoed(
                             "client",
                             "add",
                             "host1",
@@ -63,7 +63,7 @@ public final class VmBench implements Callable<Integer> {
             ProgramLauncher launch =
                     new ProgramLauncher(agents, cluster.folder().resolve("cluster"));
             host.serve(launch.programs().agentConfig("host1-local"));
-            launch.agent("host1-local");
+            launch.startAgent("host1-local");
             rows = measure(cluster, host);
         }
         boolean ok = rows.stream().allMatch(BenchResultRow::ok);
@@ -93,7 +93,7 @@ public final class VmBench implements Callable<Integer> {
         host.sh("virsh start --paused vm; " + RESTIC + "init");
         String backup =
                 "%s/holdfast backup host1 --context %s"
-                        .formatted(System.getProperty("holdfast.home"), holdfast.context());
+                        .formatted(System.getProperty("holdfast.home"), holdfast.contextFile());
         System.err.println("The first backups");
         double ourFirst = seconds(host, backup);
         var _ = cluster.await("the copy at DR", status -> status.unprotectedPieces() == 0);
@@ -123,7 +123,7 @@ public final class VmBench implements Callable<Integer> {
         System.err.println("Restoring the disk, to compare it");
         Path restored = host.folder().resolve("restored.raw");
         host.sh("rm -r restic");
-        holdfast.shown("restore", "host1:libvirt://vm", "--target", "disk://" + restored);
+        holdfast.runEchoed("restore", "host1:libvirt://vm", "--target", "disk://" + restored);
         host.sh("qemu-img compare -U -f raw restored.raw vm.qcow2");
         long read = job.progress().bytesRead();
         return List.of(

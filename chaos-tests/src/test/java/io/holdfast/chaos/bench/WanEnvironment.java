@@ -42,10 +42,10 @@ final class WanEnvironment implements BenchEnvironment {
                         new ClusterBackend.Machine(
                                 server,
                                 profile.addresses(server),
-                                programs.data(server),
+                                programs.dataFolder(server),
                                 programs.server(server)));
             }
-            List<List<String>> sites = profile.groups();
+            List<List<String>> sites = profile.serversBySite();
             for (int i = 0; i < sites.size() && !oneWay.isZero(); i++) {
                 for (List<String> other : sites.subList(i + 1, sites.size())) {
                     backend.delay(sites.get(i), other, oneWay);
@@ -60,7 +60,7 @@ final class WanEnvironment implements BenchEnvironment {
 
     @Override
     public String[] hosts() {
-        return profile.hosts();
+        return profile.hostOptions();
     }
 
     @Override
@@ -76,17 +76,17 @@ final class WanEnvironment implements BenchEnvironment {
     @Override
     public Optional<String> ended() {
         return profile.servers().stream()
-                .filter(server -> !backend.endings(server).isEmpty())
+                .filter(server -> !backend.exits(server).isEmpty())
                 .findFirst()
                 .map(server ->
                         server
                                 + " has ended with exit code "
-                                + backend.endings(server).getFirst().exit());
+                                + backend.exits(server).getFirst().exitCode());
     }
 
     @Override
     public List<String> tail(String server) {
-        return backend.tail(server, TAIL);
+        return backend.logTail(server, TAIL);
     }
 
     @Override

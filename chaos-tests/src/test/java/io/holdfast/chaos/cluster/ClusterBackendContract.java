@@ -84,7 +84,7 @@ abstract class ClusterBackendContract {
     }
 
     private boolean calls(String from, String address) throws Exception {
-        return said(backend.beside(from, java("call", address))).equals("answered");
+        return said(backend.startOnMachine(from, java("call", address))).equals("answered");
     }
 
     private static String said(Process process) throws Exception {
@@ -105,7 +105,9 @@ abstract class ClusterBackendContract {
         backend.partition(List.of("a"), List.of("b"));
         assertThat(calls("a", B)).isFalse();
         assertThat(calls("b", A)).isFalse();
-        assertThat(said(backend.atDesk(java("call", A)))).as("the desk").isEqualTo("answered");
+        assertThat(said(backend.startOnOperatorHost(java("call", A))))
+                .as("the desk")
+                .isEqualTo("answered");
         assertThat(backend.heal()).as("packets dropped").isPositive();
         assertThat(calls("a", B)).isTrue();
         assertThat(calls("b", A)).isTrue();
@@ -116,12 +118,12 @@ abstract class ClusterBackendContract {
     void aCutInOneDirectionLeavesTheOther() throws Exception {
         start();
         backend.cut("a", "b");
-        said(backend.beside("b", java("shout", A)));
+        said(backend.startOnMachine("b", java("shout", A)));
         await(() -> Files.exists(heard("a")));
-        said(backend.beside("a", java("shout", B)));
+        said(backend.startOnMachine("a", java("shout", B)));
         assertThat(heard("b")).doesNotExist();
         assertThat(backend.heal()).isPositive();
-        said(backend.beside("a", java("shout", B)));
+        said(backend.startOnMachine("a", java("shout", B)));
         await(() -> Files.exists(heard("b")));
     }
 
@@ -146,7 +148,7 @@ abstract class ClusterBackendContract {
         assertAsLongAsSaid(roundTrip("a", B));
         assertThat(roundTrip("a", C).median()).as("inside the site").isLessThan(SHORT);
         assertThat(roundTrip("c", "10.10.11.45").median()).isLessThan(SHORT);
-        assertThat(fastest(backend.atDesk(java("time", B))).median())
+        assertThat(fastest(backend.startOnOperatorHost(java("time", B))).median())
                 .as("the desk")
                 .isLessThan(SHORT);
         pours("a", B);
@@ -173,7 +175,7 @@ abstract class ClusterBackendContract {
     private record Took(Duration least, Duration median) {}
 
     private Took roundTrip(String from, String address) throws Exception {
-        return fastest(backend.beside(from, java("time", address)));
+        return fastest(backend.startOnMachine(from, java("time", address)));
     }
 
     private static Took fastest(Process probe) throws Exception {
@@ -192,7 +194,7 @@ abstract class ClusterBackendContract {
 
     private void pours(String from, String address) throws Exception {
         String[] poured =
-                said(backend.beside(from, java("pour", address, Integer.toString(POURED))))
+                said(backend.startOnMachine(from, java("pour", address, Integer.toString(POURED))))
                         .split(" ");
         assertThat(poured[0]).isEqualTo(Integer.toString(POURED));
         System.out.println("poured " + POURED + " bytes in " + poured[1] + " us");
@@ -211,17 +213,17 @@ abstract class ClusterBackendContract {
     void aProgramThatEndsByItselfIsStartedAgainAndOneThatWasKilledIsNot() throws Exception {
         start();
         said(
-                backend.beside(
+                backend.startOnMachine(
                         "b",
                         List.of("bash", "-c", "printf x > /dev/tcp/" + A + "/" + ProbeMain.PORT)));
-        await(() -> backend.endings("a").size() == 1);
-        assertThat(backend.endings("a").getFirst().exit()).isEqualTo(70);
+        await(() -> backend.exits("a").size() == 1);
+        assertThat(backend.exits("a").getFirst().exitCode()).isEqualTo(70);
         await(() -> calls("b", A));
         backend.kill(List.of("a"));
         assertThat(backend.isAlive("a")).isFalse();
         Thread.sleep(1500); // longer than a supervisor waits
         assertThat(backend.isAlive("a")).isFalse();
-        assertThat(backend.endings("a")).hasSize(1);
+        assertThat(backend.exits("a")).hasSize(1);
         backend.start(List.of("a"));
         await(() -> calls("b", A));
     }
@@ -234,7 +236,7 @@ abstract class ClusterBackendContract {
         assertThat(backend.isAlive("a")).isTrue();
         backend.resume(List.of("a"));
         assertThat(calls("b", A)).isTrue();
-        assertThat(backend.endings("a")).isEmpty();
+        assertThat(backend.exits("a")).isEmpty();
     }
 
     @Test
@@ -247,24 +249,24 @@ abstract class ClusterBackendContract {
             return true;
         });
         assertThat(disk.resolve("deep").resolve("file")).hasContent("text");
-        backend.fill("a", 0);
+        backend.fillDisk("a", 0);
         assertThatThrownBy(() -> Files.write(disk.resolve("more"), new byte[100_000]))
                 .hasMessageContaining("No space left");
-        backend.free("a");
+        backend.freeDisk("a");
         Files.write(disk.resolve("more"), new byte[100_000]);
-        backend.wipe("a");
+        backend.wipeDisk("a");
         assertThat(disk).isEmptyDirectory();
     }
 
     @Test
     void aMachineHasItsOwnClock() throws Exception {
         FaultAssumptions.orSkip(() -> {
-            backend.ownClock("a");
+            backend.enableClockShift("a");
             return true;
         });
         start();
         assertThat(skewSeconds(A)).isBetween(-60L, 60L);
-        backend.clock("a", Duration.ofHours(5));
+        backend.shiftClock("a", Duration.ofHours(5));
         assertThat(skewSeconds(A)).isBetween(5 * 3600L - 60, 5 * 3600L + 60);
         assertThat(skewSeconds(B)).isBetween(-60L, 60L);
     }
@@ -272,7 +274,7 @@ abstract class ClusterBackendContract {
     private long skewSeconds(String address) throws Exception {
         String time =
                 said(
-                        backend.atDesk(
+                        backend.startOnOperatorHost(
                                 List.of(
                                         "bash",
                                         "-c",
@@ -288,7 +290,7 @@ abstract class ClusterBackendContract {
     void closingEndsEveryProgramAlsoWhatStandsStill() throws Exception {
         start();
         backend.pause(List.of("a"));
-        Process guest = backend.beside("b", List.of("sleep", "600"));
+        Process guest = backend.startOnMachine("b", List.of("sleep", "600"));
         backend.close();
         assertThat(backend.isAlive("a")).isFalse();
         assertThat(backend.isAlive("b")).isFalse();

@@ -119,7 +119,10 @@ final class PublicNames {
 
     private void addResourceKeys() {
         for (var section :
-                Schemas.JSON.valueToTree(ResourceFileSchema.of()).get("properties").properties()) {
+                Schemas.JSON
+                        .valueToTree(ResourceFileSchema.build())
+                        .get("properties")
+                        .properties()) {
             section.getValue()
                     .at("/additionalProperties/properties")
                     .propertyStream()

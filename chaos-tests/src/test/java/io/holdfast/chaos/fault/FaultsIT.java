@@ -36,10 +36,10 @@ class FaultsIT {
                 directory.force(true);
                 file.write(ByteBuffer.wrap(new byte[500]));
                 Files.write(forgotten, new byte[700]);
-                disk.cut();
+                disk.cutPower();
                 assertThatThrownBy(() -> file.force(true)).isInstanceOf(IOException.class);
             }
-            disk.restore();
+            disk.restorePower();
             assertThat(synced).hasSize(1000);
             assertThat(forgotten).doesNotExist();
         }
@@ -66,11 +66,11 @@ class FaultsIT {
     void aFlippedBitIsOneBit() throws Exception {
         Path file = folder.resolve("pack");
         Files.write(file, new byte[] {0, 0, 0, 0});
-        FileCorruptor.flip(file, -1, 3);
+        FileCorruptor.flipBit(file, -1, 3);
         assertThat(Files.readAllBytes(file)).containsExactly(0, 0, 0, 8);
-        FileCorruptor.flip(file, 3, 3);
+        FileCorruptor.flipBit(file, 3, 3);
         assertThat(Files.readAllBytes(file)).containsExactly(0, 0, 0, 0);
-        FileCorruptor.tear(file, 3);
+        FileCorruptor.truncateTail(file, 3);
         assertThat(file).hasSize(1);
     }
 

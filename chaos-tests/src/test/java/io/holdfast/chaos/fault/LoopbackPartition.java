@@ -18,7 +18,7 @@ public final class LoopbackPartition implements AutoCloseable {
         HostCapabilities.requireRoot("Cutting a link");
         HostCapabilities.requireTool("nft", "nftables");
         LoopbackPartition partition = new LoopbackPartition();
-        SystemCommand.must(
+        SystemCommand.runChecked(
                 "nft",
                 """
                 table %1$s {
@@ -36,6 +36,6 @@ public final class LoopbackPartition implements AutoCloseable {
 
     @Override
     public void close() throws IOException {
-        SystemCommand.must("nft", "delete table " + table);
+        SystemCommand.runChecked("nft", "delete table " + table);
     }
 }

@@ -59,7 +59,7 @@ class AlertsIT {
             Path away = Files.move(cluster.source, cluster.folder.resolve("away"));
             cluster.says(1, "backup", SmallCluster.CLIENT);
             cluster.await(
-                    cluster.holdfast.asking("d1")::status,
+                    cluster.holdfast.restrictedTo("d1")::status,
                     s ->
                             s.needs().stream()
                                     .anyMatch(n ->
@@ -83,7 +83,7 @@ class AlertsIT {
 
             Files.move(away, cluster.source);
             cluster.backup();
-            cluster.launch.server("l1");
+            cluster.launch.startServer("l1");
             cluster.awaitStatus(s -> s.replication().equals("SYNC"));
             cluster.await(() -> told("over"), t -> t.contains("d1 " + FAILED));
             assertThat(told("news"))
@@ -137,7 +137,8 @@ class AlertsIT {
         cluster.says(0, "alert", "set", "ops", "--secret-file", url);
         cluster.says(0, "apply", "-f", file.toString());
         assertThat(cluster.says(0, "alert", "show", "ops", "--json")).doesNotContain(TOKEN);
-        cluster.await(() -> cluster.holdfast.say("alert", "test", "ops"), said -> said.exit() == 0);
+        cluster.await(
+                () -> cluster.holdfast.execute("alert", "test", "ops"), said -> said.exit() == 0);
         assertThat(told("news")).contains("l1 test: node l1", "d1 test: node d1");
     }
 
@@ -159,7 +160,7 @@ class AlertsIT {
         String served;
         try (HttpClient client =
                 HttpClient.newBuilder()
-                        .sslContext(tls.sslContext(PeerIdentity.PRODUCTION))
+                        .sslContext(tls.sslContext(PeerIdentity.PRODUCTION_ROLES))
                         .version(HttpClient.Version.HTTP_1_1)
                         .build()) {
             served =

@@ -27,9 +27,9 @@ class AzureIT {
                             azure.endpoint().toString(),
                             "--credentials",
                             azure.keyFile().toString());
-            cluster.holdfast.attach("d1", place, "--tail-seconds", "1", "--cache-gb", "0");
+            cluster.holdfast.attachBucket("d1", place, "--tail-seconds", "1", "--cache-gb", "0");
             cluster.processes.kill(List.of("d1"));
-            cluster.launch.server("d1");
+            cluster.launch.startServer("d1");
             TreeMutator.writeRandom(cluster.source.resolve("large"), 30_000_000, 1);
             TreeDigest expected = TreeDigest.of(cluster.source);
 
@@ -37,7 +37,7 @@ class AzureIT {
 
             cluster.awaitStatus(s -> s.unprotectedPieces() == 0 && s.replication().equals("SYNC"));
             cluster.await(
-                    () -> cluster.holdfast.say("status"),
+                    () -> cluster.holdfast.execute("status"),
                     said -> said.out().contains("keeps its packs in " + LOCATION));
             List<String> extract =
                     new ArrayList<>(
@@ -51,7 +51,7 @@ class AzureIT {
             extract.addAll(
                     List.of("--target", temp.resolve("extracted").toString(), "--overwrite"));
             cluster.await(
-                    () -> cluster.holdfast.say(extract.toArray(String[]::new)),
+                    () -> cluster.holdfast.execute(extract.toArray(String[]::new)),
                     said -> said.exit() == 0);
             assertThat(temp.resolve("extracted/large"))
                     .hasSameBinaryContentAs(cluster.source.resolve("large"));
@@ -63,9 +63,9 @@ class AzureIT {
             cluster.restoresTo(piece, expected, "after-failover");
 
             cluster.processes.kill(List.of("d1"));
-            SmallCluster.deleteTree(cluster.launch.store("d1"));
-            cluster.holdfast.fetch(place, cluster.launch.store("d1"));
-            cluster.launch.server("d1");
+            SmallCluster.deleteTree(cluster.launch.storeFolder("d1"));
+            cluster.holdfast.fetchBucket(place, cluster.launch.storeFolder("d1"));
+            cluster.launch.startServer("d1");
             cluster.awaitStatus(s -> s.role().equals("ACTIVE") && s.leader() != null);
             cluster.restoresTo(piece, expected, "after-fetch");
         }

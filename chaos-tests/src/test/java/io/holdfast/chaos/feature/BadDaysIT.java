@@ -133,7 +133,7 @@ class BadDaysIT {
         cluster.processes.kill(List.of(heir));
         ProgramCommandLines programs = cluster.launch.programs();
         cluster.processes.start(
-                heir, FaultAgent.server(programs, heir, "site=" + fatal), programs.cluster());
+                heir, FaultAgent.server(programs, heir, "site=" + fatal), programs.clusterFolder());
         cluster.awaitStatus(s -> s.replication().equals("SYNC"));
         TreeDigest tree = changed(cluster);
         UUID job = begin(cluster);
@@ -163,10 +163,10 @@ class BadDaysIT {
         cluster.awaitStatus(s -> s.replication().equals("SYNC"));
         cluster.await(
                 () -> {
-                    if (cluster.holdfast.reconcile().needsSignature()) {
+                    if (cluster.holdfast.reconcileReport().needsSignature()) {
                         cluster.holdfast.signReconcile();
                     }
-                    return cluster.holdfast.reconcile();
+                    return cluster.holdfast.reconcileReport();
                 },
                 r -> !r.needsSignature() && List.of("NONE", "DONE").contains(r.state()));
         restores(cluster, List.copyOf(complete.keySet()));
@@ -258,7 +258,7 @@ class BadDaysIT {
                     start(cluster, List.of(server));
                 }
             }
-            CliDriver.Result answer = cluster.holdfast.say(command);
+            CliDriver.Result answer = cluster.holdfast.execute(command);
             said.add(String.join(" ", command) + " -> " + answer.exit() + " " + answer.err());
             try {
                 if (isActive(cluster.holdfast.status(), wanted)) {
@@ -293,10 +293,10 @@ class BadDaysIT {
         for (int length = words.size(); length > 0 && last.exit() == 2; length--) {
             List<String> typed = new ArrayList<>(words.subList(0, length));
             typed.add("--yes");
-            last = cluster.holdfast.say(typed.toArray(String[]::new));
+            last = cluster.holdfast.execute(typed.toArray(String[]::new));
             if (last.exit() == 2) {
                 typed.removeLast();
-                last = cluster.holdfast.say(typed.toArray(String[]::new));
+                last = cluster.holdfast.execute(typed.toArray(String[]::new));
             }
         }
         return last;
@@ -315,9 +315,9 @@ class BadDaysIT {
     private static void start(SmallCluster cluster, List<String> names) throws IOException {
         for (String name : names) {
             if (name.startsWith("agent-")) {
-                cluster.launch.agent(name.substring("agent-".length()));
+                cluster.launch.startAgent(name.substring("agent-".length()));
             } else {
-                cluster.launch.server(name);
+                cluster.launch.startServer(name);
             }
         }
     }

@@ -70,8 +70,9 @@ class BadInputIT {
     private static final Duration PATIENCE = Duration.ofMinutes(4);
     private static final long FIRST_BIG_BYTES = 192L << 20;
     private static final int BIG_ATTEMPTS = 4;
-    private static final String CLIENT = DrillTopology.CRITICAL;
-    private static final String AGENT = DrillTopology.agent(DrillTopology.CRITICAL_AGENT);
+    private static final String CLIENT = DrillTopology.CRITICAL_CLIENT;
+    private static final String AGENT =
+            DrillTopology.agentProcessName(DrillTopology.CRITICAL_AGENT);
     private static final String EPOCH = "1.local";
     private static final ObjectMapper JSON = new ObjectMapper();
 
@@ -109,11 +110,11 @@ class BadInputIT {
         launch = new ProgramLauncher(processes, cluster);
         holdfast = new CliDriver(new InProcessCli(), _ -> {}, cluster);
         holdfast.init("p2-small", passphrase);
-        launch.server("l1");
-        launch.server("d1");
+        launch.startServer("l1");
+        launch.startServer("d1");
         awaitStatus("an ACTIVE local site", s -> s.role().equals("ACTIVE") && s.leader() != null);
         holdfast.addClient(CLIENT, data, "--address", DrillTopology.CRITICAL_ADDRESS);
-        launch.agent(DrillTopology.CRITICAL_AGENT);
+        launch.startAgent(DrillTopology.CRITICAL_AGENT);
         awaitStatus("replication in SYNC", BadInputIT::isWell);
         earlierDigest = TreeDigest.of(data);
         earlierPiece = backUp().piece();
@@ -218,7 +219,9 @@ class BadInputIT {
                 .contains("The passphrase does not open domain key")
                 .contains("client late was not enrolled");
         assertThat(names(cluster.resolve("agents"))).isEqualTo(agents);
-        assertThat(comparer.compare(authorities, TreeDigest.of(cluster.resolve("ca"))).same())
+        assertThat(
+                        comparer.compare(authorities, TreeDigest.of(cluster.resolve("ca")))
+                                .isIdentical())
                 .isTrue();
         assertThat(say("client", "list", "--json").out()).isEqualTo(clients).contains(CLIENT);
     }
@@ -230,7 +233,7 @@ class BadInputIT {
     void aSecondServerEndsBecauseThePortIsTaken() throws Exception {
         try (ClusterProcesses second =
                 new ClusterProcesses(folder.resolve("logs-second"), () -> {})) {
-            new ProgramLauncher(second, cluster).server("l1");
+            new ProgramLauncher(second, cluster).startServer("l1");
             ClusterProcesses.Running server = second.get("l1");
             assertThat(server.process().waitFor(PATIENCE.toSeconds(), TimeUnit.SECONDS)).isTrue();
             String log = Files.readString(server.log());
@@ -292,7 +295,7 @@ class BadInputIT {
         assertThat(said.err()).contains("do not trust each other").contains("nothing was done");
 
         // Nor is a stranger let in who trusts every server: the same request, two certificates.
-        assertThat(get("/api/v1/status", holdfast.context().resolveSibling("identity")))
+        assertThat(get("/api/v1/status", holdfast.contextFile().resolveSibling("identity")))
                 .startsWith("HTTP/1.1 200");
         assertThatThrownBy(() -> get("/api/v1/status", foreign.resolve("operator/identity")))
                 .isInstanceOf(SSLException.class)
@@ -308,7 +311,7 @@ class BadInputIT {
     void anAgentKilledInMidJobEndsTheJobAndBacksUpAgain() throws Exception {
         JobView job = startBig("agent");
         processes.kill(List.of(AGENT));
-        launch.agent(DrillTopology.CRITICAL_AGENT);
+        launch.startAgent(DrillTopology.CRITICAL_AGENT);
         JobView ended = awaitEnd(job.id());
         assertThat(ended.state()).as(ended.message()).isEqualTo(JobView.State.FAILED);
         assertThat(ended.message())
@@ -333,7 +336,7 @@ class BadInputIT {
         assertThat(said.exit()).as(said.err()).isIn(1, 3);
         assertThat(said.err()).containsAnyOf("nothing was done", "Refused at node d1");
 
-        launch.server("l1");
+        launch.startServer("l1");
         JobView ended = awaitEnd(job.id());
         assertThat(ended.state()).isNotEqualTo(JobView.State.OPEN);
         if (!ended.state().succeeded()) {
@@ -399,7 +402,9 @@ class BadInputIT {
         return ClusterWaits.until(
                 PATIENCE,
                 () -> {
-                    assertThat(processes.alive()).as(BadInputIT::logs).isEqualTo(processes.names());
+                    assertThat(processes.aliveNames())
+                            .as(BadInputIT::logs)
+                            .isEqualTo(processes.names());
                     return holdfast.status();
                 },
                 wish,
@@ -409,18 +414,19 @@ class BadInputIT {
     /** The last words of every process. */
     private static String logs() {
         return processes.names().stream()
-                .map(name -> "-- " + name + "\n" + String.join("\n", processes.tail(name, 25)))
+                .map(name -> "-- " + name + "\n" + String.join("\n", processes.logTail(name, 25)))
                 .collect(Collectors.joining("\n"));
     }
 
     /** A context of this cluster that knows one node only; its paths are relative to its folder. */
     private static Path contextOf(String node) throws IOException {
-        ObjectNode context = (ObjectNode) JSON.readTree(Files.readString(holdfast.context()));
+        ObjectNode context = (ObjectNode) JSON.readTree(Files.readString(holdfast.contextFile()));
         ArrayNode nodes = (ArrayNode) context.get("nodes");
         nodes.removeIf(n -> !n.get("id").asText().equals(node));
         assertThat(nodes).hasSize(1);
         return Files.writeString(
-                holdfast.context().resolveSibling("only-" + node + ".json"), context.toString());
+                holdfast.contextFile().resolveSibling("only-" + node + ".json"),
+                context.toString());
     }
 
     /** What node l1 answers to whoever has this identity and asks for nobody's. */
@@ -471,7 +477,7 @@ class BadInputIT {
 
     /** A command to this cluster, as this operator. */
     private static Said say(String... args) {
-        return runWith(holdfast.context(), args);
+        return runWith(holdfast.contextFile(), args);
     }
 
     private static Said runWith(Path context, String... args) {

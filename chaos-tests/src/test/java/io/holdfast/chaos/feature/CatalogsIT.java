@@ -90,11 +90,11 @@ class CatalogsIT {
                     StandardOpenOption.APPEND);
         }
         for (String node : List.of("l1", "l2", "l3", "d1", "d2")) {
-            launch.server(node);
+            launch.startServer(node);
         }
         await(() -> holdfast.status().replication().equals("SYNC"));
 
-        assertThat(holdfast.say("catalog", "add", "nw", "--node", "l1").err())
+        assertThat(holdfast.execute("catalog", "add", "nw", "--node", "l1").err())
                 .contains("catalog 'main' is served at");
         says(2, "catalog", "add", "nw", "--node", "d1");
         says(0, "catalog", "add", "se", "--node", "l2");
@@ -110,7 +110,7 @@ class CatalogsIT {
                 "--catalog",
                 "se");
         for (String agent : List.of("web-local", "db-local", "db-dr")) {
-            launch.agent(agent);
+            launch.startAgent(agent);
         }
     }
 
@@ -118,14 +118,14 @@ class CatalogsIT {
         processes.kill(List.of("l2"));
         await(() ->
                 holdfast.status().members().stream().anyMatch(m -> m.leader() && m.reachable()));
-        CliDriver.Result listed = holdfast.say("pieces");
+        CliDriver.Result listed = holdfast.execute("pieces");
         assertThat(listed.exit()).as(listed.err()).isEqualTo(6);
         assertThat(listed.out()).contains(ofDb.toString());
         assertThat(listed.err()).contains("Catalog se at " + SE_HOST, "site dr");
         assertThat(says(0, "catalog", "list")).containsPattern("se .*NO ANSWER");
         var _ = backup("web");
         restores("db", "web", "while-silent");
-        var _ = holdfast.gc();
+        var _ = holdfast.runGc();
         assertThat(holdfast.pieces()).hasSize(3).allMatch(piece -> piece.state().equals("NORMAL"));
     }
 
@@ -153,7 +153,7 @@ class CatalogsIT {
                                         "--skip-test-db"),
                                 folder)
                         .process();
-        assertThat(install.waitFor()).as("%s", processes.tail("mariadb-install", 20)).isZero();
+        assertThat(install.waitFor()).as("%s", processes.logTail("mariadb-install", 20)).isZero();
         processes.start(
                 "mariadb",
                 List.of(
@@ -169,7 +169,7 @@ class CatalogsIT {
                         "--innodb-buffer-pool-size=32M"),
                 folder);
         await(() ->
-                processes.tail("mariadb", 20).stream()
+                processes.logTail("mariadb", 20).stream()
                         .anyMatch(line -> line.contains("ready for connections")));
         Path password = Files.writeString(folder.resolve("password"), "secret\n");
         Files.setPosixFilePermissions(password, PosixFilePermissions.fromString("rw-------"));
@@ -191,7 +191,7 @@ class CatalogsIT {
                                 password.toString());
         assertThat(exit).as("%s", said).isZero();
         assertThat(config).content().contains("database: mariadb");
-        launch.server("l2");
+        launch.startServer("l2");
         awaitListed(2, 1, 3);
     }
 
@@ -202,21 +202,22 @@ class CatalogsIT {
                         && holdfast.status().replication().equals("SYNC"));
         processes.kill(LOCAL);
         var _ = holdfast.failover();
-        launch.server("d3"); // a switchover needs every node of the site that it leaves
+        launch.startServer("d3"); // a switchover needs every node of the site that it leaves
         assertThat(holdfast.pieces()).hasSize(4);
         restores("web", "db", "at-dr");
         UUID atDr = backup("db");
         for (String node : LOCAL) {
-            launch.server(node);
+            launch.startServer(node);
         }
         // The client's original machine has survived, and was backed up too.
         awaitListed(2, 4, 6);
-        await(() -> holdfast.reconcile().state().equals("DONE"));
+        await(() -> holdfast.reconcileReport().state().equals("DONE"));
         await(() ->
                 holdfast.status().members().stream()
                         .allMatch(m -> m.reachable() && m.appliedIndex() > 0));
         var _ = holdfast.switchover("local");
-        await(() -> holdfast.status().site().equals("local") && holdfast.say("pieces").exit() == 0);
+        await(() ->
+                holdfast.status().site().equals("local") && holdfast.execute("pieces").exit() == 0);
         assertThat(origins()).hasSize(6).containsEntry(atDr, "se");
     }
 
@@ -268,7 +269,7 @@ class CatalogsIT {
     }
 
     private String says(int exit, String... args) {
-        CliDriver.Result said = holdfast.say(args);
+        CliDriver.Result said = holdfast.execute(args);
         assertThat(said.exit()).as(String.join(" ", args) + ": " + said.err()).isEqualTo(exit);
         return said.out();
     }
@@ -279,14 +280,14 @@ class CatalogsIT {
                 wish,
                 met -> met,
                 () ->
-                        holdfast.say("status")
+                        holdfast.execute("status")
                                 + processes.names().stream()
                                         .map(name ->
                                                 "\n-- "
                                                         + name
                                                         + "\n"
                                                         + String.join(
-                                                                "\n", processes.tail(name, 15)))
+                                                                "\n", processes.logTail(name, 15)))
                                         .collect(Collectors.joining()));
     }
 }

@@ -37,7 +37,7 @@ class CollectionIT {
 
     private static void impatient(ProgramLauncher launch) throws IOException {
         for (String node : List.of("l1", "d1")) {
-            Path config = launch.store(node).resolve("../../node.yml").normalize();
+            Path config = launch.storeFolder(node).resolve("../../node.yml").normalize();
             Files.writeString(
                     config,
                     """
@@ -69,7 +69,7 @@ class CollectionIT {
     }
 
     private static void awaitGone(SmallCluster cluster, String node, long most) throws Exception {
-        cluster.await(() -> onDisk(cluster.launch.store(node)), bytes -> bytes < most);
+        cluster.await(() -> onDisk(cluster.launch.storeFolder(node)), bytes -> bytes < most);
     }
 
     private static List<UUID> listed(CliDriver holdfast) throws CommandFailed {
@@ -88,8 +88,8 @@ class CollectionIT {
     void expiredDataGoesFromBothSitesAndNothingElse() throws Exception {
         try (SmallCluster cluster = new SmallCluster(CollectionIT::impatient)) {
             CliDriver holdfast = cluster.holdfast;
-            Path local = cluster.launch.store("l1");
-            Path dr = cluster.launch.store("d1");
+            Path local = cluster.launch.storeFolder("l1");
+            Path dr = cluster.launch.storeFolder("d1");
             var _ = big(cluster, 1);
             UUID first = cluster.backup();
             var _ = big(cluster, 2);
@@ -102,7 +102,7 @@ class CollectionIT {
             long before = Math.min(onDisk(local), onDisk(dr));
 
             // A hold keeps what it names, and all that was to expire with it.
-            HoldView hold = holdfast.hold(second);
+            HoldView hold = holdfast.addHold(second);
             assertThat(SmallCluster.refused(() -> holdfast.expire(first, second)).getMessage())
                     .contains("case 4711", "holdfast hold release " + hold.id());
             assertThat(listed(holdfast)).containsExactly(third, second, first);
@@ -114,7 +114,7 @@ class CollectionIT {
             cluster.restoresTo(second, atSecond, "held");
             cluster.restoresTo(third, atThird, "third");
             assertThat(
-                            holdfast.say(
+                            holdfast.execute(
                                             "restore",
                                             first.toString(),
                                             "--to",
@@ -157,8 +157,8 @@ class CollectionIT {
     private static void localLetsGoFirst(
             SmallCluster cluster, UUID piece, TreeDigest expected, long full) throws Exception {
         CliDriver holdfast = cluster.holdfast;
-        Path local = cluster.launch.store("l1");
-        Path dr = cluster.launch.store("d1");
+        Path local = cluster.launch.storeFolder("l1");
+        Path dr = cluster.launch.storeFolder("d1");
         holdfast.setRetention(policy(holdfast), "PT1S", "P1D");
         cluster.await(() -> kept(holdfast, piece), view -> view.keptAt().equals(List.of("dr")));
         awaitGone(cluster, "l1", full - BIG * 9 / 10);
@@ -218,8 +218,8 @@ class CollectionIT {
 
     private static Map<String, Long> onBothDisks(SmallCluster cluster) throws IOException {
         return Map.of(
-                "local", fileBytes(cluster.launch.store("l1")),
-                "dr", fileBytes(cluster.launch.store("d1")));
+                "local", fileBytes(cluster.launch.storeFolder("l1")),
+                "dr", fileBytes(cluster.launch.storeFolder("d1")));
     }
 
     private record Explained(Map<String, Long> before, GcPlanView plan, Map<String, Long> after) {}
@@ -276,14 +276,14 @@ class CollectionIT {
             throws Exception {
         CliDriver holdfast = cluster.holdfast;
         cluster.loseLocalSiteAndFailOver();
-        holdfast.release(hold.id());
+        holdfast.releaseHold(hold.id());
         cluster.await(
                 holdfast::gcStatus, g -> g.stores().stream().anyMatch(GcView.Store::reachable));
         holdfast.expire(held);
-        long before = onDisk(cluster.launch.store("d1"));
+        long before = onDisk(cluster.launch.storeFolder("d1"));
         for (int round = 0; round < 3; round++) {
             Thread.sleep(1000 * GRACE_SECONDS);
-            GcView view = holdfast.gc();
+            GcView view = holdfast.runGc();
             assertThat(view.waits()).anyMatch(w -> w.contains("has not acknowledged"));
             GcView.Store dr =
                     view.stores().stream()
@@ -294,11 +294,11 @@ class CollectionIT {
             assertThat(view.runs())
                     .noneMatch(r -> r.epoch().endsWith(".dr") && r.outcome().equals("DONE"));
         }
-        assertThat(onDisk(cluster.launch.store("d1"))).isGreaterThanOrEqualTo(before);
+        assertThat(onDisk(cluster.launch.storeFolder("d1"))).isGreaterThanOrEqualTo(before);
 
-        cluster.launch.server("l1");
-        cluster.launch.agent("crit-local");
-        cluster.await(holdfast::reconcile, r -> r.state().equals("DONE"));
+        cluster.launch.startServer("l1");
+        cluster.launch.startAgent("crit-local");
+        cluster.await(holdfast::reconcileReport, r -> r.state().equals("DONE"));
         awaitGone(cluster, "d1", before - BIG * 9 / 10);
         awaitGone(cluster, "l1", before - BIG * 9 / 10);
         cluster.restoresTo(newest, atNewest, "after-return");
@@ -313,14 +313,14 @@ class CollectionIT {
             TreeDigest atBackup = TreeDigest.of(cluster.source);
             assertThat(holdfast.expire(piece).getFirst().canBeTakenBack()).isTrue();
             assertThat(kept(holdfast, piece).state()).isEqualTo("ENDING");
-            assertThat(holdfast.gc().expired()).isZero();
+            assertThat(holdfast.runGc().expired()).isZero();
             cluster.restoresTo(piece, atBackup, "ending");
             assertThat(cluster.says(0, "undelete")).contains("backup of crit");
             assertThat(cluster.says(0, "undelete", piece.toString())).contains("Undeleted:");
             assertThat(kept(holdfast, piece).state()).isEqualTo("NORMAL");
 
-            HoldView hold = holdfast.hold(piece);
-            assertThat(holdfast.release(hold.id()).until()).isNotNull();
+            HoldView hold = holdfast.addHold(piece);
+            assertThat(holdfast.releaseHold(hold.id()).until()).isNotNull();
             assertThat(SmallCluster.refused(() -> holdfast.expire(piece)).getMessage())
                     .contains("case 4711");
             assertThat(cluster.says(0, "undelete", hold.id().toString()))
@@ -331,7 +331,7 @@ class CollectionIT {
             assertThat(cluster.says(0, "policy", "set", policy, "--lock", "P30D", "--yes"))
                     .contains("lock none -> P30D");
             CliDriver.Result shorter =
-                    holdfast.say("policy", "set", policy, "--lock", "P29D", "--yes");
+                    holdfast.execute("policy", "set", policy, "--lock", "P29D", "--yes");
             assertThat(shorter.err()).as("%s", shorter).contains("it is locked for P30D");
             Files.writeString(cluster.source.resolve("new"), "new");
             UUID locked = cluster.backup();
@@ -342,7 +342,7 @@ class CollectionIT {
             Files.writeString(cluster.source.resolve("newer"), "newer");
             UUID newest = cluster.backup();
             cluster.says(0, "hold", "release", hold.id().toString(), "--yes");
-            assertThat(holdfast.gc().expired()).isZero();
+            assertThat(holdfast.runGc().expired()).isZero();
             assertThat(listed(holdfast)).containsExactly(newest, locked, piece);
             assertThat(cluster.says(0, "retention", "show", "--pieces"))
                     .contains("locked until", "legal hold");
@@ -359,19 +359,19 @@ class CollectionIT {
             TreeDigest atSecond = TreeDigest.of(cluster.source);
             UUID second = cluster.backup();
             cluster.awaitStatus(s -> s.unprotectedPieces() == 0);
-            assertThat(SmallCluster.refused(() -> holdfast.abandon("dr")).getMessage())
+            assertThat(SmallCluster.refused(() -> holdfast.abandonSite("dr")).getMessage())
                     .contains("answers");
             cluster.loseLocalSiteAndFailOver();
             holdfast.expire(first);
-            long before = onDisk(cluster.launch.store("d1"));
-            assertThat(holdfast.abandon("local").abandoned()).isEqualTo("local");
+            long before = onDisk(cluster.launch.storeFolder("d1"));
+            assertThat(holdfast.abandonSite("local").abandoned()).isEqualTo("local");
             awaitGone(cluster, "d1", before - BIG * 9 / 10);
             cluster.restoresTo(second, atSecond, "abandoned");
             assertThat(holdfast.status().notes()).anyMatch(w -> w.contains("abandoned"));
 
             // It was not lost after all, and brings the expired piece along: it goes there as well.
-            cluster.launch.server("l1");
-            cluster.launch.agent("crit-local");
+            cluster.launch.startServer("l1");
+            cluster.launch.startAgent("crit-local");
             cluster.await(holdfast::gcStatus, g -> g.abandoned() == null);
             awaitGone(cluster, "l1", before - BIG * 9 / 10);
             awaitGone(cluster, "d1", before - BIG * 9 / 10);

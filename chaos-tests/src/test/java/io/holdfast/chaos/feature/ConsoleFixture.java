@@ -46,7 +46,7 @@ abstract class ConsoleFixture {
             } catch (AssertionError | RuntimeException e) {
                 processes
                         .names()
-                        .forEach(node -> processes.tail(node, 150).forEach(System.out::println));
+                        .forEach(node -> processes.logTail(node, 150).forEach(System.out::println));
                 System.out.println("Faults so far: " + browser.faults);
                 throw e;
             }
@@ -111,12 +111,12 @@ abstract class ConsoleFixture {
     }
 
     void start(String node) throws IOException {
-        launch.server(node);
+        launch.startServer(node);
     }
 
     /** Starts the agent at a client's local site, as {@code agent-CLIENT-local}. */
     void startAgent(String client) throws IOException {
-        launch.agent(client + "-local");
+        launch.startAgent(client + "-local");
     }
 
     void awaitServed(String address, String words) {

@@ -166,7 +166,7 @@ class ConsoleIT extends ConsoleFixture {
         walk(
                 "normal",
                 List.of("/clients/db1", "/account", "/restore?client=db1", "/do/client/set?0=db1"));
-        assertThat(browser.open(PageLinks.client(MARKUP))).isEqualTo(404);
+        assertThat(browser.open(PageLinks.clientPage(MARKUP))).isEqualTo(404);
         browser.look("not-found");
         browser.page.keyboard().press("/");
         browser.page.keyboard().type("db1");
@@ -242,7 +242,9 @@ class ConsoleIT extends ConsoleFixture {
         }
         browser.open("/account");
         String token =
-                "csrf=" + PageLinks.part(browser.page.locator("[name=csrf]").first().inputValue());
+                "csrf="
+                        + PageLinks.urlEncode(
+                                browser.page.locator("[name=csrf]").first().inputValue());
         Map<String, String> forms = new TreeMap<>(browser.forms);
         forms.keySet().removeIf(to -> to.matches(".*/(login|logout|account).*"));
         assertThat(forms.keySet().toString())

@@ -123,7 +123,7 @@ class ConsoleStatesIT extends ConsoleFixture {
             socket.bind(UnixDomainSocketAddress.of(temp.resolve("socket")));
         }
         Files.move(temp.resolve("socket"), temp.resolve(SOURCE).resolve(MARKUP));
-        browser.open(PageLinks.client(CLIENT));
+        browser.open(PageLinks.clientPage(CLIENT));
         browser.press("Back up now");
         browser.await("was copied to both sites");
         browser.await(browser.page.getByRole(AriaRole.LOG).getByText(MARKUP));
@@ -142,14 +142,14 @@ class ConsoleStatesIT extends ConsoleFixture {
         browser.open("/");
         browser.await(browser.control("See why"));
         addClientCalled(MARKUP);
-        walk("failed", List.of("/", "/jobs", "/alerts", PageLinks.client(MARKUP), "/clients"));
+        walk("failed", List.of("/", "/jobs", "/alerts", PageLinks.clientPage(MARKUP), "/clients"));
         assertThat(browser.page.locator("main").innerText()).contains(MARKUP);
     }
 
     /** By the API: the command takes plain names alone. */
     private void addClientCalled(String name) throws IOException {
         TlsMaterial tls = TlsMaterial.load(temp.resolve("cluster/operator/identity"));
-        try (HttpClient pool = TlsIdentity.pool(tls)) {
+        try (HttpClient pool = TlsIdentity.newHttpClient(tls)) {
             NodeApi api = RestClient.of(pool, new TlsIdentity(tls), Endpoint.of(LOCAL, 8443)).api();
             ClientResource client =
                     new ClientResource(
@@ -160,7 +160,7 @@ class ConsoleStatesIT extends ConsoleFixture {
                             false,
                             name,
                             api.resources("domain-key").getFirst().name(),
-                            ClusterFolderCreator.GROUP,
+                            ClusterFolderCreator.DEFAULT_GROUP,
                             Optional.empty());
             UUID id = Uuid7.of(InstantSource.system().millis(), new Random(14));
             api.putResource(ResourceView.of(client.toResource(id), -1));
@@ -295,7 +295,7 @@ class ConsoleStatesIT extends ConsoleFixture {
         browser.open("/");
         browser.await(browser.page.locator("#needs").getByText("its next backup will fail"));
         browser.look("agent-silent");
-        browser.open(PageLinks.client(CLIENT));
+        browser.open(PageLinks.clientPage(CLIENT));
         browser.await(browser.page.getByText("its next backup will fail"));
         browser.look("agent-silent-client");
     }

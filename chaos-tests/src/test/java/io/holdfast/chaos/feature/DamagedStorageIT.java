@@ -58,7 +58,8 @@ class DamagedStorageIT {
     private void limitTheStore(ProgramLauncher launch) throws IOException {
         try {
             storeDisk =
-                    FillableDisk.mount(Files.createDirectories(launch.store("l1")), STORE_BYTES);
+                    FillableDisk.mount(
+                            Files.createDirectories(launch.storeFolder("l1")), STORE_BYTES);
         } catch (FaultUnavailable e) {
             noDisk = String.valueOf(e.getMessage());
         }
@@ -111,14 +112,14 @@ class DamagedStorageIT {
         cluster.await(() -> protection(goodPiece), p -> p == Protection.DR_PROTECTED);
         Path pack = packs("l1").getFirst();
         for (long at = 1_000; at < Files.size(pack); at += 500_000) {
-            FileCorruptor.flip(pack, at, 4);
+            FileCorruptor.flipBit(pack, at, 4);
         }
         cluster.restoresTo(goodPiece, goodDigest, "from-a-damaged-pack");
         cluster.awaitStatus(s -> s.needs().stream().noneMatch(n -> n.kind().equals("damage")));
         allIsWell("after-flip");
         // Damage that no restore met would be found, and put back, while the next test looks for
         // its own.
-        CliDriver.Result read = cluster.holdfast.say("verify", "--heal");
+        CliDriver.Result read = cluster.holdfast.execute("verify", "--heal");
         assertThat(read.exit()).as(read.err()).isZero();
     }
 
@@ -139,15 +140,15 @@ class DamagedStorageIT {
             pack = packs("l1").getLast();
             // In the last chunks of the file, well before the manifest at the very end.
             offset = Files.size(pack) - (2L << 20);
-            FileCorruptor.flip(pack, offset, 2);
+            FileCorruptor.flipBit(pack, offset, 2);
         } finally {
             cluster.processes.resume(List.of("d1"));
         }
         cluster.awaitStatus(s -> isNamed(pack, s));
         assertThat(protection(damaged)).isEqualTo(Protection.UNPROTECTED);
-        FileCorruptor.flip(pack, offset, 2);
+        FileCorruptor.flipBit(pack, offset, 2);
         cluster.processes.kill(List.of("l1"));
-        cluster.launch.server("l1");
+        cluster.launch.startServer("l1");
         cluster.await(() -> protection(damaged), p -> p == Protection.DR_PROTECTED);
     }
 
@@ -168,7 +169,7 @@ class DamagedStorageIT {
             Files.delete(pack);
             Files.deleteIfExists(Path.of(pack.toString().replace(".pack", ".idx")));
         }
-        cluster.launch.server("d1");
+        cluster.launch.startServer("d1");
         cluster.awaitStatus(s -> chunks(s, "dr") >= chunks(before, "dr"));
         cluster.await(() -> protection(goodPiece), p -> p == Protection.DR_PROTECTED);
     }
@@ -190,7 +191,7 @@ class DamagedStorageIT {
     }
 
     private List<Path> packs(String node) throws IOException {
-        try (Stream<Path> all = Files.walk(cluster.launch.store(node).resolve("packs"))) {
+        try (Stream<Path> all = Files.walk(cluster.launch.storeFolder(node).resolve("packs"))) {
             return all.filter(p -> p.toString().endsWith(".pack")).sorted().toList();
         }
     }

@@ -36,7 +36,10 @@ class DedupDomainIT {
             assertThat(cluster.says(0, "client", "show", "hr"))
                     .containsPattern("domainKey +private-hr");
 
-            assertThat(cluster.holdfast.say("client", "set", CRIT, "--domain-key", "payroll").err())
+            assertThat(
+                            cluster.holdfast
+                                    .execute("client", "set", CRIT, "--domain-key", "payroll")
+                                    .err())
                     .contains("There is no domain key payroll", "holdfast key add payroll");
             assertThat(cluster.says(0, "client", "show", CRIT))
                     .containsPattern("domainKey +main-key");
@@ -55,7 +58,7 @@ class DedupDomainIT {
             Files.writeString(
                     file,
                     cluster.holdfast
-                            .say("export")
+                            .execute("export")
                             .out()
                             .replace("  twin:\n", "  twin:\n    domainKey: payroll\n"));
             assertThat(cluster.says(0, "apply", "-f", file.toString()))
@@ -95,14 +98,14 @@ class DedupDomainIT {
                                     "--mbr",
                                     cluster.folder + "/cluster/nodes/l1/mbr.json",
                                     "--store",
-                                    cluster.launch.store("l1").toString(),
+                                    cluster.launch.storeFolder("l1").toString(),
                                     "--pieces",
                                     "100",
                                     "--passphrase-file",
                                     passphrase))
                     .contains("8 were read");
 
-            cluster.launch.agent("crit-dr");
+            cluster.launch.startAgent("crit-dr");
             cluster.awaitStatus(status -> status.level() == Level.PROTECTED);
             cluster.holdfast.switchover("dr");
             cluster.restoresTo(old, digest, "old-at-dr");
@@ -111,11 +114,12 @@ class DedupDomainIT {
 
             // A new enrolment needs the key of every domain that the client was in.
             cluster.says(0, "client", "set", CRIT, "--domain-key", "main-key");
-            assertThat(cluster.holdfast.say("key", "remove", "payroll").err()).contains("had it");
+            assertThat(cluster.holdfast.execute("key", "remove", "payroll").err())
+                    .contains("had it");
             cluster.processes.kill(List.of("agent-crit-local", "agent-crit-dr"));
             cluster.says(0, "client", "set", CRIT, "--domain-key", "payroll");
             cluster.says(0, "client", "enrol", CRIT, "--folder", "--passphrase-file", passphrase);
-            cluster.launch.agent("crit-dr-2");
+            cluster.launch.startAgent("crit-dr-2");
             cluster.restoresTo(old, digest, "old-after-enrolment");
             cluster.restoresTo(cluster.backup(), digest, "new-after-enrolment");
         }
@@ -126,7 +130,7 @@ class DedupDomainIT {
         List<String> options = new ArrayList<>(List.of("--address", cluster.local(host) + ":3456"));
         options.addAll(List.of(more));
         cluster.holdfast.addClient(name, cluster.source, options.toArray(String[]::new));
-        cluster.launch.agent(name + "-local");
+        cluster.launch.startAgent(name + "-local");
     }
 
     /** Backs a client up. @return the bytes by which the active site's store has grown */

@@ -149,7 +149,7 @@ class DevicesIT {
                         .agentConfig(name + "-local")
                         .resolveSibling("data");
         Files.writeString(Files.createDirectories(data).resolve("settings.json"), settings);
-        cluster.launch.agent(name + "-local");
+        cluster.launch.startAgent(name + "-local");
     }
 
     private String storage() throws Exception {
@@ -172,7 +172,7 @@ class DevicesIT {
     }
 
     private void exampleIdentifiersRun() throws Exception {
-        assertThat(cluster.holdfast.say(with("--dry-run")).err())
+        assertThat(cluster.holdfast.execute(with("--dry-run")).err())
                 .contains("model-north has no backup");
         assertThat(cluster.says(0, "backup", "model-south")).contains("COMPLETE", SOUTH);
         String into = storage() + "?WRITE:dedupe?/mtree/backup";
@@ -262,7 +262,7 @@ class DevicesIT {
     }
 
     private String stops(int exit, String... command) {
-        CliDriver.Result said = cluster.holdfast.say(command);
+        CliDriver.Result said = cluster.holdfast.execute(command);
         assertThat(said.exit()).as(said.err()).isEqualTo(exit);
         return said.err();
     }
@@ -332,7 +332,7 @@ class DevicesIT {
 
         cluster.processes.kill(List.of("l1"));
         cluster.await(cluster.holdfast::failover, _ -> true);
-        cluster.launch.agent("thermostat-8-local");
+        cluster.launch.startAgent("thermostat-8-local");
 
         assertThat(cluster.says(0, "group", "restores", job, "--wait"))
                 .contains("COMPLETE. 2 RESTORED");
@@ -352,7 +352,7 @@ class DevicesIT {
 
     private void aRevokedReferenceSetsNobody() {
         cluster.says(0, "client", "revoke", "model-north", "--reason", "stolen", "--yes");
-        CliDriver.Result said = cluster.holdfast.say(with("--dry-run"));
+        CliDriver.Result said = cluster.holdfast.execute(with("--dry-run"));
         assertThat(said.exit()).isEqualTo(3);
         assertThat(said.err()).contains("model-north was revoked", "--at");
     }

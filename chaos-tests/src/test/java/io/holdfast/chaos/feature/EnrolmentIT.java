@@ -57,7 +57,7 @@ class EnrolmentIT {
         done("init " + local + " --name acme --local 127.61.1.1" + passphrase);
         context = local.resolve("operator/context.json");
         EmbeddedLauncher launch = new EmbeddedLauncher(processes, local);
-        launch.server("l1");
+        launch.startServer("l1");
         await("key list", "main-key");
         join(ask("operator add old" + passphrase), temp.resolve("old"));
 
@@ -66,7 +66,7 @@ class EnrolmentIT {
         JsonNode d1 = ask("node enrol d1" + passphrase);
         assertThat(say(joining(lost, dr)).err()).contains("replaced");
         join(d1, dr);
-        launch.in(dr).server("d1");
+        launch.in(dr).startServer("d1");
         await("status", "\"SYNC\"");
 
         // A changed program is not run, and costs no token; then the line works, once.

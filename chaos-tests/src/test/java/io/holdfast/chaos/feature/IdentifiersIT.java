@@ -137,7 +137,7 @@ class IdentifiersIT {
         restore(byDevice, "10.10.11.22:3456?WRITE?" + dir + "/of-device");
         restore(byProxy, "10.10.11.22:3456?WRITE:IP:10.10.11.99?/copy");
         assertThat(sh("cat of-device/a nas/copy/a")).isEqualTo("by fibre\nby proxy");
-        assertThat(cluster.holdfast.say("ls", "crit:/xyz").err())
+        assertThat(cluster.holdfast.execute("ls", "crit:/xyz").err())
                 .as("they are not the client's own")
                 .contains("no backup of /xyz");
     }
@@ -155,7 +155,7 @@ class IdentifiersIT {
                     filled(OUTPUT, new UUID(1, 2))
                 }) {
             CliDriver.Result said =
-                    cluster.holdfast.say(
+                    cluster.holdfast.execute(
                             "job", "run", "10.10.11.22:3456?READ?" + cluster.source, wrong);
             assertThat(said.err()).contains("go to " + output, "nothing was started");
         }
@@ -198,7 +198,7 @@ class IdentifiersIT {
                 "10.10.11.55:4444",
                 "--source",
                 "snap:///SN/.snap1?10.10.11.99,Disk1");
-        cluster.launch.agent("proxy-local");
+        cluster.launch.startAgent("proxy-local");
         sh(
                 """
                 truncate -s 200M array.img; mkfs.btrfs -q array.img; mkdir array; mount -o loop array.img array
@@ -279,7 +279,7 @@ class IdentifiersIT {
                 .contains("Database shop exists");
         assertThat(
                         cluster.holdfast
-                                .say(
+                                .execute(
                                         "restore",
                                         "crit:mariadb://shop",
                                         "--target",
@@ -298,7 +298,7 @@ class IdentifiersIT {
         String[] until = {
             "restore", "crit:mariadb://shop", "--until", moment.toString(), "--overwrite"
         };
-        assertThat(cluster.holdfast.say(until).err()).contains("back up now");
+        assertThat(cluster.holdfast.execute(until).err()).contains("back up now");
         cluster.backup();
         cluster.says(0, until);
         assertThat(maria("SELECT * FROM shop.t")).isEqualTo("1\n2");
@@ -329,7 +329,7 @@ class IdentifiersIT {
         assertThat(cluster.says(6, "backup", "crit"))
                 .contains("postgres://orders has failed", "no database orders");
         assertThat(cluster.says(0, "pieces")).contains("postgres://orders (incomplete)");
-        CliDriver.Result restored = cluster.holdfast.say("restore", "crit:postgres://orders");
+        CliDriver.Result restored = cluster.holdfast.execute("restore", "crit:postgres://orders");
         assertThat(restored.err()).contains("id " + good, "skipped");
         assertThat(pg("orders", "SELECT count(*) FROM t")).isEqualTo("10000");
     }
@@ -346,12 +346,12 @@ class IdentifiersIT {
 
         cluster.loseLocalSiteAndFailOver();
         pg("postgres", "DROP DATABASE orders");
-        CliDriver.Result refused = cluster.holdfast.say("restore", "crit:postgres://orders");
+        CliDriver.Result refused = cluster.holdfast.execute("restore", "crit:postgres://orders");
         assertThat(refused.exit()).as(refused.toString()).isEqualTo(1);
         assertThat(refused.toString())
                 .contains("another machine", "--target 'postgres://orders?trusted'");
         CliDriver.Result beside =
-                cluster.holdfast.say(
+                cluster.holdfast.execute(
                         "restore",
                         "crit:postgres://orders",
                         "--target",

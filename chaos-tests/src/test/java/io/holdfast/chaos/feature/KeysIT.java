@@ -66,7 +66,7 @@ class KeysIT {
                             .orElseThrow()
                             .group();
 
-            assertThat(small.holdfast.say("key", "remove", retired).err())
+            assertThat(small.holdfast.execute("key", "remove", retired).err())
                     .contains("client 'crit' had it");
         }
     }
@@ -125,7 +125,7 @@ class KeysIT {
                     "--private",
                     "--passphrase-file",
                     first.toString());
-            cluster.launch.agent("hr-local");
+            cluster.launch.startAgent("hr-local");
             Path bob = cluster.folder.resolve("bob");
             run(0, first, "operator", "add", "bob", "--folder", bob);
 
@@ -158,7 +158,7 @@ class KeysIT {
             Path third = passphrase("third");
             Object[] rotate = {"key", "rotate", "--new-passphrase-file", third, "--yes"};
             assertThat(run(3, ada, rotate)).contains("needs every node", "d1");
-            cluster.launch.server("d1");
+            cluster.launch.startServer("d1");
             assertThat(
                             cluster.await(
                                     () -> cluster.says(0, "key", "passphrase", "list"),
@@ -167,7 +167,7 @@ class KeysIT {
                     .doesNotContain("init");
             assertOnlyOpens(ada, second);
 
-            byte[] leaked = Files.readAllBytes(cluster.launch.store("l1").resolve("KEYS"));
+            byte[] leaked = Files.readAllBytes(cluster.launch.storeFolder("l1").resolve("KEYS"));
             UUID fresh = rotate(ada, third, rotate);
             assertOnlyOpens(third, ada);
             assertLeakOpensOnly(leaked, ada, old, fresh);
@@ -178,7 +178,7 @@ class KeysIT {
                     .contains(old.toString(), fresh.toString());
 
             // The stand-in was away during the rotation.
-            cluster.launch.agent("crit-dr");
+            cluster.launch.startAgent("crit-dr");
             cluster.awaitStatus(s -> s.replication().equals("SYNC") && s.unprotectedPieces() == 0);
             cluster.holdfast.switchover("dr");
             cluster.await(
@@ -227,9 +227,10 @@ class KeysIT {
     private void assertLeakOpensOnly(byte[] leaked, Path passphrase, UUID old, UUID fresh)
             throws Exception {
         StoreKeysFile then = StoreKeysFile.parse(leaked);
-        StoreKeysFile now = StoreKeysFile.read(cluster.launch.store("l1"), _ -> {}).orElseThrow();
+        StoreKeysFile now =
+                StoreKeysFile.read(cluster.launch.storeFolder("l1"), _ -> {}).orElseThrow();
         Map<UUID, PieceHeader> headers = new HashMap<>();
-        try (StoreSet store = new StoreSet(List.of(cluster.launch.store("l1")))) {
+        try (StoreSet store = new StoreSet(List.of(cluster.launch.storeFolder("l1")))) {
             store.backups(_ -> {}).forEach(header -> headers.put(header.record().piece(), header));
         }
         DomainKeyOpener keys = new DomainKeyOpener(then.keyring(), chars(passphrase));
@@ -238,12 +239,12 @@ class KeysIT {
         assertThat(
                         headers.get(old)
                                 .recover(
-                                        keys.recoveryKey(
+                                        keys.openRecoveryKey(
                                                         before,
                                                         now.recoveryKey(before).orElseThrow())
                                                 .privateKey()))
                 .isNotNull();
-        assertThatThrownBy(() -> keys.recoveryKey(after, now.recoveryKey(after).orElseThrow()))
+        assertThatThrownBy(() -> keys.openRecoveryKey(after, now.recoveryKey(after).orElseThrow()))
                 .isInstanceOf(WrongPassphrase.class);
         assertThat(headers.get(fresh).keyEpoch()).isGreaterThan(headers.get(old).keyEpoch());
 
@@ -255,11 +256,11 @@ class KeysIT {
                         InstantSource.system(),
                         new SecureRandom())) {
             Path context =
-                    mbr.writeOperator(
+                    mbr.writeOperatorFolder(
                             cluster.folder.resolve("late"),
                             mbr.mbr(),
                             "late",
-                            mbr.members().enrol("operator", "late", Duration.ofDays(1), List.of()),
+                            mbr.memberCa().enrol("operator", "late", Duration.ofDays(1), List.of()),
                             Map.of());
             assertThat(RecoverIT.bare(1, "key", "list", "--context", context))
                     .contains("accepts operator late");
@@ -268,14 +269,14 @@ class KeysIT {
 
     private void recoverFromStore(Path current, Path earlier) throws Exception {
         cluster.processes.kill(List.of("l1", "d1"));
-        Path store = Files.move(cluster.launch.store("d1"), cluster.folder.resolve("store"));
+        Path store = Files.move(cluster.launch.storeFolder("d1"), cluster.folder.resolve("store"));
         for (String gone : List.of("operator", "ca", "root", "nodes")) {
             SmallCluster.deleteTree(home.resolve(gone));
         }
         Object[] recover = {"recover", "--dir", home, "--node", "l1", "--store", store, "--yes"};
         RecoverIT.bare(1, with(earlier, recover));
         RecoverIT.bare(0, with(current, recover));
-        cluster.launch.server("l1");
+        cluster.launch.startServer("l1");
         cluster.awaitStatus(s -> s.role().equals("ACTIVE") && s.leader() != null);
     }
 
@@ -287,7 +288,7 @@ class KeysIT {
                     .hasSameTextualContentAs(home.resolve("ca/key.sealed"));
         }
         for (String node : List.of("l1", "d1")) {
-            for (Path copy : StoreKeysFile.copies(cluster.launch.store(node))) {
+            for (Path copy : StoreKeysFile.copyPaths(cluster.launch.storeFolder(node))) {
                 assertThat(StoreKeysFile.parse(Files.readAllBytes(copy)).mbr())
                         .isEqualTo(Files.readString(home.resolve("nodes/" + node + "/mbr.json")));
             }
@@ -318,7 +319,7 @@ class KeysIT {
 
     private String extract(int exit, Path passphrase, UUID backup) throws Exception {
         Path target = cluster.folder.resolve("extracted-" + UUID.randomUUID());
-        Path store = cluster.launch.store("l1");
+        Path store = cluster.launch.storeFolder("l1");
         String said =
                 RecoverIT.bare(
                         exit,
@@ -356,7 +357,7 @@ class KeysIT {
 
     private String run(int exit, Path passphrase, Object... args) {
         CliDriver.Result said =
-                cluster.holdfast.say(
+                cluster.holdfast.execute(
                         Stream.of(with(passphrase, args))
                                 .map(String::valueOf)
                                 .toArray(String[]::new));

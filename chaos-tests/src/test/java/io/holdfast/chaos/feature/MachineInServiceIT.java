@@ -64,8 +64,8 @@ class MachineInServiceIT {
         cluster.backup();
         assertThat(restored()).isEqualTo("january");
 
-        cluster.launch.server("l1");
-        cluster.launch.agent("crit-local");
+        cluster.launch.startServer("l1");
+        cluster.launch.startAgent("crit-local");
         switchover("local");
         cluster.processes.kill(List.of("agent-crit-dr"));
         cluster.sh("rm -r source; mv december source");
@@ -115,7 +115,7 @@ class MachineInServiceIT {
     @Test
     void aStandInWithCurrentDataConfirmsItselfAndTheCutOffOriginalDoesNotDisplaceIt()
             throws Exception {
-        CliDriver dr = cluster.holdfast.asking("d1");
+        CliDriver dr = cluster.holdfast.restrictedTo("d1");
         try (var _ = cluster.cutLink()) {
             cluster.await(
                     dr::status,
@@ -124,9 +124,9 @@ class MachineInServiceIT {
             cluster.sh("echo at dr >source/f");
             dr.backup("crit", false);
             cluster.sh("echo cut off >source/f");
-            cluster.holdfast.asking("l1").backup("crit", false);
+            cluster.holdfast.restrictedTo("l1").backup("crit", false);
         }
-        cluster.await(dr::reconcile, report -> report.state().equals("DONE"));
+        cluster.await(dr::reconcileReport, report -> report.state().equals("DONE"));
 
         assertThat(dr.pieces().getFirst().facts().label()).isEqualTo(BackupLabel.UNCONFIRMED);
         assertThat(restored()).isEqualTo("at dr");
@@ -209,9 +209,9 @@ class MachineInServiceIT {
         restoreInPlace();
         cluster.backup();
 
-        cluster.launch.server("l1");
-        cluster.launch.agent("crit-local");
-        cluster.await(cluster.holdfast::reconcile, report -> report.state().equals("DONE"));
+        cluster.launch.startServer("l1");
+        cluster.launch.startAgent("crit-local");
+        cluster.await(cluster.holdfast::reconcileReport, report -> report.state().equals("DONE"));
         assertThat(cluster.says(0, "reconcile")).contains("holdfast restore " + late);
         switchover("local");
         assertThat(
@@ -278,7 +278,7 @@ class MachineInServiceIT {
                 "extract",
                 "crit",
                 "--store",
-                cluster.launch.store(node).toString(),
+                cluster.launch.storeFolder(node).toString(),
                 "--passphrase-file",
                 cluster.passphrase.toString(),
                 "--target",

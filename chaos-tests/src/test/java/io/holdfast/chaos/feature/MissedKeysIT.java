@@ -42,7 +42,7 @@ class MissedKeysIT {
         rotate(0);
 
         startLaptop("asleep");
-        cluster.launch.agent("off-local");
+        cluster.launch.startAgent("off-local");
         for (String client : List.of("off", "asleep", "online")) {
             backup(0, client);
         }
@@ -70,7 +70,7 @@ class MissedKeysIT {
         String unchanged = cluster.sh(identities);
 
         for (String client : List.of("before", "after", "fixed")) {
-            cluster.launch.agent(client + "-local");
+            cluster.launch.startAgent(client + "-local");
         }
         startLaptop("laptop");
         for (String client : List.of("before", "after", "fixed")) {
@@ -101,14 +101,14 @@ class MissedKeysIT {
                 successor,
                 "--passphrase-file",
                 cluster.passphrase);
-        cluster.launch.agent("ada-local");
+        cluster.launch.startAgent("ada-local");
 
         cluster.awaitStatus(s -> s.needs().toString().contains("client ada is refused"));
         assertThat(cluster.says(0, "client", "show", "ada")).contains("roaming, refused");
         assertThat(backup(1, "ada")).contains("client enrol ada").doesNotContain("away");
 
         cluster.processes.kill(List.of("agent-ada-local"));
-        cluster.launch.in(successor).agent("ada-local");
+        cluster.launch.in(successor).startAgent("ada-local");
         awaitConnected("ada");
         backup(0, "ada");
     }
@@ -125,7 +125,7 @@ class MissedKeysIT {
         assertThat(run(3, privateKey("crit"))).contains("--accept-unprotected-key");
         assertThat(cluster.says(0, "key", "list")).isEqualTo(keys);
         // DR got this client's key before it was lost.
-        cluster.launch.agent("off-local");
+        cluster.launch.startAgent("off-local");
         backup(0, "off");
 
         rotate(6, "--keep-ca", "--accept-unprotected-key");
@@ -135,12 +135,12 @@ class MissedKeysIT {
     @Test
     void aKeyThatDrHasMissedWaitsForDrOrAnAdministrator() throws Exception {
         add("hr");
-        cluster.launch.agent("hr-local");
+        cluster.launch.startAgent("hr-local");
         cluster.processes.kill(List.of("d1"));
         assertThat(run(6, privateKey("hr"))).contains("holdfast key release");
         cluster.awaitStatus(s -> s.needs().toString().contains("key-waits"));
         assertThat(backup(1, "hr")).contains("until DR has its new key");
-        cluster.launch.server("d1");
+        cluster.launch.startServer("d1");
         cluster.await(
                 () ->
                         Files.exists(
@@ -159,13 +159,13 @@ class MissedKeysIT {
     @Test
     void drBacksUpASurvivorWhoseNewKeyItHasMissed() throws Exception {
         add("hr");
-        cluster.launch.agent("hr-local");
+        cluster.launch.startAgent("hr-local");
         cluster.processes.kill(List.of("d1"));
         run(6, privateKey("hr"));
         backup(1, "hr");
 
         cluster.processes.kill(List.of("l1"));
-        cluster.launch.server("d1");
+        cluster.launch.startServer("d1");
         cluster.awaitStatus(s -> s.role().equals("STANDBY"));
         cluster.says(0, "failover", "--force", "--yes", "--reason", "test");
         awaitSurvivor("hr");
@@ -181,7 +181,7 @@ class MissedKeysIT {
         UUID backup = cluster.backup();
         Object[] outdated = {"--mbr", safe, "--passphrase-file", cluster.passphrase};
         cluster.processes.kill(List.of("l1"));
-        Path store = Files.move(cluster.launch.store("l1"), cluster.folder.resolve("store"));
+        Path store = Files.move(cluster.launch.storeFolder("l1"), cluster.folder.resolve("store"));
         for (String lost : List.of("operator", "ca", "root", "nodes/l1")) {
             SmallCluster.deleteTree(home.resolve(lost));
         }
@@ -194,7 +194,7 @@ class MissedKeysIT {
                 .contains("rotated");
 
         RecoverIT.bare(0, join(new Object[] {"--passphrase-file", next}, recover));
-        cluster.launch.server("l1");
+        cluster.launch.startServer("l1");
         cluster.awaitStatus(s -> s.role().equals("ACTIVE") && s.leader() != null);
         cluster.restoresTo(backup, TreeDigest.of(cluster.source), "recovered");
         startLaptop("laptop");
@@ -222,7 +222,7 @@ class MissedKeysIT {
     }
 
     private void startLaptop(String client) throws Exception {
-        cluster.launch.agent(client + "-local");
+        cluster.launch.startAgent(client + "-local");
         awaitConnected(client);
     }
 
@@ -233,7 +233,7 @@ class MissedKeysIT {
     }
 
     private void startSurvivor(String client) throws Exception {
-        cluster.launch.agent(client + "-local");
+        cluster.launch.startAgent(client + "-local");
         awaitSurvivor(client);
     }
 
@@ -267,7 +267,8 @@ class MissedKeysIT {
 
     private String run(int exit, Object... args) {
         CliDriver.Result said =
-                cluster.holdfast.say(Stream.of(args).map(String::valueOf).toArray(String[]::new));
+                cluster.holdfast.execute(
+                        Stream.of(args).map(String::valueOf).toArray(String[]::new));
         assertThat(said.exit()).as(said.out() + said.err()).isEqualTo(exit);
         return said.out() + said.err();
     }

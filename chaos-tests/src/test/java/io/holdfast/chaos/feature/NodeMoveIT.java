@@ -33,7 +33,7 @@ class NodeMoveIT {
                 c.sh("umount " + raft);
             }
             assertThat(move(c, 0, "l1", c.local(50))).contains("already");
-            c.launch.server("l1");
+            c.launch.startServer("l1");
             c.awaitStatus(s -> s.role().equals("ACTIVE") && s.leader() != null);
             assertThat(node(c, "l1").resolve("identity/key.pem")).hasContent(key);
             assertThat(c.says(0, "export")).isEqualTo(settings);
@@ -44,7 +44,7 @@ class NodeMoveIT {
                     .doesNotContain("NO ANSWER");
             assertThat(
                             c.holdfast
-                                    .say(
+                                    .execute(
                                             "client",
                                             "add",
                                             "heir",
@@ -58,12 +58,12 @@ class NodeMoveIT {
             // A site that is added afterwards, and moves.
             assertThat(addDr(c, c.local(44)).err()).contains("has moved from");
             assertThat(addDr(c, c.dr(4)).exit()).isZero();
-            c.launch.server("d1");
+            c.launch.startServer("d1");
             awaitSync(c, "local");
             c.processes.kill(List.of("d1"));
             assertThat(move(c, 3, "d1", c.local(44))).contains("was, the host of node l1");
             move(c, 0, "d1", c.dr(5));
-            c.launch.server("d1");
+            c.launch.startServer("d1");
             awaitSync(c, "local");
 
             // The active node is renumbered without a switchover, and has a backup that DR lacks.
@@ -73,14 +73,14 @@ class NodeMoveIT {
             String outdated = Files.readString(context);
             c.processes.kill(List.of("l1"));
             assertThat(move(c, 3, "l1", c.local(51))).contains("d1 does not answer");
-            c.launch.server("d1");
+            c.launch.startServer("d1");
             c.awaitStatus(s -> s.role().equals("STANDBY"));
             assertThat(move(c, 3, "l1", c.local(51))).contains("holdfast failover");
             c.says(0, "failover", "--yes");
             c.restoresTo(first, files, "at-moved-dr");
             UUID fourth = c.backup();
             move(c, 0, "l1", c.local(51));
-            c.launch.server("l1");
+            c.launch.startServer("l1");
             failBack(c);
             Files.writeString(context, outdated);
             c.restoresTo(fourth, files, "after-failback");
@@ -107,7 +107,7 @@ class NodeMoveIT {
                                     c.local(52),
                                     "--yes"))
                     .contains("Site dr has taken over");
-            c.launch.server("l1");
+            c.launch.startServer("l1");
             failBack(c);
             UUID fifth = c.backup();
             awaitSync(c, "local");
@@ -144,7 +144,7 @@ class NodeMoveIT {
     }
 
     private static CliDriver.Result addDr(SmallCluster c, String host) {
-        return c.holdfast.say(
+        return c.holdfast.execute(
                 "site",
                 "add",
                 "dr",
@@ -157,7 +157,7 @@ class NodeMoveIT {
 
     private static void failBack(SmallCluster c) throws Exception {
         awaitSync(c, "dr");
-        if (c.holdfast.reconcile().needsSignature()) {
+        if (c.holdfast.reconcileReport().needsSignature()) {
             c.holdfast.signReconcile();
         }
         c.holdfast.switchover("local");

@@ -22,7 +22,7 @@ class OtherClientIT {
             Path own = Files.createDirectories(cluster.folder.resolve("web"));
             Files.writeString(own.resolve("index.html"), "hello\n");
             holdfast.addClient("web", own, "--address", cluster.local(23) + ":3456");
-            cluster.launch.agent("web-local");
+            cluster.launch.startAgent("web-local");
             JobView backup = cluster.await(() -> holdfast.backup("web", false), j -> true);
             assertThat(backup.state()).as(backup.message()).isEqualTo(JobView.State.COMPLETE);
 
@@ -30,7 +30,7 @@ class OtherClientIT {
             String[] restore = {
                 "restore", piece.toString(), "--to", "web", "--target", target.toString()
             };
-            CliDriver.Result unasked = holdfast.say(restore);
+            CliDriver.Result unasked = holdfast.execute(restore);
             assertThat(unasked.exit()).isEqualTo(2);
             assertThat(unasked.err()).contains("A passphrase is needed", "--passphrase-file");
             assertThat(target).doesNotExist();

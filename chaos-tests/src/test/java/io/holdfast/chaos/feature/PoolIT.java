@@ -24,7 +24,7 @@ class PoolIT {
 
     private static void impatient(ProgramLauncher launch, String node) throws IOException {
         Files.writeString(
-                launch.store(node).resolve("../../node.yml").normalize(),
+                launch.storeFolder(node).resolve("../../node.yml").normalize(),
                 """
                 collection:
                   graceSeconds: 3
@@ -39,7 +39,7 @@ class PoolIT {
             throws Exception {
         c.await(
                 () ->
-                        c.holdfast.say(
+                        c.holdfast.execute(
                                 "node",
                                 "add",
                                 node,
@@ -54,7 +54,7 @@ class PoolIT {
                                 c.passphrase.toString()),
                 said -> said.exit() == 0);
         impatient(c.launch, node);
-        c.launch.server(node);
+        c.launch.startServer(node);
     }
 
     private static void members(SmallCluster c, String nodes) {
@@ -113,7 +113,10 @@ class PoolIT {
             long before = bytes(c.holdfast.status(), c.local(44));
 
             // Its shares move, and go from where they were.
-            assertThat(c.holdfast.say("device", "set", "backup-media", "--storages", "l1,l9").err())
+            assertThat(
+                            c.holdfast
+                                    .execute("device", "set", "backup-media", "--storages", "l1,l9")
+                                    .err())
                     .contains("there is no node l9");
             c.says(0, "device", "add", "pool", "--storages", "l1,l4,l5");
             assertThat(c.says(0, "storage", "pool", "--wait", "300"))
@@ -169,10 +172,10 @@ class PoolIT {
             c.awaitStatus(s -> s.role().equals("ACTIVE") && s.activeSite().equals("dr"));
             restores(c, "at-dr", alone, without, both);
             Backup atDr = backup(c, 5);
-            c.launch.server("l1");
-            c.launch.server("l4");
+            c.launch.startServer("l1");
+            c.launch.startServer("l4");
             c.await(
-                    () -> c.holdfast.say("switchover", "--to", "local", "--yes"),
+                    () -> c.holdfast.execute("switchover", "--to", "local", "--yes"),
                     said -> said.exit() == 0);
             c.awaitStatus(s -> s.role().equals("ACTIVE") && s.activeSite().equals("local"));
 

@@ -53,7 +53,7 @@ class PoolRebuildIT {
             for (int n = 4; n <= 5; n++) {
                 c.holdfast.addStorageNode("l" + n, c.local(44 + n), c.passphrase);
                 impatient(c.launch, "l" + n);
-                c.launch.server("l" + n);
+                c.launch.startServer("l" + n);
             }
             brokenBackupsOfALoneStoreAreNamed(c);
 
@@ -76,9 +76,9 @@ class PoolRebuildIT {
             TreeMutator.writeRandom(c.source.resolve("unreplicated"), 40_000_000, 2);
             UUID stranded = c.backup();
             c.processes.kill(List.of("l5"));
-            TreeDigest disk = TreeDigest.of(c.launch.store("l5").resolve("packs"));
+            TreeDigest disk = TreeDigest.of(c.launch.storeFolder("l5").resolve("packs"));
             awaitNeed(c, "pool-member", "a storage of the other site does not answer");
-            c.launch.server("d1");
+            c.launch.startServer("d1");
             String blocked = awaitNeed(c, "pool-member", "the only copy");
             assertThat(c.says(0, "storage", "pool"))
                     .contains("steady", "holdfast expire " + stranded);
@@ -91,19 +91,23 @@ class PoolRebuildIT {
             c.says(0, "verify");
             c.restoresTo(kept, tree, "rebuilt");
 
-            c.launch.server("l5");
+            c.launch.startServer("l5");
             awaitNeed(c, "pool-member", "is back");
             assertThat(c.holdfast.pools().getFirst().isSteadyWith(Set.of("l1", "l4"))).isTrue();
             c.processes.kill(List.of("l5"));
-            assertThat(TreeDigest.of(c.launch.store("l5").resolve("packs")).entries().keySet())
+            assertThat(
+                            TreeDigest.of(c.launch.storeFolder("l5").resolve("packs"))
+                                    .entries()
+                                    .keySet())
                     .containsAll(disk.entries().keySet());
 
-            UUID oldStore = FolderChunkStore.findIncarnation(c.launch.store("l5")).orElseThrow();
-            Files.move(c.launch.store("l5"), c.folder.resolve("old-store"));
+            UUID oldStore =
+                    FolderChunkStore.findIncarnation(c.launch.storeFolder("l5")).orElseThrow();
+            Files.move(c.launch.storeFolder("l5"), c.folder.resolve("old-store"));
             // What --new-store does, which StorageLossIT passes to a real process.
             new NodeStoreBinding(NodeConfig.load(c.launch.programs().serverConfig("l5")))
-                    .giveUp(oldStore);
-            c.launch.server("l5");
+                    .unbindLost(oldStore);
+            c.launch.startServer("l5");
             c.await(
                     c.holdfast::pools,
                     pools -> pools.getFirst().isSteadyWith(Set.of("l1", "l4", "l5")));
@@ -116,7 +120,7 @@ class PoolRebuildIT {
     void aMemberWhoseDiskHasFailedIsEvictedWhileItsNodeRuns() throws Exception {
         try (SmallCluster c = new SmallCluster()) {
             c.holdfast.addStorageNode("l4", c.local(48), c.passphrase);
-            c.launch.server("l4");
+            c.launch.startServer("l4");
             c.says(
                     0,
                     "device",
@@ -136,7 +140,7 @@ class PoolRebuildIT {
             for (Path pack : packs(c, "l4")) {
                 Files.write(pack, new byte[0]);
             }
-            Files.move(c.launch.store("l4"), c.folder.resolve("dead-disk"));
+            Files.move(c.launch.storeFolder("l4"), c.folder.resolve("dead-disk"));
             TreeMutator.writeRandom(c.source.resolve("later"), 10_000_000, 4);
             UUID meanwhile = c.backup();
 
@@ -157,7 +161,7 @@ class PoolRebuildIT {
         Files.delete(file);
         c.awaitStatus(s -> s.unprotectedPieces() == 0);
         rotAtBothSites(c);
-        assertThat(c.holdfast.say("verify").exit()).isNotZero();
+        assertThat(c.holdfast.execute("verify").exit()).isNotZero();
 
         String failure = awaitNeed(c, "deletion-fails", "holdfast expire");
         assertThat(failure).contains(broken).contains("client " + SmallCluster.CLIENT);
@@ -193,7 +197,7 @@ class PoolRebuildIT {
     private static List<Path> packs(SmallCluster c, String node) throws IOException {
         List<Path> packs = new ArrayList<>();
         try (DirectoryStream<Path> all =
-                Files.newDirectoryStream(c.launch.store(node).resolve("packs"), "*.pack")) {
+                Files.newDirectoryStream(c.launch.storeFolder(node).resolve("packs"), "*.pack")) {
             all.forEach(packs::add);
         }
         return packs;

@@ -36,7 +36,7 @@ abstract class PortalFixture {
                 cluster.processes
                         .names()
                         .forEach(name ->
-                                cluster.processes.tail(name, 40).forEach(System.out::println));
+                                cluster.processes.logTail(name, 40).forEach(System.out::println));
                 throw new AssertionError("Faults so far: " + browser.faults, e);
             }
         }
@@ -53,7 +53,7 @@ abstract class PortalFixture {
 
     /** Starts the portal of a folder, and waits until it answers at its address. */
     void startPortal(String folder, String address) throws Exception {
-        cluster.launch.portal(
+        cluster.launch.startPortal(
                 folder,
                 cluster.folder.resolve(folder).resolve("portal.yml"),
                 "-XX:TieredStopAtLevel=1");

@@ -300,7 +300,7 @@ class PortalIT extends PortalFixture {
     /** With the portal's folder, and the passwords of an administrator and of an owner who has no system. At a node that does not lead. */
     private void steal() throws Exception {
         TlsMaterial stolen = TlsMaterial.load(cluster.folder.resolve("portal/identity"));
-        try (HttpClient pool = TlsIdentity.pool(stolen)) {
+        try (HttpClient pool = TlsIdentity.newHttpClient(stolen)) {
             RestClient node =
                     RestClient.of(pool, new TlsIdentity(stolen), Endpoint.of(cluster.dr(4), 8443));
             PortalApi desk = node.as(PortalApi.class);

@@ -87,13 +87,13 @@ class PortalTeamIT extends PortalFixture {
                 Files.createDirectory(cluster.folder.resolve("lab")),
                 "--address",
                 cluster.local(23) + ":3456");
-        cluster.launch.agent("lab-local");
+        cluster.launch.startAgent("lab-local");
         // Before it has an owner, and before any portal runs.
         for (String text : List.of("of October", "of November")) {
             Files.writeString(cluster.source.resolve("payroll"), text);
             cluster.backup();
         }
-        assertThat(cluster.holdfast.say("client", "set", "crit", "--owner", "finnace").err())
+        assertThat(cluster.holdfast.execute("client", "set", "crit", "--owner", "finnace").err())
                 .contains("there is no owner finnace");
         holdfast(0, "client set lab --owner finance");
         startPortal("portal", MAIN);

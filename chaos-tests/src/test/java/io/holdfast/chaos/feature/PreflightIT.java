@@ -46,9 +46,9 @@ class PreflightIT {
                     "--passphrase-file",
                     cluster.passphrase.toString());
             cluster.processes.kill(List.of("l1"));
-            cluster.launch.server("d1");
+            cluster.launch.startServer("d1");
             TlsMaterial tls = TlsMaterial.load(cluster.folder.resolve("cluster/operator/identity"));
-            try (HttpClient pool = TlsIdentity.pool(tls)) {
+            try (HttpClient pool = TlsIdentity.newHttpClient(tls)) {
                 NodeApi api =
                         RestClient.of(pool, new TlsIdentity(tls), Endpoint.of(cluster.dr(4), 8443))
                                 .api();
@@ -74,7 +74,7 @@ class PreflightIT {
         UUID first = cluster.backup();
         cluster.backup();
         TlsMaterial tls = TlsMaterial.load(cluster.folder.resolve("cluster/nodes/d1/identity"));
-        try (HttpClient pool = TlsIdentity.pool(tls)) {
+        try (HttpClient pool = TlsIdentity.newHttpClient(tls)) {
             NodeApi api =
                     RestClient.of(pool, new TlsIdentity(tls), Endpoint.of(cluster.local(44), 8443))
                             .api();

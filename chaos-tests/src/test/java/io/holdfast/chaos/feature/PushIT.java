@@ -55,8 +55,8 @@ class PushIT {
         holdfast = new CliDriver(new InProcessCli(), _ -> {}, cluster);
         holdfast.init("p2-small", passphrase, "--local", "127.62.1.1", "--dr", "127.62.2.1");
         ProgramLauncher launch = new EmbeddedLauncher(processes, cluster);
-        launch.server("l1");
-        launch.server("d1");
+        launch.startServer("l1");
+        launch.startServer("d1");
         await("status --json", "\"SYNC\"");
 
         // One file for the client, and one for its stand-in. Each works once, and only whole.
@@ -123,7 +123,8 @@ class PushIT {
         awaitAgents("agent", Release.CURRENT.toString());
 
         // A node that has lost its packages fetches them; then DR needs nothing of local.
-        SmallCluster.deleteTree(new ProgramCommandLines(cluster).data("d1").resolve("methods"));
+        SmallCluster.deleteTree(
+                new ProgramCommandLines(cluster).dataFolder("d1").resolve("methods"));
         await("method show tar", "(?s)1\\.0 .*d1, l1.*1\\.1 .*d1, l1");
         await("status --json", "\"SYNC\"");
         processes.kill(List.of("l1"));
@@ -180,7 +181,7 @@ class PushIT {
     }
 
     private String says(int exit, String command) {
-        CliDriver.Result said = holdfast.say(command.split(" "));
+        CliDriver.Result said = holdfast.execute(command.split(" "));
         System.out.println("$ holdfast " + command + "\n" + said.err() + said.out());
         assertThat(said.exit()).as("%s: %s", command, said).isEqualTo(exit);
         return said.out() + said.err();
@@ -194,7 +195,7 @@ class PushIT {
     private void await(String command, String pattern) {
         ClusterWaits.atMost(Duration.ofMinutes(4))
                 .until(
-                        () -> holdfast.say(command.split(" ")),
+                        () -> holdfast.execute(command.split(" ")),
                         said -> Pattern.compile(pattern).matcher(said.out()).find());
     }
 }

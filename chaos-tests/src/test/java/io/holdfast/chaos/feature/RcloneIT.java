@@ -178,7 +178,7 @@ class RcloneIT {
     void onlyConfiguredRemotesAreReached() {
         for (String place : List.of("other:x", "/etc", ":local:/etc", "drive,user=bob:Shared")) {
             CliDriver.Result said =
-                    cluster.holdfast.say("backup", "crit", "--source", "rclone://" + place);
+                    cluster.holdfast.execute("backup", "crit", "--source", "rclone://" + place);
             assertThat(said.exit()).as(said.toString()).isEqualTo(1);
             assertThat(said.toString()).contains("is not REMOTE:PATH", "drive: objects:");
         }

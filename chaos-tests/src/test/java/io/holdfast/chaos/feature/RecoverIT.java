@@ -67,8 +67,8 @@ class RecoverIT {
     }
 
     private static void mount(SmallCluster cluster, Path store) throws IOException {
-        Files.createDirectories(cluster.launch.store("l1").getParent());
-        Files.move(store, cluster.launch.store("l1"));
+        Files.createDirectories(cluster.launch.storeFolder("l1").getParent());
+        Files.move(store, cluster.launch.storeFolder("l1"));
     }
 
     /** A node that is stopped in order leaves a copy of all of its record. */
@@ -79,7 +79,7 @@ class RecoverIT {
     }
 
     private static StatusView start(SmallCluster cluster) throws Exception {
-        cluster.launch.server("l1");
+        cluster.launch.startServer("l1");
         return cluster.awaitStatus(s -> s.role().equals("ACTIVE") && s.leader() != null);
     }
 
@@ -94,7 +94,7 @@ class RecoverIT {
             CliDriver holdfast = cluster.holdfast;
             TreeDigest tree = TreeDigest.of(cluster.source);
             UUID held = cluster.backup();
-            holdfast.hold(held);
+            holdfast.addHold(held);
             cluster.says(0, "policy", "set", "keep-35-days", "--lock", "P30D", "--yes");
             UUID locked = cluster.backup();
             holdfast.addClient("stolen", cluster.source, "--address", cluster.local(23) + ":3456");
@@ -128,9 +128,9 @@ class RecoverIT {
             Files.delete(old.resolve("data/store-incarnation"));
             Files.move(old, home(cluster).resolve("nodes/l1"));
             assertThat(start(cluster).epoch()).isEqualTo("1.local");
-            assertThat(holdfast.say("ls", held.toString()).exit()).isNotZero();
+            assertThat(holdfast.execute("ls", held.toString()).exit()).isNotZero();
             cluster.await(
-                    () -> String.join("\n", cluster.processes.tail("agent-crit-local", 50)),
+                    () -> String.join("\n", cluster.processes.logTail("agent-crit-local", 50)),
                     log -> log.contains("Refused node/l1"));
         }
     }
@@ -139,7 +139,7 @@ class RecoverIT {
     void twoSitesComeBackFromAStoreAndFromEachOther() throws Exception {
         try (SmallCluster cluster = new SmallCluster()) {
             CliDriver holdfast = cluster.holdfast;
-            Path record = cluster.launch.store("l1").resolve("RECORD");
+            Path record = cluster.launch.storeFolder("l1").resolve("RECORD");
             TreeDigest first = TreeDigest.of(cluster.source);
             UUID early = cluster.backup();
             awaitSync(cluster);
@@ -152,7 +152,13 @@ class RecoverIT {
                                     "--passphrase-file",
                                     cluster.passphrase))
                     .contains("lists 1 backups");
-            assertThat(withMbr(cluster, 0, "verify-mbr", "--store", cluster.launch.store("d1")))
+            assertThat(
+                            withMbr(
+                                    cluster,
+                                    0,
+                                    "verify-mbr",
+                                    "--store",
+                                    cluster.launch.storeFolder("d1")))
                     .contains("1 were read");
             RehearsalView rehearsal = holdfast.rehearse();
             assertThat(rehearsal.problems()).isEmpty();
@@ -172,9 +178,9 @@ class RecoverIT {
             cluster.restoresTo(late, second, "late");
 
             // DR returns with its old disks, and follows.
-            cluster.launch.server("d1");
+            cluster.launch.startServer("d1");
             awaitSync(cluster);
-            if (holdfast.reconcile().needsSignature()) {
+            if (holdfast.reconcileReport().needsSignature()) {
                 holdfast.signReconcile();
             }
             cluster.says(0, "retention", "set", "keep-35-days", "last 1", "--yes");
@@ -184,7 +190,7 @@ class RecoverIT {
             // Local is lost with all that it had.
             lose(cluster);
             assertThat(recover(cluster, 0)).contains("Site dr has taken over");
-            cluster.launch.server("l1");
+            cluster.launch.startServer("l1");
             awaitSync(cluster);
             holdfast.switchover("local");
             cluster.processes.kill(List.of("d1"));

@@ -85,7 +85,7 @@ class RehearsalIT {
     void aClusterWithTwoProtectedPieces() throws Exception {
         cluster = new SmallCluster("d1");
         holdfast = cluster.holdfast;
-        operator = OperatorContext.read(holdfast.context());
+        operator = OperatorContext.read(holdfast.contextFile());
         home = operator.clusterDir();
         firstDigest = TreeDigest.of(cluster.source);
         first = cluster.backup();
@@ -119,7 +119,7 @@ class RehearsalIT {
     }
 
     private Path sandbox() {
-        return cluster.launch.store("d1").resolveSibling("rehearsal");
+        return cluster.launch.storeFolder("d1").resolveSibling("rehearsal");
     }
 
     private Path agentData(String agent) {
@@ -145,7 +145,7 @@ class RehearsalIT {
     private Map<String, Integer> decisions() throws IOException {
         Map<String, Integer> all = new TreeMap<>();
         for (String node : List.of("l1", "d1")) {
-            Path data = cluster.launch.store(node).getParent();
+            Path data = cluster.launch.storeFolder(node).getParent();
             for (String name : List.of("promise", "role.json", "site")) {
                 assertThat(data.resolve(name)).exists();
                 all.putAll(files(data.resolve(name)));
@@ -168,7 +168,7 @@ class RehearsalIT {
     private Map<String, Integer> stores() throws IOException {
         Map<String, Integer> all = new TreeMap<>();
         for (String node : List.of("l1", "d1")) {
-            all.putAll(files(cluster.launch.store(node).resolve("packs")));
+            all.putAll(files(cluster.launch.storeFolder(node).resolve("packs")));
         }
         return all;
     }
@@ -199,7 +199,7 @@ class RehearsalIT {
 
     private List<ResourceView> resources() throws IOException {
         TlsMaterial tls = TlsMaterial.load(operator.identity());
-        try (HttpClient pool = TlsIdentity.pool(tls)) {
+        try (HttpClient pool = TlsIdentity.newHttpClient(tls)) {
             return RestClient.of(
                             pool,
                             new TlsIdentity(tls),
@@ -347,7 +347,7 @@ class RehearsalIT {
         assertThat(cluster.says(0, "rehearse", "show", report.id().toString()))
                 .contains("REHEARSAL PASSED", report.id().toString(), "production: untouched");
         // The record has it at DR too: that is where it is read in earnest.
-        assertThat(holdfast.asking("d1").rehearsals()).containsExactly(report);
+        assertThat(holdfast.restrictedTo("d1").rehearsals()).containsExactly(report);
     }
 
     @Test
@@ -392,7 +392,7 @@ class RehearsalIT {
         try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
             Future<RehearsalView> one = threads.submit(holdfast::rehearse);
             cluster.await(() -> Files.exists(sandbox()) || one.isDone(), seen -> seen);
-            Result second = holdfast.say("rehearse");
+            Result second = holdfast.execute("rehearse");
             assertThat(one.isDone()).as("the first one was over already").isFalse();
             assertThat(second.exit()).as(second.err()).isEqualTo(REFUSED);
             assertThat(second.err())
@@ -410,7 +410,7 @@ class RehearsalIT {
         Recorded recorded = recorded();
         Path rehearsal = home.resolve("nodes/d1/rehearsal-identity");
         refusedAsOperator(rehearsal);
-        RequestContext drill = WireCodec.rehearsal(operator.cluster(), FAR_AHEAD);
+        RequestContext drill = WireCodec.rehearsalContext(operator.cluster(), FAR_AHEAD);
         RequestContext plain = WireCodec.context(operator.cluster(), FAR_AHEAD);
         try (ChannelCache sandbox = new ChannelCache(TlsMaterial.load(rehearsal));
                 ChannelCache node =
@@ -436,9 +436,10 @@ class RehearsalIT {
     /** It does not even shake hands. What it asked for is not done: the record is compared later. */
     private void refusedAsOperator(Path rehearsal) throws Exception {
         for (String[] nodes : new String[][] {{"l1"}, {"d1"}, {"l1", "d1"}}) {
-            CliDriver asking = holdfast.asking(nodes);
-            assertThat(asking.say("status").exit()).isIn(ExitCode.DONE, ExitCode.NEEDS_ATTENTION);
-            Path context = asking.context();
+            CliDriver asking = holdfast.restrictedTo(nodes);
+            assertThat(asking.execute("status").exit())
+                    .isIn(ExitCode.DONE, ExitCode.NEEDS_ATTENTION);
+            Path context = asking.contextFile();
             String right = Files.readString(context);
             String other =
                     right.replace(
@@ -446,11 +447,11 @@ class RehearsalIT {
             assertThat(other).isNotEqualTo(right);
             Files.writeString(context, other);
             for (String command : List.of("status", "backup crit", "rehearse")) {
-                Result said = asking.say(command.split(" "));
+                Result said = asking.execute(command.split(" "));
                 assertThat(said.exit()).as(command + ": " + said.out()).isNotZero();
                 assertThat(said.err()).as(command).contains("do not trust each other");
             }
-            assertThat(asking.say("failover", "--yes", "--force").exit()).isNotZero();
+            assertThat(asking.execute("failover", "--yes", "--force").exit()).isNotZero();
         }
     }
 
@@ -491,7 +492,7 @@ class RehearsalIT {
         Map<String, Integer> decisions = decisions();
         List<UUID> reports = holdfast.rehearsals().stream().map(RehearsalView::id).toList();
         try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
-            Future<Result> killed = threads.submit(() -> holdfast.say("rehearse", "--json"));
+            Future<Result> killed = threads.submit(() -> holdfast.execute("rehearse", "--json"));
             cluster.await(
                     () -> Files.exists(sandbox().resolve("raft")) || killed.isDone(), seen -> seen);
             cluster.processes.kill(List.of("d1"));
@@ -500,10 +501,10 @@ class RehearsalIT {
         }
         // Production at the other site did not even notice.
         cluster.backup();
-        cluster.launch.server("d1");
+        cluster.launch.startServer("d1");
         cluster.await(() -> Files.exists(sandbox()), there -> !there);
         // It cleans up before it takes requests.
-        cluster.await(() -> holdfast.asking("d1").status(), s -> s.role().equals("STANDBY"));
+        cluster.await(() -> holdfast.restrictedTo("d1").status(), s -> s.role().equals("STANDBY"));
         settle();
         assertThat(decisions()).isEqualTo(decisions);
         assertThat(holdfast.rehearsals()).extracting(RehearsalView::id).isEqualTo(reports);
@@ -530,7 +531,7 @@ class RehearsalIT {
         settle();
         // Among the last chunks of that file, well before the manifest at the very end.
         rotAtBothSites(2 << 20);
-        Result said = holdfast.say("rehearse", "--json");
+        Result said = holdfast.execute("rehearse", "--json");
         assertThat(said.exit()).as(said.err()).isEqualTo(1);
         RehearsalView report = holdfast.rehearsals().getFirst();
         assertThat(report.verdict()).isEqualTo(RehearsalView.Verdict.FAILED);
@@ -553,12 +554,12 @@ class RehearsalIT {
                 Files.readString(local, StandardCharsets.ISO_8859_1)
                         .indexOf(bytes.substring(atDr, atDr + 16));
         assertThat(atLocal).as("the same bytes at local").isNotNegative();
-        FileCorruptor.flip(local, atLocal, 2);
-        FileCorruptor.flip(dr, atDr, 2);
+        FileCorruptor.flipBit(local, atLocal, 2);
+        FileCorruptor.flipBit(dr, atDr, 2);
     }
 
     private List<Path> packs(String node) throws IOException {
-        try (Stream<Path> all = Files.walk(cluster.launch.store(node).resolve("packs"))) {
+        try (Stream<Path> all = Files.walk(cluster.launch.storeFolder(node).resolve("packs"))) {
             return all.filter(p -> p.toString().endsWith(".pack"))
                     .sorted()
                     .collect(Collectors.toList());

@@ -50,7 +50,7 @@ class ReturnIT {
                     cluster.dr(23) + ":3456");
             holdfast.addReplication(both, cluster.dr(90));
             holdfast.addReplication(same, cluster.dr(92));
-            assertThat(holdfast.say("replication", "add", cluster.dr(92), same).err())
+            assertThat(holdfast.execute("replication", "add", cluster.dr(92), same).err())
                     .contains("mapped to another one");
             TreeDigest before = TreeDigest.of(cluster.source);
             UUID piece = cluster.backup();
@@ -72,7 +72,7 @@ class ReturnIT {
             UUID unseen = cluster.backup();
             assertThat(cluster.says(0, "jobs")).contains("COMPLETE, waiting for the other site");
             cluster.processes.kill(List.of("l1", "agent-crit-local"));
-            cluster.launch.server("d1");
+            cluster.launch.startServer("d1");
 
             PreflightView preflight =
                     cluster.await(
@@ -99,12 +99,14 @@ class ReturnIT {
             UUID drPiece = cluster.backup();
 
             long missing =
-                    StoreDifference.between(cluster.launch.store("l1"), cluster.launch.store("d1"))
+                    StoreDifference.between(
+                                    cluster.launch.storeFolder("l1"),
+                                    cluster.launch.storeFolder("d1"))
                             .missingAtFirst();
-            cluster.launch.server("l1");
-            cluster.launch.agent("crit-local");
+            cluster.launch.startServer("l1");
+            cluster.launch.startAgent("crit-local");
             ReconcileView returned =
-                    cluster.await(holdfast::reconcile, r -> r.state().equals("DONE"));
+                    cluster.await(holdfast::reconcileReport, r -> r.state().equals("DONE"));
             System.out.printf(
                     Locale.ROOT,
                     "CATCH-UP moved %d of %d bytes missing (%.4f), %d of %d chunks%n",
@@ -117,7 +119,8 @@ class ReturnIT {
             assertThat((double) returned.bytesMoved() / returned.bytesMissing())
                     .isLessThanOrEqualTo(1.05);
             StoreDifference stores =
-                    StoreDifference.between(cluster.launch.store("l1"), cluster.launch.store("d1"));
+                    StoreDifference.between(
+                            cluster.launch.storeFolder("l1"), cluster.launch.storeFolder("d1"));
             assertThat(stores.missingAtFirst()).isZero();
             assertThat(returned.handedOver()).containsExactly("l1");
             assertThat(returned.merged())
@@ -156,16 +159,16 @@ class ReturnIT {
             holdfast.applyAdditive();
             assertThat(remote(holdfast, onlyThere)).isEqualTo(cluster.dr(91));
             assertThat(remote(holdfast, both)).isEqualTo(cluster.dr(97));
-            holdfast.apply("replication/" + both);
+            holdfast.applyReconcileItem("replication/" + both);
             assertThat(remote(holdfast, both)).isEqualTo(cluster.dr(95));
-            assertThat(holdfast.reconcile().settings())
+            assertThat(holdfast.reconcileReport().settings())
                     .extracting(ReconcileView.Setting::classification)
                     .containsOnly("IDENTICAL");
             assertThat(holdfast.signReconcile().signature()).isNotNull();
 
             holdfast.switchover("local");
             cluster.awaitStatus(s -> s.role().equals("ACTIVE") && s.site().equals("local"));
-            assertThat(holdfast.reconcile().signature()).isNotNull();
+            assertThat(holdfast.reconcileReport().signature()).isNotNull();
             assertThat(remote(holdfast, both)).isEqualTo(cluster.dr(95));
             cluster.restoresTo(piece, before, "first");
             cluster.restoresTo(unseen, late, "unseen");
@@ -175,7 +178,7 @@ class ReturnIT {
 
     private static void theLeaderSignsNoRevocationAway(SmallCluster cluster) throws Exception {
         TlsMaterial tls = TlsMaterial.load(cluster.folder.resolve("cluster/operator/identity"));
-        try (HttpClient pool = TlsIdentity.pool(tls)) {
+        try (HttpClient pool = TlsIdentity.newHttpClient(tls)) {
             NodeApi api =
                     RestClient.of(pool, new TlsIdentity(tls), Endpoint.of(cluster.dr(4), 8443))
                             .api();
@@ -200,7 +203,7 @@ class ReturnIT {
     }
 
     private static String remote(CliDriver holdfast, String local) throws Exception {
-        return holdfast.replication().stream()
+        return holdfast.replicationRows().stream()
                 .filter(r -> r.name().equals(local))
                 .findFirst()
                 .map(r -> Map.copyOf(r.info()).get("remoteIp"))

@@ -47,7 +47,7 @@ class ReturnMergeIT {
         UUID atDr = backUp("web");
         add("shop", 24, first, "--private");
 
-        cluster.launch.server("l1");
+        cluster.launch.startServer("l1");
         awaitDone();
 
         assertThat(cluster.says(0, "hold", "list")).contains("lawsuit 4711");
@@ -59,7 +59,7 @@ class ReturnMergeIT {
         assertDrStoreOpens(ofShop, first);
         backUp("shop");
         assertRestores(ofShop, "shop", "--passphrase-file", first);
-        cluster.holdfast.apply("client/web");
+        cluster.holdfast.applyReconcileItem("client/web");
         assertThat(cluster.says(0, "client", "show", "web")).contains("*.tmp");
         reinstall("web", first);
         backUp("web");
@@ -77,7 +77,7 @@ class ReturnMergeIT {
         add("web", 23, first);
         UUID ofWeb = backUp("web");
 
-        cluster.launch.server("l1");
+        cluster.launch.startServer("l1");
         awaitDone();
 
         assertDrStoreOpens(ofShop, second);
@@ -103,10 +103,10 @@ class ReturnMergeIT {
         cluster.sh("cp -a ca root mbr.json cluster");
         String current = rotate("passphrase of DR");
 
-        cluster.launch.server("l1");
+        cluster.launch.startServer("l1");
         ReconcileView report =
                 cluster.await(
-                        cluster.holdfast::reconcile,
+                        cluster.holdfast::reconcileReport,
                         r ->
                                 r.merged().stream()
                                         .anyMatch(m -> m.protection() == Protection.DR_PROTECTED));
@@ -135,12 +135,12 @@ class ReturnMergeIT {
                 lost);
         awaitDone();
         assertDrStoreOpens(ofShop, current);
-        cluster.holdfast.apply("client/shop");
+        cluster.holdfast.applyReconcileItem("client/shop");
         assertDrStoreOpens(backUp("shop"), current);
     }
 
     private void awaitDone() throws Exception {
-        cluster.await(cluster.holdfast::reconcile, report -> report.state().equals("DONE"));
+        cluster.await(cluster.holdfast::reconcileReport, report -> report.state().equals("DONE"));
     }
 
     /** Returns the file of the new passphrase. */
@@ -169,7 +169,7 @@ class ReturnMergeIT {
                         "--passphrase-file",
                         passphrase));
         cluster.holdfast.addClient(client, cluster.source, options.toArray(String[]::new));
-        cluster.launch.agent(client + "-local");
+        cluster.launch.startAgent(client + "-local");
     }
 
     private void wipe(String client) throws Exception {
@@ -180,7 +180,7 @@ class ReturnMergeIT {
     private void reinstall(String client, String passphrase) throws Exception {
         wipe(client);
         cluster.says(0, "client", "enrol", client, "--folder", "--passphrase-file", passphrase);
-        cluster.launch.agent(client + "-local");
+        cluster.launch.startAgent(client + "-local");
     }
 
     /** Repeats the command until DR has found the client's agent. */
@@ -206,7 +206,7 @@ class ReturnMergeIT {
                                 "ls",
                                 piece.toString(),
                                 "--store",
-                                cluster.launch.store("d1").toString(),
+                                cluster.launch.storeFolder("d1").toString(),
                                 "--passphrase-file",
                                 passphrase))
                 .contains("d6");

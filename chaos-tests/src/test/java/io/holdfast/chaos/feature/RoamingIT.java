@@ -122,7 +122,8 @@ class RoamingIT {
 
     private static void awaitListed(String words) throws Exception {
         cluster.await(
-                () -> cluster.holdfast.say("client", "list").out(), list -> list.contains(words));
+                () -> cluster.holdfast.execute("client", "list").out(),
+                list -> list.contains(words));
     }
 
     @AfterAll
@@ -176,7 +177,7 @@ class RoamingIT {
         awaitListed("roaming, away");
         cluster.sh("echo new >home/written-offline");
 
-        assertThat(cluster.holdfast.say("backup", "ada").exit()).isNotZero();
+        assertThat(cluster.holdfast.execute("backup", "ada").exit()).isNotZero();
         assertThat(awaitNewestJob(job -> job.state() == JobView.State.CANCELLED).message())
                 .contains("the client is away", "it roams, and is not connected");
         assertThat(needs()).isEmpty();
@@ -213,7 +214,7 @@ class RoamingIT {
     @Order(4)
     void drTakesOverTheLaptop() throws Exception {
         cluster.awaitAllProtected();
-        assertThat(cluster.holdfast.say("rehearse").out())
+        assertThat(cluster.holdfast.execute("rehearse").out())
                 .contains("roams, and is connected to DR");
 
         cluster.loseLocalSiteAndFailOver();

@@ -40,7 +40,7 @@ final class RunbookMachines implements Runbook.Keyboard {
                             0,
                             String.join(
                                     "\n",
-                                    cluster.processes.tail(
+                                    cluster.processes.logTail(
                                             node(words.get(2)), Integer.parseInt(words.getLast()))),
                             "");
             default -> run(List.of("bash", "-c", command));
@@ -58,7 +58,7 @@ final class RunbookMachines implements Runbook.Keyboard {
         }
         return holdfast(
                 words.contains("recover")
-                        ? with(words, "--folder", cluster.holdfast.context().resolveSibling(""))
+                        ? with(words, "--folder", cluster.holdfast.contextFile().resolveSibling(""))
                         : words);
     }
 
@@ -73,7 +73,7 @@ final class RunbookMachines implements Runbook.Keyboard {
         Matcher agent = Pattern.compile("([^/]+)/agent.json").matcher(said.out());
         if (agent.find()) {
             cluster.processes.discard(List.of("agent-" + agent.group(1)));
-            cluster.launch.agent(agent.group(1));
+            cluster.launch.startAgent(agent.group(1));
         }
         return said;
     }
@@ -100,7 +100,7 @@ final class RunbookMachines implements Runbook.Keyboard {
         Map<String, List<String>> answers =
                 Map.of(
                         "There is no operator's context",
-                                List.of("--context", cluster.holdfast.context().toString()),
+                                List.of("--context", cluster.holdfast.contextFile().toString()),
                         "This needs a confirmation", List.of("--yes"),
                         "A passphrase is needed",
                                 List.of("--passphrase-file", cluster.passphrase.toString()));
@@ -122,9 +122,9 @@ final class RunbookMachines implements Runbook.Keyboard {
                 Process process = cluster.processes.get(node).process();
                 process.destroy();
                 process.waitFor();
-                cluster.launch.server(node);
+                cluster.launch.startServer(node);
             }
-            case "start", "enable" -> cluster.launch.server(node);
+            case "start", "enable" -> cluster.launch.startServer(node);
             default -> throw new AssertionError("Nobody plays systemctl " + verb);
         }
         return new Result(0, "", "");

@@ -80,7 +80,7 @@ class RunbooksIT {
             assertThat(cluster.says(1, "backup", CLIENT)).contains("FAILED");
             assertThat(machines.type("l1", "cat /dev/zero > " + disk.folder() + "/log").out())
                     .contains("No space left");
-            assertThat(cluster.holdfast.say("backup", CLIENT).exit()).isNotZero();
+            assertThat(cluster.holdfast.execute("backup", CLIENT).exit()).isNotZero();
 
             page("full-disk.md").follow();
 
@@ -92,7 +92,7 @@ class RunbooksIT {
     @Test
     @Order(2)
     void lostStorageRunbookWorks() throws Exception {
-        SmallCluster.deleteTree(cluster.launch.store("l1"));
+        SmallCluster.deleteTree(cluster.launch.storeFolder("l1"));
         work("after-the-disk");
 
         page("lost-storage.md").follow();
@@ -111,8 +111,8 @@ class RunbooksIT {
         values.put("/var/www", www.toString());
         values.put("web1.dr.example", cluster.dr(23));
         cluster.holdfast.addClient("web1", www, "--address", cluster.local(23) + ":3456");
-        cluster.launch.agent("web1-local");
-        cluster.await(() -> cluster.holdfast.say("backup", "web1"), said -> said.exit() == 0);
+        cluster.launch.startAgent("web1-local");
+        cluster.await(() -> cluster.holdfast.execute("backup", "web1"), said -> said.exit() == 0);
         TreeDigest known = work("known-at-dr");
         protectedBackup();
         cluster.processes.kill(List.of("d1"));
@@ -122,15 +122,15 @@ class RunbooksIT {
         cluster.processes.kill(List.of("l1", "agent-crit-local", "agent-web1-local"));
         SmallCluster.deleteTree(www);
         SmallCluster.deleteTree(cluster.source);
-        cluster.launch.server("d1");
+        cluster.launch.startServer("d1");
 
         Runbook page = page("lost-site.md");
         page.followUpTo("When local is back");
         assertSame(known, cluster.source);
         assertSame(site, www);
         TreeDigest atDr = work("made-at-dr");
-        cluster.launch.agent("crit-local");
-        cluster.launch.agent("web1-local");
+        cluster.launch.startAgent("crit-local");
+        cluster.launch.startAgent("web1-local");
         page.followUpTo("Restore the original clients");
         SmallCluster.deleteTree(cluster.source);
         Result restore = page.typeNext();
@@ -176,7 +176,7 @@ class RunbooksIT {
             Result said = as("thief", harm);
             assertThat(said.exit()).as("%s", said).isZero();
         }
-        cluster.await(() -> cluster.holdfast.say("pieces"), said -> said.exit() != 0);
+        cluster.await(() -> cluster.holdfast.execute("pieces"), said -> said.exit() != 0);
 
         page("lost-laptop.md").follow();
 
@@ -203,7 +203,7 @@ class RunbooksIT {
 
         Runbook page = page("ransomware.md");
         page.followUpTo("Reinstall the client");
-        assertThat(cluster.holdfast.say("backup", CLIENT).exit())
+        assertThat(cluster.holdfast.execute("backup", CLIENT).exit())
                 .as("with the stolen keys")
                 .isNotZero();
         cluster.processes.kill(List.of("agent-crit-local"));
@@ -234,14 +234,15 @@ class RunbooksIT {
         assertThat(machines.type("lap7", line.strip()).exit()).isZero();
         try (FillableDisk disk = smallDisk(400L << 20, 120L << 20)) {
             TreeMutator.writeRandom(his.resolve("first"), 20L << 20, 2);
-            cluster.await(() -> cluster.holdfast.say("backup", "lap7"), said -> said.exit() == 0);
+            cluster.await(
+                    () -> cluster.holdfast.execute("backup", "lap7"), said -> said.exit() == 0);
             TreeMutator.writeRandom(his.resolve("second"), 150L << 20, 3);
             assertThat(cluster.says(1, "backup", "lap7")).contains("No space left");
             work("during-the-flood");
 
             page("stolen-client.md").follow();
 
-            assertThat(cluster.holdfast.say("backup", "lap7").exit()).isNotZero();
+            assertThat(cluster.holdfast.execute("backup", "lap7").exit()).isNotZero();
             leave(disk);
         }
     }
@@ -301,7 +302,7 @@ class RunbooksIT {
     private void whileStopped(String command) throws Exception {
         cluster.processes.kill(List.of("l1"));
         assertThat(machines.type("l1", command).exit()).isZero();
-        cluster.launch.server("l1");
+        cluster.launch.startServer("l1");
         cluster.await(cluster.holdfast::storages, _ -> true);
     }
 
@@ -309,7 +310,7 @@ class RunbooksIT {
         cluster.await(
                 () ->
                         StoreDifference.between(
-                                cluster.launch.store("l1"), cluster.launch.store("d1")),
+                                cluster.launch.storeFolder("l1"), cluster.launch.storeFolder("d1")),
                 d -> d.missingAtFirst() == 0 && d.missingAtSecond() == 0);
     }
 

@@ -32,10 +32,10 @@ class SecondMonthIT {
             c = started;
             TreeDigest digest = TreeDigest.of(c.source);
             c.holdfast.addStorageNode("l4", c.local(48), c.passphrase);
-            c.launch.server("l4");
+            c.launch.startServer("l4");
             c.await(
                     () ->
-                            c.holdfast.say(
+                            c.holdfast.execute(
                                     "device",
                                     "set",
                                     "backup-media",
@@ -93,7 +93,7 @@ class SecondMonthIT {
         long began = System.nanoTime();
         UUID piece = c.backup();
         c.awaitStatus(s -> s.link().caughtUpAt() != null);
-        assertThat(c.holdfast.say("status").out())
+        assertThat(c.holdfast.execute("status").out())
                 .contains(
                         "Link to dr, limited to 100",
                         "in office hours: up to",
@@ -113,7 +113,7 @@ class SecondMonthIT {
         UUID piece = c.backup();
         c.holdfast.switchover("dr");
         c.await(
-                () -> c.holdfast.say("switchover", "--to", "local", "--yes"),
+                () -> c.holdfast.execute("switchover", "--to", "local", "--yes"),
                 said -> said.exit() == 0);
         c.awaitStatus(s -> Long.valueOf(0).equals(s.link().backlogBytes()));
         return piece;
@@ -143,7 +143,7 @@ class SecondMonthIT {
     private void rename(UUID first, UUID unlocked) throws Exception {
         Path file = Files.writeString(c.folder.resolve("before.yaml"), c.says(0, "export"));
 
-        assertThat(c.holdfast.say("client", "rename", OLD, "a/b").err())
+        assertThat(c.holdfast.execute("client", "rename", OLD, "a/b").err())
                 .contains("not a valid client name");
         assertThat(c.says(0, "client", "rename", OLD, "db")).contains("is now db");
         assertThat(c.says(0, "expire", unlocked.toString(), "--client", "db", "--yes"))
@@ -160,7 +160,7 @@ class SecondMonthIT {
         backUpUnchanged();
         assertThat(refused("expire", first.toString(), "--yes")).contains("hold");
         oldNameIsRefused();
-        CliDriver.Result applied = c.holdfast.say("apply", "-f", file.toString(), "--yes");
+        CliDriver.Result applied = c.holdfast.execute("apply", "-f", file.toString(), "--yes");
         assertThat(applied.out() + applied.err()).contains("earlier name of client 'orders'");
     }
 
@@ -213,7 +213,7 @@ class SecondMonthIT {
     }
 
     private String refused(String... command) {
-        CliDriver.Result said = c.holdfast.say(command);
+        CliDriver.Result said = c.holdfast.execute(command);
         assertThat(said.exit()).as(said.out()).isNotZero();
         return said.err();
     }

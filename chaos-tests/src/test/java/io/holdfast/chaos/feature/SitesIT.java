@@ -18,17 +18,17 @@ class SitesIT {
             TreeDigest files = TreeDigest.of(c.source);
             UUID first = c.backup();
             assertThat(c.says(0, "backup", SmallCluster.CLIENT)).contains("UNPROTECTED");
-            assertThat(c.holdfast.say("status").out())
+            assertThat(c.holdfast.execute("status").out())
                     .contains("UNPROTECTED: this cluster has one site");
             assertThat(add(c, "witness", "127.87.3.9").err()).contains("holdfast site add dr");
             assertThat(add(c, "dr", c.local(44)).err()).contains("belongs to another site");
-            assertThat(c.holdfast.say("switchover", "--to", "dr", "--yes").err())
+            assertThat(c.holdfast.execute("switchover", "--to", "dr", "--yes").err())
                     .contains("one site");
 
             // A mistyped host neither stops the cluster at its next start, nor stays.
             assertThat(add(c, "dr", c.dr(99)).exit()).isZero();
             c.processes.kill(List.of("l1"));
-            c.launch.server("l1");
+            c.launch.startServer("l1");
             c.awaitStatus(s -> s.role().equals("ACTIVE") && s.leader() != null);
             assertThat(add(c, "dr", c.dr(4)).err()).contains("holdfast site remove dr");
             assertThat(remove(c, "dr").err()).contains("holdfast site abandon dr");
@@ -43,7 +43,7 @@ class SitesIT {
 
             start(c, "witness", "127.87.3.9", "w1");
             c.await(
-                    () -> c.processes.tail("l1", Integer.MAX_VALUE),
+                    () -> c.processes.logTail("l1", Integer.MAX_VALUE),
                     log ->
                             log.stream()
                                     .anyMatch(line -> line.matches(".*Adopted as voters.*w1.*")));
@@ -54,7 +54,7 @@ class SitesIT {
             c.processes.kill(List.of("l1"));
             c.awaitStatus(s -> s.role().equals("ACTIVE") && s.activeSite().equals("dr"));
             c.restoresTo(first, files, "at-dr");
-            c.launch.server("l1");
+            c.launch.startServer("l1");
             epoch = awaitSync(c, "dr").epoch();
 
             // Without the witness the active site writes alone, and the other one outlives that.
@@ -63,7 +63,7 @@ class SitesIT {
             assertThat(awaitSync(c, "dr").epoch()).isEqualTo(epoch);
             assertThat(remove(c, "dr").err()).contains("holdfast switchover --to local");
             c.processes.kill(List.of("d1"));
-            c.launch.server("d1");
+            c.launch.startServer("d1");
             c.awaitStatus(s -> s.role().equals("ACTIVE") && s.leader() != null);
             c.backup();
             awaitSync(c, "dr");
@@ -72,7 +72,7 @@ class SitesIT {
             // removed.
             assertThat(add(c, "witness", "127.87.3.99").exit()).isZero();
             c.await(
-                    () -> c.holdfast.say("switchover", "--to", "local", "--yes"),
+                    () -> c.holdfast.execute("switchover", "--to", "local", "--yes"),
                     said -> said.exit() == 0);
             c.await(() -> remove(c, "witness"), said -> said.exit() == 0);
             CliDriver.Result again = remove(c, "witness");
@@ -82,19 +82,19 @@ class SitesIT {
             c.backup();
             awaitSync(c, "local");
 
-            CliDriver outdated = c.holdfast.asking("d1");
+            CliDriver outdated = c.holdfast.restrictedTo("d1");
             assertThat(c.says(0, "site", "remove", "dr", "--yes")).contains("Saved. UNPROTECTED");
             assertThat(c.says(0, "pieces")).doesNotContain("DR_PROTECTED");
-            assertThat(outdated.say("failover", "--force", "--yes").exit()).isEqualTo(3);
+            assertThat(outdated.execute("failover", "--force", "--yes").exit()).isEqualTo(3);
             c.processes.kill(List.of("l1", "d1"));
-            c.launch.server("l1");
+            c.launch.startServer("l1");
             c.awaitStatus(s -> s.role().equals("ACTIVE") && s.leader() != null);
             c.restoresTo(c.backup(), files, "alone-again");
         }
     }
 
     private static CliDriver.Result add(SmallCluster c, String site, String host) {
-        return c.holdfast.say(
+        return c.holdfast.execute(
                 "site",
                 "add",
                 site,
@@ -106,14 +106,14 @@ class SitesIT {
     }
 
     private static CliDriver.Result remove(SmallCluster c, String site) {
-        return c.holdfast.say("site", "remove", site, "--yes");
+        return c.holdfast.execute("site", "remove", site, "--yes");
     }
 
     private static void start(SmallCluster c, String site, String host, String node)
             throws Exception {
         CliDriver.Result said = add(c, site, host);
         assertThat(said.exit()).as(said.err()).isZero();
-        c.launch.server(node);
+        c.launch.startServer(node);
     }
 
     private static StatusView awaitSync(SmallCluster c, String active) throws Exception {

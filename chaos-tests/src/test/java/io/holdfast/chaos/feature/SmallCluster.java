@@ -136,9 +136,9 @@ final class SmallCluster implements AutoCloseable {
             init("one-site", "--local", local(44));
         }
         before.act(launch);
-        launch.server("l1");
+        launch.startServer("l1");
         if (withDr) {
-            launch.server("d1");
+            launch.startServer("d1");
         }
         awaitStatus(s -> s.role().equals("ACTIVE") && s.leader() != null);
         holdfast.addClient(
@@ -149,8 +149,8 @@ final class SmallCluster implements AutoCloseable {
                 "--dr-address",
                 dr(22) + ":3456",
                 "--critical");
-        launch.agent("crit-local");
-        launch.agent("crit-dr");
+        launch.startAgent("crit-local");
+        launch.startAgent("crit-dr");
         awaitStatus(s -> s.replication().equals(withDr ? "SYNC" : "NONE"));
     }
 
@@ -179,9 +179,9 @@ final class SmallCluster implements AutoCloseable {
                 asked,
                 wish,
                 () ->
-                        String.join("\n", processes.tail("l1", 30))
+                        String.join("\n", processes.logTail("l1", 30))
                                 + "\n"
-                                + String.join("\n", processes.tail("d1", 30)));
+                                + String.join("\n", processes.logTail("d1", 30)));
     }
 
     /** Until DR has every backup that is complete. */
@@ -217,7 +217,7 @@ final class SmallCluster implements AutoCloseable {
     /** DR takes over without what has happened since {@link #stopDrSite}. */
     void failOverToStoppedDrSite() throws Exception {
         processes.kill(List.of("l1", "agent-crit-local"));
-        launch.server("d1");
+        launch.startServer("d1");
         await(holdfast::preflight, p -> p.verdict() == PreflightView.Verdict.ALLOWED);
         holdfast.failover();
     }
@@ -256,7 +256,7 @@ final class SmallCluster implements AutoCloseable {
 
     /** Any command. @return what it printed as its result */
     String says(int exit, String... args) {
-        CliDriver.Result said = holdfast.say(args);
+        CliDriver.Result said = holdfast.execute(args);
         assertThat(said.exit()).as(String.join(" ", args) + ": " + said.err()).isEqualTo(exit);
         return said.out();
     }

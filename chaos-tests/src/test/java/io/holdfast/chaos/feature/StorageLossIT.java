@@ -37,19 +37,19 @@ class StorageLossIT {
             TreeMutator.writeRandom(cluster.source.resolve("only-local"), 400_000, 5);
             JobView lost = holdfast.backup(SmallCluster.CLIENT, false);
             cluster.processes.kill(List.of("l1"));
-            Path store = cluster.launch.store("l1");
+            Path store = cluster.launch.storeFolder("l1");
             SmallCluster.deleteTree(store);
             cluster.processes.resume(List.of("d1"));
             String incarnation =
                     Files.readString(store.resolveSibling("store-incarnation")).strip();
-            cluster.launch.server("l1");
+            cluster.launch.startServer("l1");
             Process refused = cluster.processes.get("l1").process();
             assertThat(refused.waitFor(60, TimeUnit.SECONDS)).isTrue();
             assertThat(refused.exitValue()).isEqualTo(2);
-            assertThat(String.join("\n", cluster.processes.tail("l1", 5)))
+            assertThat(String.join("\n", cluster.processes.logTail("l1", 5)))
                     .contains("Chunk store " + incarnation, "--new-store " + incarnation);
             assertThat(store).doesNotExist();
-            cluster.launch.server("l1", "--new-store", incarnation);
+            cluster.launch.startServer("l1", "--new-store", incarnation);
             cluster.awaitStatus(s -> s.role().equals("ACTIVE") && s.leader() != null);
             assertThat(holdfast.status().epoch()).isEqualTo(epoch);
             StorageView before = holdfast.storages().getFirst();
@@ -95,7 +95,8 @@ class StorageLossIT {
             cluster.await(
                     () ->
                             StoreDifference.between(
-                                    cluster.launch.store("l1"), cluster.launch.store("d1")),
+                                    cluster.launch.storeFolder("l1"),
+                                    cluster.launch.storeFolder("d1")),
                     d -> d.missingAtFirst() == 0);
             cluster.processes.pause(List.of("d1"));
             try {

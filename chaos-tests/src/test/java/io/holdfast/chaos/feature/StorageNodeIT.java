@@ -17,7 +17,7 @@ class StorageNodeIT {
             assertThatThrownBy(() -> c.holdfast.addStorageNode("l4", c.dr(4), c.passphrase))
                     .hasMessageContaining("There is a node d1");
             c.holdfast.addStorageNode("l4", c.local(48), c.passphrase);
-            c.launch.server("l4");
+            c.launch.startServer("l4");
             c.backup();
             awaitLevel(c, "local");
 
@@ -27,17 +27,17 @@ class StorageNodeIT {
 
             // Its site is confirmed, and takes over, without it.
             c.processes.kill(List.of("l4"));
-            c.launch.server("l1");
+            c.launch.startServer("l1");
             c.await(
-                    () -> c.holdfast.say("switchover", "--to", "local", "--yes"),
+                    () -> c.holdfast.execute("switchover", "--to", "local", "--yes"),
                     said -> said.exit() == 0);
             c.backup();
-            c.launch.server("l4");
+            c.launch.startServer("l4");
             awaitLevel(c, "local");
 
-            assertThat(c.holdfast.say("node", "remove", "d1", "--yes").err())
+            assertThat(c.holdfast.execute("node", "remove", "d1", "--yes").err())
                     .contains("no storage node d1");
-            c.await(() -> c.holdfast.say("node", "remove", "l4", "--yes"), s -> s.exit() == 0);
+            c.await(() -> c.holdfast.execute("node", "remove", "l4", "--yes"), s -> s.exit() == 0);
             c.backup();
             c.awaitStatus(s -> s.members().size() == 2 && s.replication().equals("SYNC"));
         }

@@ -24,7 +24,7 @@ class TestKitIT {
             cluster.loseLocalSiteAndFailOver();
 
             cluster.restoresTo(backup, TreeDigest.of(cluster.source), "at-dr");
-            cluster.launch.server("l1");
+            cluster.launch.startServer("l1");
             assertThat(cluster.awaitStatus(s -> s.replication().equals("SYNC")).activeSite())
                     .isEqualTo("dr");
         }
@@ -33,7 +33,7 @@ class TestKitIT {
     @Test
     void noDataCrossesACutLinkAndBothSitesWork() throws Exception {
         try (SmallCluster cluster = new SmallCluster()) {
-            CliDriver dr = cluster.holdfast.asking("d1");
+            CliDriver dr = cluster.holdfast.restrictedTo("d1");
             UUID atLocal;
             UUID atDr;
             try (var _ = cluster.cutLink()) {
@@ -45,15 +45,15 @@ class TestKitIT {
 
                 assertThat(
                                 StoreDifference.between(
-                                                cluster.launch.store("l1"),
-                                                cluster.launch.store("d1"))
+                                                cluster.launch.storeFolder("l1"),
+                                                cluster.launch.storeFolder("d1"))
                                         .missingAtSecond())
                         .isGreaterThan(6_000_000);
                 assertThat(dr.pieces()).isEmpty();
                 atDr = cluster.backup();
-                assertThat(cluster.holdfast.asking("l1").status().role()).isEqualTo("ACTIVE");
+                assertThat(cluster.holdfast.restrictedTo("l1").status().role()).isEqualTo("ACTIVE");
             }
-            cluster.await(dr::reconcile, report -> report.state().equals("DONE"));
+            cluster.await(dr::reconcileReport, report -> report.state().equals("DONE"));
             assertThat(dr.pieces())
                     .extracting(PieceView::piece)
                     .containsExactlyInAnyOrder(atLocal, atDr);

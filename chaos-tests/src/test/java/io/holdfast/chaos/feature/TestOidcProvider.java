@@ -47,7 +47,7 @@ final class TestOidcProvider implements AutoCloseable {
         MemberCredentials own =
                 CertificateAuthority.createRoot(
                                 UUID.randomUUID(), day, InstantSource.system(), new SecureRandom())
-                        .createIssuing("members", day)
+                        .createMemberIssuer("members", day)
                         .enrol("portal", "id", day, List.of("127.0.0.1"));
         authority = Pem.text(List.of(own.root()));
         server =
@@ -55,7 +55,7 @@ final class TestOidcProvider implements AutoCloseable {
         server.setHttpsConfigurator(
                 new HttpsConfigurator(
                         TlsMaterial.of(own, InstantSource.system())
-                                .sslContext(PeerIdentity.PRODUCTION)));
+                                .sslContext(PeerIdentity.PRODUCTION_ROLES)));
         issuer = "https://127.0.0.1:" + server.getAddress().getPort();
         serve(
                 "/.well-known",

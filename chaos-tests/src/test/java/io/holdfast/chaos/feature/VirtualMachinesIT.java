@@ -72,7 +72,7 @@ class VirtualMachinesIT {
         List<String> words =
                 new ArrayList<>(List.of("restore", "crit:" + source, "--target", target));
         words.addAll(List.of(more));
-        CliDriver.Result said = cluster.holdfast.say(words.toArray(String[]::new));
+        CliDriver.Result said = cluster.holdfast.execute(words.toArray(String[]::new));
         assertThat(said.exit()).as(said.toString()).isEqualTo(exit);
         return said.out() + said.err();
     }
@@ -296,7 +296,7 @@ class VirtualMachinesIT {
                                 """
                                         .formatted(
                                                 System.getProperty("holdfast.home"),
-                                                cluster.holdfast.context(),
+                                                cluster.holdfast.contextFile(),
                                                 cluster.passphrase)))
                 .isEqualTo("boot");
     }
@@ -305,7 +305,7 @@ class VirtualMachinesIT {
     @Order(8)
     void afterTheLossOfTheSiteAGuestBootsOnTheStandIn() throws Exception {
         cluster.awaitStatus(s -> s.unprotectedPieces() == 0);
-        CliDriver.Result rehearsal = cluster.holdfast.say("rehearse");
+        CliDriver.Result rehearsal = cluster.holdfast.execute("rehearse");
         assertThat(rehearsal.exit()).as(rehearsal.toString()).isZero();
         assertThat(rehearsal.out())
                 .contains("libvirt://web01: disks compared, and the host has what the guest needs");

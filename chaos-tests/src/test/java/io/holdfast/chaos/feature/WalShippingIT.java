@@ -171,7 +171,7 @@ class WalShippingIT {
         Instant afterLastCommit = nextSecond();
         awaitProtected();
 
-        assertThat(cluster.holdfast.say("upgrade", "--check").out())
+        assertThat(cluster.holdfast.execute("upgrade", "--check").out())
                 .doesNotContain("Jobs are running");
         cluster.says(
                 1,
@@ -208,7 +208,7 @@ class WalShippingIT {
 
         cluster.processes.discard(List.of("agent-crit-local"));
         insert("e");
-        cluster.launch.agent("crit-local");
+        cluster.launch.startAgent("crit-local");
         awaitProtected();
 
         assertThat(walJobs())
@@ -222,7 +222,7 @@ class WalShippingIT {
     void aRehearsalReplaysTheWal() throws Exception {
         cluster.awaitAllProtected();
 
-        CliDriver.Result said = cluster.holdfast.say("rehearse", "--json");
+        CliDriver.Result said = cluster.holdfast.execute("rehearse", "--json");
 
         assertThat(said.exit()).as(said.out()).isZero();
         assertThat(Json.parse(said.out()).print())
@@ -260,7 +260,7 @@ class WalShippingIT {
         assertThat(namesAt("latest")).isEqualTo("a c d e later");
         assertThat(
                         cluster.holdfast
-                                .say(
+                                .execute(
                                         "restore",
                                         SOURCE,
                                         "--until",
@@ -330,10 +330,11 @@ class WalShippingIT {
     }
 
     private static void bringLocalSiteBack() throws Exception {
-        cluster.launch.server("l1");
+        cluster.launch.startServer("l1");
         cluster.awaitStatus(status -> status.replication().equals("SYNC"));
         cluster.await(
-                cluster.holdfast::reconcile, report -> report.state().toString().equals("DONE"));
+                cluster.holdfast::reconcileReport,
+                report -> report.state().toString().equals("DONE"));
     }
 
     @Test
@@ -341,16 +342,16 @@ class WalShippingIT {
     void aReturnBringsTheWalThatOnlyTheLostSiteHad() throws Exception {
         cluster.processes.discard(List.of("writer"));
         bringLocalSiteBack();
-        cluster.launch.agent("crit-local");
+        cluster.launch.startAgent("crit-local");
         cluster.holdfast.switchover("local");
         awaitProtected();
         cluster.processes.kill(List.of("d1"));
         insert("unprotected");
         awaitSpared("storedSeconds");
         cluster.processes.kill(List.of("l1", "agent-crit-local"));
-        cluster.launch.server("d1");
+        cluster.launch.startServer("d1");
         cluster.awaitStatus(status -> status.role().equals("STANDBY"));
-        cluster.holdfast.say("failover", "--force", "--yes", "--reason", "test");
+        cluster.holdfast.execute("failover", "--force", "--yes", "--reason", "test");
         cluster.awaitStatus(status -> status.role().equals("ACTIVE"));
         String query = "SELECT count(*) FROM t WHERE name = 'unprotected'";
         assertThat(restored("latest", "?trusted", query)).isEqualTo("0");
@@ -372,7 +373,7 @@ class WalShippingIT {
         sql(standIn, "INSERT INTO t VALUES ('at DR')");
         Instant atDr = nextSecond();
         awaitProtected();
-        cluster.launch.agent("crit-local");
+        cluster.launch.startAgent("crit-local");
         cluster.holdfast.switchover("local");
         awaitProtected();
         insert("outdated");

@@ -56,9 +56,9 @@ public final class EmbeddedLauncher extends ProgramLauncher {
 
     /** {@inheritDoc} With further words it is a process, since only the command reads those. */
     @Override
-    public String server(String node, String... more) throws IOException {
+    public String startServer(String node, String... more) throws IOException {
         if (real.contains(node) || more.length > 0) {
-            return super.server(node, more);
+            return super.startServer(node, more);
         }
         return embed(
                 node,
@@ -70,9 +70,9 @@ public final class EmbeddedLauncher extends ProgramLauncher {
     }
 
     @Override
-    public String agent(String name) throws IOException {
+    public String startAgent(String name) throws IOException {
         if (real.contains("agent-" + name)) {
-            return super.agent(name);
+            return super.startAgent(name);
         }
         return embed(
                 "agent-" + name,

@@ -33,7 +33,7 @@ public final class SourceAddresses {
     static synchronized void register(Path identity, String host) throws Exception {
         if (ADDRESSES.isEmpty()) {
             hook(GrpcTls.class, "connection", "forAddress", code -> code.aload(1));
-            hook(TlsIdentity.class, "pool", "newBuilder", code -> code.aload(0));
+            hook(TlsIdentity.class, "newHttpClient", "newBuilder", code -> code.aload(0));
             hook(
                     Class.forName("org.apache.ratis.grpc.server.GrpcServerProtocolClient"),
                     "buildChannel",

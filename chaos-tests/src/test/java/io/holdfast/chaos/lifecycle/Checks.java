@@ -158,7 +158,8 @@ final class Checks {
                                                             "extract",
                                                             live.latest(),
                                                             "--store",
-                                                            run.cluster.launch.store(Site.DR.node),
+                                                            run.cluster.launch.storeFolder(
+                                                                    Site.DR.node),
                                                             "--target",
                                                             target,
                                                             run.cluster.passphrase())

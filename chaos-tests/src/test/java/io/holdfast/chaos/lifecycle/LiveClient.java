@@ -171,7 +171,7 @@ final class LiveClient {
     }
 
     void startAgent(Site machine) throws IOException {
-        if (!cluster.processes.alive().contains("agent-" + agent(machine))) {
+        if (!cluster.processes.aliveNames().contains("agent-" + agent(machine))) {
             // After a recovery, new folders are written beside the new operator's files.
             Path written =
                     agentFolder(machine)
@@ -182,7 +182,7 @@ final class LiveClient {
             }
             servers.configure(
                     kind, folder(), cluster.launch.programs().agentConfig(agent(machine)));
-            cluster.launch.agent(agent(machine));
+            cluster.launch.startAgent(agent(machine));
         }
     }
 

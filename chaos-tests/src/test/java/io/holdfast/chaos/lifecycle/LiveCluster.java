@@ -71,7 +71,7 @@ final class LiveCluster implements AutoCloseable {
                     launch.programs().serverConfig(site.node),
                     "\ncollection: {graceSeconds: 2, everySeconds: 15, undeleteSeconds: 0}\n",
                     StandardOpenOption.APPEND);
-            launch.server(site.node);
+            launch.startServer(site.node);
         }
         awaitProtected();
         commands.eventually("retention", "set", POLICY, "last " + ClientModel.KEEP_LAST, "--yes");
@@ -200,13 +200,13 @@ final class LiveCluster implements AutoCloseable {
     }
 
     void rejoin(Site site) throws Exception {
-        launch.server(site.node);
+        launch.startServer(site.node);
         awaitProtected();
     }
 
     void failOver() throws Exception {
         if (!processes.isAlive(Site.DR.node)) {
-            launch.server(Site.DR.node);
+            launch.startServer(Site.DR.node);
         }
         await("status", Map.of("role", "STANDBY"));
         commands.eventually("failover", "--force", "--yes", "--reason", "site lost");
@@ -260,10 +260,10 @@ final class LiveCluster implements AutoCloseable {
     /** An outdated MBR may be refused; the store's own is then used. */
     void recover(boolean withFirstMbr) throws Exception {
         processes.kill(List.of(Site.LOCAL.node, Site.DR.node));
-        Path store = launch.store(Site.LOCAL.node);
+        Path store = launch.storeFolder(Site.LOCAL.node);
         Commands.delete(node(Site.LOCAL));
         Files.createDirectories(store.getParent());
-        Files.move(launch.store(Site.DR.node), store);
+        Files.move(launch.storeFolder(Site.DR.node), store);
 
         for (String lost : List.of("nodes/" + Site.DR.node, "operator", "ca", "resources.json")) {
             Commands.delete(home.resolve(lost));
@@ -279,7 +279,7 @@ final class LiveCluster implements AutoCloseable {
             recoverNode(Site.LOCAL, "--store", store, passphrase()).orFail();
         }
 
-        launch.server(Site.LOCAL.node);
+        launch.startServer(Site.LOCAL.node);
         await("status", Map.of("role", "ACTIVE", "leader", Site.LOCAL.node));
         Commands.retry(
                 Commands.PATIENCE,

@@ -67,7 +67,7 @@ final class AckingProcess {
                     acknowledged.add(line.substring(MARK.length()));
                 }
                 if (!cut && acknowledged.size() >= cutAfter) {
-                    disk.cut();
+                    disk.cutPower();
                     cut = true;
                     // A child that swallows EIO would write for ever.
                     Thread.ofVirtual().start(() -> endSoon(child));
@@ -86,7 +86,7 @@ final class AckingProcess {
                             + " acknowledgements: "
                             + java.nio.file.Files.readString(errors));
         }
-        disk.restore();
+        disk.restorePower();
         return acknowledged;
     }
 

@@ -79,7 +79,7 @@ class RaftPowerLossIT {
         public static void main(String[] args) throws Exception {
             try (RaftHost host =
                     start(Path.of(args[0], "raft"), Path.of(args[1]), Integer.parseInt(args[2]))) {
-                host.createLineage(new RaftGroupSpec(LINEAGE, List.of(host.self(true, 1))));
+                host.createLineage(new RaftGroupSpec(LINEAGE, List.of(host.localMember(true, 1))));
                 awaitLeader(host);
                 RaftHost.await(
                                 host.submit(
@@ -107,7 +107,7 @@ class RaftPowerLossIT {
     void everyAcknowledgedEntryIsThere(PowerLossDisk.FileSystem type) throws Exception {
         Path tls = folder.resolve("tls");
         CertificateAuthority.createRoot(CLUSTER, DAY, InstantSource.system(), new SecureRandom())
-                .createIssuing("local", DAY)
+                .createMemberIssuer("local", DAY)
                 .enrol("node", "l1", DAY, List.of("127.0.0.1"))
                 .save(tls);
         int port = freePort();

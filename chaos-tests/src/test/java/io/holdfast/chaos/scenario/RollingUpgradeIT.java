@@ -93,7 +93,7 @@ class RollingUpgradeIT {
             // A node that has just started replicates before its API answers.
             fixture.await(
                     "the API of d1",
-                    fixture.holdfast.asking("d1")::status,
+                    fixture.holdfast.restrictedTo("d1")::status,
                     status -> status.node().equals("d1"));
 
             // Local is lost half way, and returns as old as it was.
@@ -121,17 +121,17 @@ class RollingUpgradeIT {
             assertCheck(fixture, "", NEW, NEW);
             if (isFrom02()) {
                 assertNewestBackupIsBy(fixture, "files " + NEW);
-                assertThat(fixture.holdfast.say("method", "show", "files").out())
+                assertThat(fixture.holdfast.execute("method", "show", "files").out())
                         .contains("agent " + oldVersion);
             } else {
                 assertNewestBackupIsBy(fixture, "files 9.0");
             }
-            fixture.holdfast.shown("method", "remove", "files", "--yes");
-            fixture.holdfast.shown("method", "push", ScenarioCluster.CLIENT);
+            fixture.holdfast.runEchoed("method", "remove", "files", "--yes");
+            fixture.holdfast.runEchoed("method", "push", ScenarioCluster.CLIENT);
             fixture.allIsWell("local");
             assertNewestBackupIsBy(fixture, "files " + NEW);
             for (String node : fixture.profile.servers()) {
-                assertThat(fixture.backend.endings(node)).as("crashes of %s", node).isEmpty();
+                assertThat(fixture.backend.exits(node)).as("crashes of %s", node).isEmpty();
             }
         }
     }
@@ -150,7 +150,7 @@ class RollingUpgradeIT {
                         new ClusterBackend.Machine(
                                 node,
                                 List.of(host),
-                                fixture.programs.data(node),
+                                fixture.programs.dataFolder(node),
                                 fixture.programs.server(node)));
                 fixture.backend.startInstead(
                         node,
@@ -181,7 +181,7 @@ class RollingUpgradeIT {
             setMembers(fixture, fixture.holdfast, "l1", "l4");
             assertPoolServes(fixture, backups);
             for (String node : List.of("d1", "l1", "l4", "l5")) {
-                assertThat(fixture.backend.endings(node)).as("crashes of %s", node).isEmpty();
+                assertThat(fixture.backend.exits(node)).as("crashes of %s", node).isEmpty();
             }
         }
     }
@@ -220,7 +220,7 @@ class RollingUpgradeIT {
         fixture.awaitWell("local");
         backups.add(backUpToAllMembers(fixture, backups.size()));
         // First, because a restore would repair what it finds missing.
-        Result verified = fixture.holdfast.say("verify");
+        Result verified = fixture.holdfast.execute("verify");
         assertThat(verified.exit()).as(verified.out() + verified.err()).isEqualTo(ExitCode.DONE);
         fixture.assertRestores(backups.getFirst());
         fixture.assertRestores(backups.getLast());
@@ -274,7 +274,7 @@ class RollingUpgradeIT {
 
     private static long bytesStoredAtDr(ScenarioCluster fixture) throws IOException {
         long bytes = 0;
-        Path packs = fixture.programs.data("d1").resolve("store/packs");
+        Path packs = fixture.programs.dataFolder("d1").resolve("store/packs");
         try (DirectoryStream<Path> all = Files.newDirectoryStream(packs, "*.pack")) {
             for (Path pack : all) {
                 bytes += Files.size(pack);
@@ -285,7 +285,7 @@ class RollingUpgradeIT {
 
     /** Of the machine's network interfaces but the loopback. */
     private static long bytesReceived(ScenarioCluster fixture, String machine) throws IOException {
-        Process cat = fixture.backend.beside(machine, List.of("cat", "/proc/net/dev"));
+        Process cat = fixture.backend.startOnMachine(machine, List.of("cat", "/proc/net/dev"));
         return new String(cat.getInputStream().readAllBytes(), StandardCharsets.UTF_8)
                 .lines()
                 .map(line -> line.strip().split("[: ]+", -1))
@@ -315,9 +315,9 @@ class RollingUpgradeIT {
         String zip = folder + ".zip";
         runOld("method", "keygen", "acme", "--dir", fixture.folder.toString());
         runOld("method", "sign", folder.toString(), "--key", key + ".key", "--out", zip);
-        oldCommand.shown("method", "trust", key + ".pem");
-        oldCommand.shown("method", "add", zip, "--percent", "100");
-        oldCommand.shown("method", "push", ScenarioCluster.CLIENT);
+        oldCommand.runEchoed("method", "trust", key + ".pem");
+        oldCommand.runEchoed("method", "add", zip, "--percent", "100");
+        oldCommand.runEchoed("method", "push", ScenarioCluster.CLIENT);
     }
 
     /** For commands of the old release that take no context. */
@@ -339,7 +339,7 @@ class RollingUpgradeIT {
     }
 
     private static Result check(ScenarioCluster fixture) {
-        return fixture.holdfast.say("upgrade", "--check", "--json");
+        return fixture.holdfast.execute("upgrade", "--check", "--json");
     }
 
     private static JsonNode plan(ScenarioCluster fixture) throws Exception {

@@ -140,7 +140,7 @@ final class ScenarioCluster implements AutoCloseable {
             TreeMutator.writeRandom(below.resolve("file-" + i), 1 + i * 30_000L, i);
         }
         Path passphrase = Files.writeString(folder.resolve("passphrase"), UUID.randomUUID() + "\n");
-        maker.init(profile.name(), passphrase, profile.hosts());
+        maker.init(profile.name(), passphrase, profile.hostOptions());
         for (String server : profile.servers()) {
             List<String> addresses = new ArrayList<>(profile.addresses(server));
             if (server.equals(profile.dr().getFirst())) {
@@ -148,7 +148,10 @@ final class ScenarioCluster implements AutoCloseable {
             }
             backend.add(
                     new ClusterBackend.Machine(
-                            server, addresses, programs.data(server), programs.server(server)));
+                            server,
+                            addresses,
+                            programs.dataFolder(server),
+                            programs.server(server)));
         }
         preparation.of(backend);
         for (String server : profile.servers()) {
@@ -174,7 +177,7 @@ final class ScenarioCluster implements AutoCloseable {
 
     /** The {@code holdfast} command of another release. */
     CliDriver commandsOf(Path release) throws IOException {
-        return holdfast.from(RemoteCli.of(backend, classPath(release)));
+        return holdfast.withRunner(RemoteCli.of(backend, classPath(release)));
     }
 
     private void firstStart(String machine, @Nullable Path release, String program, Path config)
@@ -213,7 +216,7 @@ final class ScenarioCluster implements AutoCloseable {
     void awaitListening(String agent) throws Exception {
         await(
                 agent + " to listen",
-                () -> backend.tail(agent, Integer.MAX_VALUE),
+                () -> backend.logTail(agent, Integer.MAX_VALUE),
                 log -> log.stream().anyMatch(line -> line.contains("listens on")));
     }
 
@@ -356,12 +359,12 @@ final class ScenarioCluster implements AutoCloseable {
 
     /** What a node says of itself, asked alone. */
     StatusView statusOf(String node) throws Exception {
-        return holdfast.asking(node).status();
+        return holdfast.restrictedTo(node).status();
     }
 
     /** Waits until a node, asked alone, has a role. */
     StatusView awaitRole(String node, String role) throws Exception {
-        CliDriver one = holdfast.asking(node);
+        CliDriver one = holdfast.restrictedTo(node);
         return await(node + " to be " + role, one::status, s -> s.role().equals(role));
     }
 
@@ -377,7 +380,7 @@ final class ScenarioCluster implements AutoCloseable {
 
     /** The change of site was an entry in the one log: the site that returns has nothing of its own. */
     void nothingToSign() throws Exception {
-        ReconcileView report = holdfast.reconcile();
+        ReconcileView report = holdfast.reconcileReport();
         assertThat(report.needsSignature()).isFalse();
         assertThat(report.settings()).isEmpty();
         assertThat(report.merged()).isEmpty();
@@ -407,7 +410,7 @@ final class ScenarioCluster implements AutoCloseable {
         List<String> all = new ArrayList<>(localMachines());
         all.addAll(otherMachines());
         return all.stream()
-                .map(m -> "-- " + m + "\n" + String.join("\n", backend.tail(m, 40)))
+                .map(m -> "-- " + m + "\n" + String.join("\n", backend.logTail(m, 40)))
                 .collect(Collectors.joining("\n"));
     }
 

@@ -77,7 +77,7 @@ class SixNodesIT {
         Thread.sleep(Duration.ofSeconds(5).minusNanos(System.nanoTime() - since));
         fixture.backend.resume(List.of(paused));
         fixture.awaitWell("local");
-        assertThat(fixture.backend.endings(paused)).as("it was short enough to live").isEmpty();
+        assertThat(fixture.backend.exits(paused)).as("it was short enough to live").isEmpty();
         fixture.allIsWell("local");
     }
 
@@ -99,14 +99,14 @@ class SixNodesIT {
         List<ProgramExit> endings =
                 fixture.await(
                         paused + " to end by itself",
-                        () -> fixture.backend.endings(paused),
+                        () -> fixture.backend.exits(paused),
                         e -> !e.isEmpty());
-        assertThat(endings.getFirst().exit()).isEqualTo(EXIT_FATAL);
+        assertThat(endings.getFirst().exitCode()).isEqualTo(EXIT_FATAL);
         assertThat(Files.readString(endings.getFirst().log()))
                 .contains("holdfast server " + paused + " ends: ");
         fixture.allIsWell("local");
         assertThat(fixture.holdfast.status().epoch()).isEqualTo(epoch);
-        assertThat(fixture.backend.endings(paused)).as("once is enough").hasSize(1);
+        assertThat(fixture.backend.exits(paused)).as("once is enough").hasSize(1);
     }
 
     /**
@@ -120,9 +120,9 @@ class SixNodesIT {
         UUID piece = fixture.protect(fixture.backUp());
         fixture.backend.kill(List.of("d2", "d3"));
         Files.move(
-                fixture.programs.data("d2").resolve("raft"),
+                fixture.programs.dataFolder("d2").resolve("raft"),
                 fixture.folder.resolve("lost-raft-of-d2"));
-        fixture.backend.wipe("d3");
+        fixture.backend.wipeDisk("d3");
         fixture.backend.kill(fixture.localMachines());
         fixture.backend.start(List.of("d2"));
         fixture.await(
@@ -130,7 +130,7 @@ class SixNodesIT {
                 () -> fixture.statusOf("d1"),
                 s -> has(s, "d2", "STANDBY") && s.role().equals("STANDBY"));
 
-        Result refused = fixture.holdfast.asking("d1").say("failover", "--yes");
+        Result refused = fixture.holdfast.restrictedTo("d1").execute("failover", "--yes");
         assertThat(refused.exit()).as(refused.err()).isEqualTo(3);
         assertThat(refused.err())
                 .contains("needs the logs of 2 members of site dr")
@@ -143,11 +143,11 @@ class SixNodesIT {
         for (String node : fixture.profile.local()) {
             fixture.awaitRole(node, "FENCED");
         }
-        CliDriver local = fixture.holdfast.asking("l1", "l2", "l3");
-        Result mustForce = local.say("failover", "--site", "local", "--yes");
+        CliDriver local = fixture.holdfast.restrictedTo("l1", "l2", "l3");
+        Result mustForce = local.execute("failover", "--site", "local", "--yes");
         assertThat(mustForce.exit()).as(mustForce.err()).isEqualTo(3);
         assertThat(mustForce.err()).contains("This site is FENCED and behind failover");
-        Result taken = local.say("failover", "--site", "local", "--yes", "--force");
+        Result taken = local.execute("failover", "--site", "local", "--yes", "--force");
         assertThat(taken.exit()).as(taken.err()).isZero();
         fixture.awaitStatus(
                 "d1 and d2 to have joined",
@@ -158,7 +158,7 @@ class SixNodesIT {
                                 && has(s, "d2", "STANDBY"));
 
         fixture.backend.kill(List.of("d2"));
-        fixture.backend.wipe("d2");
+        fixture.backend.wipeDisk("d2");
         Result alone = readmit("d2");
         assertThat(alone.exit()).as(alone.err()).isEqualTo(3);
         assertThat(alone.err())
@@ -187,7 +187,7 @@ class SixNodesIT {
                                 "--config",
                                 fixture.programs.serverConfig(node).toString()));
         words.addAll(List.of(more));
-        return fixture.holdfast.say(words.toArray(String[]::new));
+        return fixture.holdfast.execute(words.toArray(String[]::new));
     }
 
     private static boolean has(StatusView status, String node, String role) {
@@ -200,13 +200,13 @@ class SixNodesIT {
     void aMemberOfDrLosesItsDiskWhileIdleAndThenLocalIsLost() throws Exception {
         UUID piece = fixture.protect(fixture.backUp());
         fixture.backend.kill(List.of("d2"));
-        fixture.backend.wipe("d2");
+        fixture.backend.wipeDisk("d2");
         fixture.backend.start(List.of("d2"));
         fixture.await(
                 "d2 to end with an empty disk",
-                () -> fixture.backend.endings("d2"),
+                () -> fixture.backend.exits("d2"),
                 e -> !e.isEmpty());
-        assertThat(Files.readString(fixture.backend.endings("d2").getFirst().log()))
+        assertThat(Files.readString(fixture.backend.exits("d2").getFirst().log()))
                 .contains("has no durable role")
                 .contains("holdfast readmit");
         fixture.backend.kill(List.of("d2"));
@@ -220,7 +220,7 @@ class SixNodesIT {
 
         // And once more, with nobody there to admit it: what is protected must survive this.
         fixture.backend.kill(List.of("d2"));
-        fixture.backend.wipe("d2");
+        fixture.backend.wipeDisk("d2");
         fixture.backend.kill(fixture.localMachines());
         fixture.backend.start(List.of("d2"));
         nervousFailover();
@@ -233,10 +233,10 @@ class SixNodesIT {
         List<Result> said = new ArrayList<>();
         try (RemoteCli second = RemoteCli.of(fixture.backend);
                 ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
-            CliDriver d1 = fixture.holdfast.asking("d1");
-            CliDriver d3 = fixture.holdfast.asking("d3").from(second);
-            Future<Result> one = threads.submit(() -> d1.say("failover", "--yes"));
-            Future<Result> two = threads.submit(() -> d3.say("failover", "--yes"));
+            CliDriver d1 = fixture.holdfast.restrictedTo("d1");
+            CliDriver d3 = fixture.holdfast.restrictedTo("d3").withRunner(second);
+            Future<Result> one = threads.submit(() -> d1.execute("failover", "--yes"));
+            Future<Result> two = threads.submit(() -> d3.execute("failover", "--yes"));
             said.add(one.get());
             said.add(two.get());
         }
@@ -248,7 +248,7 @@ class SixNodesIT {
                         views.stream().allMatch(v -> v.role().equals("ACTIVE"))
                                 && views.stream().map(StatusView::epoch).distinct().count() == 1
                                 && views.stream().map(StatusView::lineage).distinct().count() == 1);
-        Result again = fixture.holdfast.say("failover", "--yes");
+        Result again = fixture.holdfast.execute("failover", "--yes");
         assertThat(again.exit()).as(again.err()).isEqualTo(3);
         assertThat(again.err()).contains("This site is ACTIVE already");
     }
@@ -257,15 +257,15 @@ class SixNodesIT {
     private void interrupt() throws Exception {
         try (RemoteCli third = RemoteCli.of(fixture.backend);
                 ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
-            CliDriver there = fixture.holdfast.asking("d1").from(third);
-            Future<Result> killed = threads.submit(() -> there.say("failover", "--yes"));
-            CliDriver look = fixture.holdfast.asking("d1");
+            CliDriver there = fixture.holdfast.restrictedTo("d1").withRunner(third);
+            Future<Result> killed = threads.submit(() -> there.execute("failover", "--yes"));
+            CliDriver look = fixture.holdfast.restrictedTo("d1");
             fixture.await(
                     "d1 to begin",
                     look::status,
                     s -> !s.role().equals("STANDBY") || killed.isDone());
             third.kill();
-            assertThat(killed.get().exit()).isIn(RemoteCli.KILLED, 0);
+            assertThat(killed.get().exit()).isIn(RemoteCli.KILLED_EXIT_CODE, 0);
         }
     }
 

@@ -100,8 +100,8 @@ class TwoNodesIT {
 
     /** The local node knows that it was active and does nothing: no job, no promise broken. */
     private void staysUnconfirmed() throws Exception {
-        CliDriver local = fixture.holdfast.asking("l1");
-        Result refused = local.say("backup", ScenarioCluster.CLIENT);
+        CliDriver local = fixture.holdfast.restrictedTo("l1");
+        Result refused = local.execute("backup", ScenarioCluster.CLIENT);
         assertThat(refused.exit()).as(refused.err()).isEqualTo(3);
         assertThat(refused.err()).contains("Refused at node l1").contains("AWAIT_CONFIRM");
         // Longer than a node would need to ask around, elect itself, and begin.
@@ -137,8 +137,8 @@ class TwoNodesIT {
     @Test
     @Order(3)
     void drTakesOverWhileLocalLivesAndIsOnlyCutOff() throws Exception {
-        CliDriver dr = fixture.holdfast.asking("d1");
-        CliDriver local = fixture.holdfast.asking("l1");
+        CliDriver dr = fixture.holdfast.restrictedTo("d1");
+        CliDriver local = fixture.holdfast.restrictedTo("l1");
         fixture.holdfast.addReplication(BOTH_CHANGED, "10.50.4.90");
         fixture.holdfast.addReplication(CHANGED_ALIKE, "10.50.4.92");
         RetentionView.Policy policy = fixture.holdfast.retention().policies().getFirst();
@@ -166,7 +166,7 @@ class TwoNodesIT {
         ReconcileView report =
                 fixture.await(
                         "the reconciliation",
-                        fixture.holdfast::reconcile,
+                        fixture.holdfast::reconcileReport,
                         r -> r.state().equals("DONE"));
         assertThat(report.merged())
                 .extracting(ReconcileView.Merged::piece)
@@ -213,11 +213,11 @@ class TwoNodesIT {
         assertThat(remote(BOTH_CHANGED)).isEqualTo("10.50.4.97");
         assertThat(remote(ONLY_LOCAL_HAS)).isEqualTo("none");
         assertThat(retention(policy)).isEqualTo("P120D");
-        Result tooEarly = fixture.holdfast.say("switchover", "--to", "local", "--yes");
+        Result tooEarly = fixture.holdfast.execute("switchover", "--to", "local", "--yes");
         assertThat(tooEarly.exit()).as(tooEarly.err()).isEqualTo(3);
         assertThat(tooEarly.err()).contains("not signed");
         fixture.holdfast.applyAdditive();
-        fixture.holdfast.apply("replication/" + BOTH_CHANGED);
+        fixture.holdfast.applyReconcileItem("replication/" + BOTH_CHANGED);
         assertThat(fixture.holdfast.signReconcile().signature()).isNotNull();
     }
 
@@ -230,7 +230,7 @@ class TwoNodesIT {
     }
 
     private String remote(String local) throws Exception {
-        return fixture.holdfast.replication().stream()
+        return fixture.holdfast.replicationRows().stream()
                 .filter(r -> r.name().equals(local))
                 .findFirst()
                 .map(TwoNodesIT::value)
@@ -251,8 +251,8 @@ class TwoNodesIT {
     void drTakesOverByForceWhileLocalAnswers() throws Exception {
         String epoch = fixture.holdfast.status().epoch();
         UUID before = fixture.protect(fixture.backUp());
-        CliDriver dr = fixture.holdfast.asking("d1");
-        Result refused = dr.say("failover", "--yes");
+        CliDriver dr = fixture.holdfast.restrictedTo("d1");
+        Result refused = dr.execute("failover", "--yes");
         assertThat(refused.exit()).as(refused.err()).isEqualTo(3);
         assertThat(refused.err())
                 .contains("Failover at d1 refused")
@@ -260,13 +260,13 @@ class TwoNodesIT {
                 .contains("--force");
         assertThat(fixture.awaitWell("local").epoch()).isEqualTo(epoch);
 
-        Result forced = dr.say("failover", "--yes", "--force");
+        Result forced = dr.execute("failover", "--yes", "--force");
         assertThat(forced.exit()).as(forced.err()).isZero();
         assertThat(fixture.awaitWell("dr").epoch()).isNotEqualTo(epoch);
         ReconcileView report =
                 fixture.await(
                         "the reconciliation",
-                        fixture.holdfast::reconcile,
+                        fixture.holdfast::reconcileReport,
                         r -> r.state().equals("DONE"));
         assertThat(report.needsSignature()).as("local had nothing of its own").isFalse();
         assertThat(fixture.holdfast.lossLedger().complete()).isTrue();
@@ -290,8 +290,8 @@ class TwoNodesIT {
     void drRunsFullAndLocalGoesOnAlone() throws Exception {
         fixture.awaitStatus("nothing unprotected", s -> s.unprotectedPieces() == 0);
         Set<UUID> before = shownProtected();
-        int endings = fixture.backend.endings("d1").size();
-        fixture.backend.fill("d1", 0);
+        int endings = fixture.backend.exits("d1").size();
+        fixture.backend.fillDisk("d1", 0);
         UUID alone = fixture.backUp();
         StatusView alarm =
                 fixture.awaitStatus(
@@ -307,16 +307,16 @@ class TwoNodesIT {
         assertThat(fixture.holdfast.status().unprotectedPieces()).isGreaterThanOrEqualTo(2);
         drAnswersOrEnds(endings);
 
-        fixture.backend.free("d1");
+        fixture.backend.freeDisk("d1");
         fixture.protect(alone);
         fixture.protect(another);
         fixture.awaitStatus("nothing unprotected", s -> s.unprotectedPieces() == 0);
         assertThat(fixture.holdfast.pieces())
                 .allSatisfy(p -> assertThat(p.protection()).isEqualTo(Protection.DR_PROTECTED));
         fixture.awaitRole("d1", "STANDBY");
-        int healed = fixture.backend.endings("d1").size();
+        int healed = fixture.backend.exits("d1").size();
         fixture.allIsWell("local");
-        assertThat(fixture.backend.endings("d1")).as("it stays up").hasSize(healed);
+        assertThat(fixture.backend.exits("d1")).as("it stays up").hasSize(healed);
     }
 
     private Set<UUID> shownProtected() throws Exception {
@@ -335,7 +335,7 @@ class TwoNodesIT {
                 fixture.await(
                         "d1 to answer or to end",
                         () -> {
-                            List<ProgramExit> all = fixture.backend.endings("d1");
+                            List<ProgramExit> all = fixture.backend.exits("d1");
                             List<ProgramExit> ended = all.subList(before, all.size());
                             if (ended.isEmpty()) {
                                 assertThat(fixture.statusOf("d1").role()).isEqualTo("STANDBY");
@@ -344,10 +344,10 @@ class TwoNodesIT {
                         },
                         _ -> true);
         if (!since.isEmpty()) {
-            assertThat(since.getFirst().exit()).isEqualTo(EXIT_FATAL);
+            assertThat(since.getFirst().exitCode()).isEqualTo(EXIT_FATAL);
             assertThat(Files.readString(since.getFirst().log()))
                     .contains("holdfast server d1 ends: ");
-            assertThat(since).extracting(ProgramExit::exit).isSubsetOf(EXIT_FATAL, EXIT_FAILED);
+            assertThat(since).extracting(ProgramExit::exitCode).isSubsetOf(EXIT_FATAL, EXIT_FAILED);
         }
     }
 
@@ -395,17 +395,17 @@ class TwoNodesIT {
         fixture.backend.kill(List.of("d1"));
         UUID piece = fixture.backUp();
         for (String step : FaultAgent.CATALOG_STEPS) {
-            int before = fixture.backend.endings("d1").size();
+            int before = fixture.backend.exits("d1").size();
             fixture.backend.startInstead(
                     "d1", FaultAgent.server(fixture.programs, "d1", "catalog=" + step));
             ProgramExit ending =
                     fixture.await(
                                     "d1 to die when the apply is " + step,
-                                    () -> fixture.backend.endings("d1"),
+                                    () -> fixture.backend.exits("d1"),
                                     e -> e.size() > before)
                             .get(before);
             String log = Files.readString(ending.log());
-            assertThat(ending.exit()).as(log).isEqualTo(EXIT_KILLED);
+            assertThat(ending.exitCode()).as(log).isEqualTo(EXIT_KILLED);
             assertThat(log).contains("dies at step " + step);
             fixture.backend.kill(List.of("d1"));
             assertThat(rowsAtDr(piece))
@@ -421,7 +421,7 @@ class TwoNodesIT {
 
     /** How often a piece stands in the catalog of DR, whose node is down. */
     private long rowsAtDr(UUID piece) throws Exception {
-        Path catalog = fixture.programs.data("d1").resolve("catalog");
+        Path catalog = fixture.programs.dataFolder("d1").resolve("catalog");
         try (CatalogDatabase dr = CatalogDatabase.open(CatalogDatabaseConfig.embedded(catalog))) {
             return dr
                     .list(CatalogFilter.all(), Optional.empty(), CatalogDatabase.MAX_BATCH)
@@ -441,7 +441,7 @@ class TwoNodesIT {
         // Both machines read one folder. Otherwise the original would be backed up first, and send
         // the rest.
         Result shared =
-                fixture.holdfast.say(
+                fixture.holdfast.execute(
                         "client", "confirm", ScenarioCluster.CLIENT, "--always", "--no-backup");
         assertThat(shared.exit()).as(shared.err()).isZero();
         Path big = fixture.source.resolve("big");
@@ -518,14 +518,14 @@ class TwoNodesIT {
         Path big = fixture.source.resolve("big");
         JobView slow = slowBackup(big, 64L << 20, 1L << 20);
         String epoch = fixture.holdfast.status().epoch();
-        CliDriver local = fixture.holdfast.asking("l1");
+        CliDriver local = fixture.holdfast.restrictedTo("l1");
         Result said;
         try (RemoteCli second = RemoteCli.of(fixture.backend);
                 ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
-            CliDriver mover = local.from(second);
+            CliDriver mover = local.withRunner(second);
             Future<Result> move =
                     threads.submit(() ->
-                            mover.say(
+                            mover.execute(
                                     "switchover",
                                     "--to",
                                     "dr",
@@ -590,21 +590,21 @@ class TwoNodesIT {
 
     private void diesInAMove(String to, String victim, String step, String ends) throws Exception {
         fixture.backend.kill(List.of(victim));
-        int before = fixture.backend.endings(victim).size();
+        int before = fixture.backend.exits(victim).size();
         fixture.backend.startInstead(
                 victim, FaultAgent.server(fixture.programs, victim, "site=" + step));
         fixture.awaitWell(to.equals("dr") ? "local" : "dr");
         try (RemoteCli second = RemoteCli.of(fixture.backend);
                 ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
-            CliDriver mover = fixture.holdfast.from(second);
-            var _ = threads.submit(() -> mover.say("switchover", "--to", to, "--yes"));
+            CliDriver mover = fixture.holdfast.withRunner(second);
+            var _ = threads.submit(() -> mover.execute("switchover", "--to", to, "--yes"));
             ProgramExit ending =
                     fixture.await(
                                     victim + " to die at " + step,
-                                    () -> fixture.backend.endings(victim),
+                                    () -> fixture.backend.exits(victim),
                                     e -> e.size() > before)
                             .get(before);
-            assertThat(ending.exit()).isEqualTo(EXIT_KILLED);
+            assertThat(ending.exitCode()).isEqualTo(EXIT_KILLED);
             fixture.backend.kill(List.of(victim));
             fixture.backend.start(List.of(victim));
             fixture.awaitWell(ends);
@@ -617,16 +617,14 @@ class TwoNodesIT {
     @Order(7)
     void aNodeWithATruncatedPromiseIsNotAdmitted() throws Exception {
         fixture.backend.kill(List.of("d1"));
-        Path promise = fixture.programs.data("d1").resolve("promise");
+        Path promise = fixture.programs.dataFolder("d1").resolve("promise");
         byte[] before = Files.readAllBytes(promise);
-        FileCorruptor.tear(promise, before.length / 2);
-        int endings = fixture.backend.endings("d1").size();
+        FileCorruptor.truncateTail(promise, before.length / 2);
+        int endings = fixture.backend.exits("d1").size();
         fixture.backend.start(List.of("d1"));
         fixture.await(
-                "d1 to end twice",
-                () -> fixture.backend.endings("d1").size(),
-                n -> n >= endings + 2);
-        Path log = fixture.backend.endings("d1").getLast().log();
+                "d1 to end twice", () -> fixture.backend.exits("d1").size(), n -> n >= endings + 2);
+        Path log = fixture.backend.exits("d1").getLast().log();
         assertThat(Files.readString(log))
                 .contains("Epoch file " + promise + " is truncated or damaged")
                 .contains("holdfast readmit");
@@ -636,7 +634,7 @@ class TwoNodesIT {
 
         fixture.backend.kill(List.of("d1"));
         Result readmitted =
-                fixture.holdfast.say(
+                fixture.holdfast.execute(
                         "readmit",
                         "--config",
                         fixture.programs.serverConfig("d1").toString(),
@@ -654,8 +652,8 @@ class TwoNodesIT {
         Path config = fixture.programs.serverConfig("d1");
         String right = Files.readString(config);
         Files.writeString(config, right.replace("host: '10.50.4.4'", "host: '10.50.4.99'"));
-        CliDriver asked = fixture.holdfast.asking("d1");
-        Path context = asked.context();
+        CliDriver asked = fixture.holdfast.restrictedTo("d1");
+        Path context = asked.contextFile();
         Files.writeString(
                 context, Files.readString(context).replace("10.50.4.4", ScenarioCluster.UNLISTED));
         fixture.backend.start(List.of("d1"));
@@ -663,7 +661,7 @@ class TwoNodesIT {
         fixture.backend.kill(fixture.localMachines());
         for (String[] failover :
                 new String[][] {{"failover", "--yes"}, {"failover", "--yes", "--force"}}) {
-            Result said = asked.say(failover);
+            Result said = asked.execute(failover);
             assertThat(said.exit()).as(said.err()).isEqualTo(3);
             assertThat(said.err())
                     .contains("The MBR does not list node d1 at " + ScenarioCluster.UNLISTED);

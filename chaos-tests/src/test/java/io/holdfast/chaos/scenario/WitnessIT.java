@@ -48,7 +48,7 @@ class WitnessIT {
         fixture.backend.kill(fixture.profile.witness());
         fixture.awaitStatus("the witness to be missed", s -> !isReachable(s, "w1"));
         fixture.protect(fixture.backUp());
-        Result saved = fixture.holdfast.say("ack-policy", "availability");
+        Result saved = fixture.holdfast.execute("ack-policy", "availability");
         assertThat(saved.exit()).as(saved.err()).isZero();
         assertThat(saved.out()).endsWith("Saved. PROTECTED\n");
         // Nobody is missed who could have prevented it: nothing moves, however long it lasts.
@@ -69,15 +69,15 @@ class WitnessIT {
         String before = fixture.holdfast.status().epoch();
         UUID known = fixture.protect(fixture.backUp());
         // It was killed and has just been started again.
-        CliDriver witness = fixture.holdfast.askingWitness();
+        CliDriver witness = fixture.holdfast.restrictedToWitness();
         Result jobs =
                 fixture.await(
                         "the witness to answer",
-                        () -> witness.say("jobs", "--json"),
+                        () -> witness.execute("jobs", "--json"),
                         said -> said.exit() == 0);
         assertThat(jobs.out()).contains(Protection.DR_PROTECTED.name());
-        CliDriver local = fixture.holdfast.asking("l1");
-        CliDriver dr = fixture.holdfast.asking("d1");
+        CliDriver local = fixture.holdfast.restrictedTo("l1");
+        CliDriver dr = fixture.holdfast.restrictedTo("d1");
         fixture.cutOffLocal();
 
         // First the one stops, then the other begins: whoever is seen active leaves none beside it.
@@ -113,7 +113,7 @@ class WitnessIT {
 
     /** A backup is refused, and none is under way. */
     private static void actsOnNobody(CliDriver local) throws Exception {
-        Result refused = local.say("backup", ScenarioCluster.CLIENT);
+        Result refused = local.execute("backup", ScenarioCluster.CLIENT);
         assertThat(refused.exit()).as(refused.err()).isEqualTo(3);
         assertThat(refused.err()).contains("Refused at node l1").contains("AWAIT_CONFIRM");
         assertThat(local.status().openJobs()).isZero();
@@ -122,11 +122,11 @@ class WitnessIT {
     @Test
     @Order(3)
     void withTheSwitchOffTheOperatorDecides() throws Exception {
-        Result off = fixture.holdfast.say("auto-failover", "off", "--reason", "maintenance");
+        Result off = fixture.holdfast.execute("auto-failover", "off", "--reason", "maintenance");
         assertThat(off.exit()).as(off.err()).isZero();
         assertThat(off.out()).endsWith("Saved. PROTECTED\n");
         UUID known = fixture.protect(fixture.backUp());
-        CliDriver dr = fixture.holdfast.asking("d1");
+        CliDriver dr = fixture.holdfast.restrictedTo("d1");
         String before = dr.status().epoch();
         fixture.backend.kill(fixture.localMachines());
         fixture.await("d1 to lead the record", dr::status, s -> "d1".equals(s.leader()));
@@ -149,7 +149,7 @@ class WitnessIT {
         fixture.awaitWell("dr");
         fixture.nothingToSign();
         fixture.protect(atDr);
-        Result on = fixture.holdfast.say("auto-failover", "on");
+        Result on = fixture.holdfast.execute("auto-failover", "on");
         assertThat(on.exit()).as(on.err()).isZero();
         fixture.goHome(known, atDr);
     }

@@ -47,7 +47,7 @@ class WitnessPauseIT {
     @Order(1)
     void forFiveSecondsWhichIsNoDisaster() throws Exception {
         String epoch = fixture.holdfast.status().epoch();
-        CliDriver dr = fixture.holdfast.asking("d1");
+        CliDriver dr = fixture.holdfast.restrictedTo("d1");
         long since = pause();
         fixture.await(
                 "another to lead the record",
@@ -59,7 +59,7 @@ class WitnessPauseIT {
         }
         fixture.backend.resume(List.of("l1"));
         fixture.awaitWell("local");
-        assertThat(fixture.backend.endings("l1")).as("it was short enough to live").isEmpty();
+        assertThat(fixture.backend.exits("l1")).as("it was short enough to live").isEmpty();
         fixture.allIsWell("local");
         assertThat(fixture.holdfast.status().epoch()).as("nothing was taken over").isEqualTo(epoch);
     }
@@ -70,7 +70,7 @@ class WitnessPauseIT {
     void forSeventySecondsAndDrHasTakenOver() throws Exception {
         String before = fixture.holdfast.status().epoch();
         UUID known = fixture.protect(fixture.backUp());
-        CliDriver local = fixture.holdfast.asking("l1");
+        CliDriver local = fixture.holdfast.restrictedTo("l1");
         long since = pause();
         StatusView taken = fixture.awaitRole("d1", "ACTIVE");
         assertThat(taken.epoch()).isNotEqualTo(before).endsWith(".dr");
@@ -87,12 +87,13 @@ class WitnessPauseIT {
                 fixture.await(
                         "l1 to end by itself",
                         () -> {
-                            Result asked = local.say("backup", ScenarioCluster.CLIENT, "--no-wait");
+                            Result asked =
+                                    local.execute("backup", ScenarioCluster.CLIENT, "--no-wait");
                             assertThat(asked.exit()).as(asked.out() + asked.err()).isNotZero();
-                            return fixture.backend.endings("l1");
+                            return fixture.backend.exits("l1");
                         },
                         e -> !e.isEmpty());
-        assertThat(endings.getFirst().exit()).isEqualTo(EXIT_FATAL);
+        assertThat(endings.getFirst().exitCode()).isEqualTo(EXIT_FATAL);
         assertThat(Files.readString(endings.getFirst().log()))
                 .contains("holdfast server l1 ends: ");
         fixture.awaitRole("l1", "STANDBY");
@@ -105,7 +106,7 @@ class WitnessPauseIT {
         fixture.nothingToSign();
         fixture.protect(atDr);
         fixture.goHome(known, atDr);
-        assertThat(fixture.backend.endings("l1")).as("once is enough").hasSize(1);
+        assertThat(fixture.backend.exits("l1")).as("once is enough").hasSize(1);
     }
 
     private long pause() throws Exception {

@@ -1621,7 +1621,7 @@ final class DataSimulation implements SimStore.Sweeping {
     private void sweepAtRest(SimSite leader, SimSite site) {
         site.store.order(
                 new GcEvent.SweepOrdered(
-                        order(leader, site), GcEvent.Standing.calm(site.state.role().name())),
+                        order(leader, site), GcEvent.Standing.unfrozen(site.state.role().name())),
                 0);
     }
 

@@ -80,7 +80,7 @@ final class SimStore {
         this.pieceRoot = pieceRoot;
         this.sweeping = sweeping;
         java.util.Arrays.fill(numbers, -1);
-        gc = GcState.fresh(CONFIG, new Epoch(1, Site.LOCAL));
+        gc = GcState.initial(CONFIG, new Epoch(1, Site.LOCAL));
         savedGc = gc;
     }
 
@@ -183,7 +183,7 @@ final class SimStore {
     boolean prove(UUID session, int piece) {
         sync();
         try {
-            return proof.missing(Frames.id(pieceRoot[piece]), new View(session)).isEmpty();
+            return proof.findMissing(Frames.id(pieceRoot[piece]), new View(session)).isEmpty();
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
@@ -205,7 +205,7 @@ final class SimStore {
         look();
         proof = new PieceCompletenessVerifier();
         told.clear();
-        fossils.open(savedDeleted);
+        fossils.reset(savedDeleted);
         if (mutation == Mutation.G3_FOSSILS_SURVIVE_CRASH) {
             BitSet all = new BitSet();
             all.set(0, durable);
@@ -284,9 +284,9 @@ final class SimStore {
                 case GcEffect.Fossilise e -> {
                     markedIn.put(e.run(), gc.runs().getLast().epoch());
                     fossils.fossilise(e.run(), e.adopts(), walkReached, walkEnd);
-                    proof.forget();
+                    proof.invalidate();
                     persist();
-                    emptied(gc.numbers());
+                    emptied(gc.runNumbers());
                 }
                 case GcEffect.Delete e -> delete(e.runs(), order);
                 case GcEffect.Refuse e -> {}
@@ -343,7 +343,7 @@ final class SimStore {
         }
         from.or(fossils.pinned());
         try {
-            ReachableFrames.from(from, this::children, walkReached);
+            ReachableFrames.mark(from, this::children, walkReached);
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
@@ -410,7 +410,7 @@ final class SimStore {
             deletedFrames++;
         }
         look();
-        proof.forget();
+        proof.invalidate();
         persist();
         emptied(runs);
     }
@@ -421,7 +421,7 @@ final class SimStore {
     }
 
     private void emptied(Set<Long> runs) {
-        Set<Long> empty = fossils.empty(runs);
+        Set<Long> empty = fossils.emptyRuns(runs);
         if (!empty.isEmpty()) {
             step(new GcEvent.Emptied(empty));
             persist();

@@ -16,7 +16,7 @@ class AotTrainingIT {
 
         AotTraining.prepare(messages::add);
 
-        AotCaches caches = AotCaches.here().orElseThrow();
+        AotCaches caches = AotCaches.ofCurrentCheckout().orElseThrow();
         for (AotCaches.Program program : AotCaches.Program.values()) {
             assertThat(caches.isFresh(program)).as("%s: %s", program, messages).isTrue();
         }

@@ -530,7 +530,7 @@ public final class HoldfastCommand implements Runnable, Terminal.Owner {
     private static int handleFailure(Exception e, PrintWriter out, PrintWriter err, boolean json) {
         if (Verbose.isOn()) {
             err.print(
-                    TerminalEscaper.harmless(
+                    TerminalEscaper.escape(
                             Throwables.getStackTraceAsString(e).replace("\t", "  ")));
         }
         return switch (e) {
@@ -583,7 +583,8 @@ public final class HoldfastCommand implements Runnable, Terminal.Owner {
             case AccessDeniedException denied -> {
                 String why = UnreadableFileExplainer.explain(denied);
                 boolean named =
-                        UnreadableFileExplainer.denied(Path.of(denied.getFile())).isPresent();
+                        UnreadableFileExplainer.explainUnreadable(Path.of(denied.getFile()))
+                                .isPresent();
                 printError(named ? usageView(why) : failedView(why), out, err, json);
                 yield named ? ExitCode.USAGE : ExitCode.FAILED;
             }
@@ -617,9 +618,9 @@ public final class HoldfastCommand implements Runnable, Terminal.Owner {
         if (json) {
             out.println(ApiJson.pretty(view));
         }
-        err.println(TerminalEscaper.harmless(view.message()));
+        err.println(TerminalEscaper.escape(view.message()));
         if (!view.next().isEmpty()) {
-            err.println(TerminalEscaper.harmless(view.next()));
+            err.println(TerminalEscaper.escape(view.next()));
         }
         if (Verbose.isOn() && (view.epoch() != null || view.mode() != null)) {
             err.println(

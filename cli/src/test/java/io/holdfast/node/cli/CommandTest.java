@@ -136,7 +136,7 @@ class CommandTest {
                         "--passphrase-file",
                         passphrase.toString());
         assertThat(init.code()).as(init.err()).isZero();
-        String text = Files.readString(ClusterFolderLayout.context(cluster));
+        String text = Files.readString(ClusterFolderLayout.contextFile(cluster));
         for (String node : List.of("l1", "d1")) {
             RestServer server = serve(node, 0);
             SERVERS.add(server);
@@ -161,7 +161,7 @@ class CommandTest {
 
     @BeforeEach
     void clear() throws IOException {
-        ClusterFolderLayout.delete(cluster.resolve("agents"));
+        ClusterFolderLayout.deleteRecursively(cluster.resolve("agents"));
         for (FakeNodeApi node : List.of(LOCAL, DR)) {
             node.asked.clear();
             node.problem = null;
@@ -1341,7 +1341,9 @@ class CommandTest {
                                     .toResource(new UUID(9, 9)),
                             1));
 
-            assertThat(RevokeSupport.fetchRevocations(client).begin("operator/ada", Instant.EPOCH))
+            assertThat(
+                            RevokeSupport.fetchRevocations(client)
+                                    .earliestNotBefore("operator/ada", Instant.EPOCH))
                     .isAfter(Instant.EPOCH)
                     .isBeforeOrEqualTo(Instant.now());
         }

@@ -30,7 +30,7 @@ public final class HostedNode implements AutoCloseable {
 
     public final FakeNodeApi api = new FakeNodeApi("l1", "ACTIVE", true);
     public final Path context;
-    private final FileSystem memory = OperatorFolder.inMemory(1 << 20);
+    private final FileSystem memory = OperatorFolder.newInMemoryFileSystem(1 << 20);
     private final RestServer server;
 
     /** Writes {@code cluster} and {@code passphrase} into that folder. */
@@ -59,10 +59,10 @@ public final class HostedNode implements AutoCloseable {
                         PortalSessionResolver.NONE);
         ResourceSeedFile.read(cluster.resolve("resources.json"))
                 .forEach(r -> api.resources.add(ResourceView.of(r, 1)));
-        OperatorContext first = OperatorContext.read(ClusterFolderLayout.context(cluster));
+        OperatorContext first = OperatorContext.read(ClusterFolderLayout.contextFile(cluster));
         TlsMaterial tls = TlsMaterial.load(first.identity());
         context =
-                OperatorFolder.fill(
+                OperatorFolder.writeFiles(
                         memory.getPath("/ada"),
                         "acme",
                         List.of(
@@ -70,7 +70,7 @@ public final class HostedNode implements AutoCloseable {
                                         "l1", Site.LOCAL, Endpoint.of("127.0.0.1", server.port()))),
                         first.operator(),
                         new MemberCredentials(tls.root(), tls.chain(), tls.key()),
-                        EscrowedFiles.issuer(cluster).withShares(first.identity()));
+                        EscrowedFiles.readMemberCa(cluster).withEnrolmentKeys(first.identity()));
     }
 
     @Override

@@ -191,7 +191,7 @@ public final class ApprovalGate implements ApprovalApi {
         ApprovalRequest request =
                 new ApprovalRequest(
                         UUID.randomUUID(),
-                        StateCommand.NEW,
+                        StateCommand.MUST_NOT_EXIST,
                         call,
                         argument,
                         danger,

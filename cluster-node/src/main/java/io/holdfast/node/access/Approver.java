@@ -58,7 +58,7 @@ record Approver(String name, String key, Instant since) {
 
     boolean isRevoked(RevocationLookup revocations) {
         return revocations
-                .until(PeerIdentity.OPERATOR + "/" + name)
+                .revokedUntil(PeerIdentity.OPERATOR + "/" + name)
                 .filter(until -> !since.isAfter(until))
                 .isPresent();
     }

@@ -143,8 +143,8 @@ final class ResourceWriteRules {
                                         "client/"
                                                 + client.name()
                                                 + "/"
-                                                + invitation.field(Invitation.SITE))
-                        || !invitation.by().equals(clientScope.callerId()),
+                                                + invitation.field(Invitation.SITE_KEY))
+                        || !invitation.invitedBy().equals(clientScope.callerId()),
                 "invite anybody but the agents of a client that is added with it");
         requireNotInFuture(invitation.since());
     }
@@ -152,7 +152,7 @@ final class ResourceWriteRules {
     /** A credential with a future start date would survive a revocation. */
     private void requireNotInFuture(Instant since) {
         refuseIf(
-                since.isAfter(clientScope.now().plus(CertificateAuthority.EARLY)),
+                since.isAfter(clientScope.now().plus(CertificateAuthority.BACKDATE)),
                 "enrol an agent for a later day");
     }
 
@@ -205,9 +205,9 @@ final class ResourceWriteRules {
     private static List<Object> keys(Resource client) {
         return List.of(
                 agentKeys(client),
-                EscrowedClientSecrets.fields(client),
-                client.optional().getOrDefault(DedupDomainMoveFields.MOVE, ""),
-                DedupDomainMoveFields.former(client),
+                EscrowedClientSecrets.secretFields(client),
+                client.optional().getOrDefault(DedupDomainMoveFields.MOVE_KEY, ""),
+                DedupDomainMoveFields.formerDomains(client),
                 DedupDomainMoveFields.isPending(client),
                 ClientResource.of(client).domainKey());
     }

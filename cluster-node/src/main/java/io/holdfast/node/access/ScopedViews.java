@@ -68,7 +68,7 @@ final class ScopedViews {
                                             ? v
                                             : blank(
                                                     v,
-                                                    EscrowedClientSecrets.fields(resource)
+                                                    EscrowedClientSecrets.secretFields(resource)
                                                             .keySet()));
             case ALERT ->
                     whole.filter(_ -> scope.isClusterWide())
@@ -231,7 +231,7 @@ final class ScopedViews {
     /** Whether the hold or pending expiry belongs to a client in scope. */
     static boolean isInScope(ClientScope scope, UUID id) {
         return scope.state()
-                .ending(id)
+                .pendingExpiry(id)
                 .flatMap(PendingExpiry::piece)
                 .map(StateCommand.Expiring::client)
                 .or(() ->

@@ -163,7 +163,7 @@ final class AuditArchive {
                     readLines(file, MAX_PART_BYTES).stream()
                             .flatMap(l -> AuditEntry.read(l).stream())
                             .map(AuditEntry::noted)
-                            .filter(n -> !chain.has(n, true))
+                            .filter(n -> !chain.contains(n, true))
                             .limit(limit)
                             .toList();
             if (!lacking.isEmpty()) {

@@ -362,7 +362,7 @@ final class AuditDescriptions {
     private static Map<String, String> loggableFields(Resource resource) {
         Optional<EditableResourceType> kind = EditableResourceType.of(resource.type());
         Map<String, String> fields =
-                new TreeMap<>(kind.map(k -> k.words(resource)).orElse(resource.info()));
+                new TreeMap<>(kind.map(k -> k.fieldValues(resource)).orElse(resource.info()));
         fields.keySet()
                 .removeIf(key ->
                         kind.isPresent() ? key.startsWith("notes.") : !DETAIL_FIELDS.contains(key));

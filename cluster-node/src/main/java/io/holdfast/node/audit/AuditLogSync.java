@@ -149,7 +149,7 @@ public final class AuditLogSync implements AutoCloseable {
     synchronized AuditChain archiveChain() throws IOException {
         ClusterState state = peers.state();
         AuditChain chain = state.auditChain();
-        if (!chain.head().equals(archivedChain.head())) {
+        if (!chain.headHash().equals(archivedChain.headHash())) {
             long first =
                     state.epoch().equals(archivedEpoch)
                             ? Math.max(0, archivedChain.newestPart())
@@ -157,7 +157,7 @@ public final class AuditLogSync implements AutoCloseable {
             for (long part = first; part <= chain.newestPart(); part++) {
                 if (part >= chain.newestPart() - 1) {
                     write(part, chain.lines(part), state);
-                } else if (!archive.endsWith(part, chain.seal(part))) {
+                } else if (!archive.endsWith(part, chain.partHash(part))) {
                     repairSoon(part);
                 }
             }
@@ -251,7 +251,7 @@ public final class AuditLogSync implements AutoCloseable {
         ClusterState state = peers.state();
         if (part > state.auditChain().newestPart()) {
             partsToRepair.remove(part);
-        } else if (state.auditChain().flaw(part, lines).isEmpty()) {
+        } else if (state.auditChain().findMismatch(part, lines).isEmpty()) {
             write(part, lines, state);
         }
         return !partsToRepair.containsKey(part);
@@ -259,7 +259,7 @@ public final class AuditLogSync implements AutoCloseable {
 
     private void submitPending(AuditChain chain) throws IOException {
         Optional<String> leader = peers.leader();
-        if (leader.isEmpty() || peers.state().draining().isPresent()) {
+        if (leader.isEmpty() || peers.state().pendingSwitchover().isPresent()) {
             return;
         }
         List<NotedDeed> own = spool.oldest(StateCommand.MAX_DEEDS);
@@ -291,7 +291,7 @@ public final class AuditLogSync implements AutoCloseable {
     void append(String node, List<NotedDeed> events, boolean carried) throws IOException {
         synchronized (appendLock) {
             AuditChain chain = archiveChain();
-            if (chain.size() > 0 && events.stream().allMatch(d -> chain.has(d, carried))) {
+            if (chain.size() > 0 && events.stream().allMatch(d -> chain.contains(d, carried))) {
                 return;
             }
             peers.submit(new StateCommand.DeedsNoted(node, events, carried));

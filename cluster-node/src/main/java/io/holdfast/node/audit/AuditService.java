@@ -80,7 +80,7 @@ final class AuditService implements AuditApi {
                 next = first;
             }
         }
-        List<NotedDeed> waiting = spooled.stream().filter(n -> !chain.has(n, false)).toList();
+        List<NotedDeed> waiting = spooled.stream().filter(n -> !chain.contains(n, false)).toList();
         sync.problem()
                 .ifPresent(why ->
                         problems.add(
@@ -91,7 +91,7 @@ final class AuditService implements AuditApi {
         return new AuditPage(
                 peers.nodeId(),
                 chain.size(),
-                chain.head(),
+                chain.headHash(),
                 found,
                 next > 1 ? next : null,
                 waiting.size(),
@@ -155,7 +155,7 @@ final class AuditService implements AuditApi {
                     part < chain.newestPart()
                             ? all
                             : all.stream().limit(chain.size() - part * AuditEntry.PART).toList();
-            flaw = chain.flaw(part, lines).orElse("");
+            flaw = chain.findMismatch(part, lines).orElse("");
             if (flaw.isEmpty()) {
                 return lines;
             }
@@ -186,7 +186,7 @@ final class AuditService implements AuditApi {
         } catch (IOException e) {
             problems.add("Node " + peers.nodeId() + " cannot write its copy: " + ErrorText.of(e));
         }
-        chain.lacking()
+        chain.missingEventsByNode()
                 .forEach((node, count) ->
                         problems.add(
                                 count
@@ -213,7 +213,7 @@ final class AuditService implements AuditApi {
                             + peers.nodeId()
                             + " are damaged or missing");
         }
-        return new AuditProof(peers.nodeId(), true, chain.size(), chain.head(), problems);
+        return new AuditProof(peers.nodeId(), true, chain.size(), chain.headHash(), problems);
     }
 
     /** Has another node verify its copy, and compares its chain with this node's. */
@@ -230,7 +230,7 @@ final class AuditService implements AuditApi {
                         && !(common == proof.size()
                                 ? containsHash(verifiedLines(chain, part), proof.head())
                                 : containsHash(
-                                        peers.clientFor(node).auditPart(part), chain.head()))) {
+                                        peers.clientFor(node).auditPart(part), chain.headHash()))) {
                     problems.add(
                             "Nodes "
                                     + node

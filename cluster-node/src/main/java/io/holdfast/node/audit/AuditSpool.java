@@ -238,7 +238,7 @@ public final class AuditSpool implements Audit, AutoCloseable {
     /** Removes the events that the chain now contains. */
     synchronized void removeCommitted(AuditChain chain) {
         for (NotedDeed noted :
-                pending.values().stream().takeWhile(n -> chain.has(n, false)).toList()) {
+                pending.values().stream().takeWhile(n -> chain.contains(n, false)).toList()) {
             pending.remove(key(noted));
             file.remove(key(noted));
         }

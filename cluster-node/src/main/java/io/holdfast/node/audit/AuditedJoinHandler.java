@@ -17,8 +17,8 @@ public record AuditedJoinHandler(
         JoinHandler delegate, Audit audit, Supplier<ClusterState> clusterState)
         implements JoinHandler {
     @Override
-    public Optional<String> script(UUID invitation) {
-        return delegate.script(invitation);
+    public Optional<String> installScript(UUID invitation) {
+        return delegate.installScript(invitation);
     }
 
     @Override
@@ -47,7 +47,7 @@ public record AuditedJoinHandler(
     }
 
     @Override
-    public Json done(JoinRequest request) {
-        return delegate.done(request);
+    public Json completeJoin(JoinRequest request) {
+        return delegate.completeJoin(request);
     }
 }

@@ -78,7 +78,7 @@ final class ClientKeyMerge {
                         .map(DomainKeyMerge::domain)
                         .filter(domain -> !present.equals(Optional.of(domain)))
                         .toList();
-        return former.isEmpty() ? client : DedupDomainMoveFields.left(client, former);
+        return former.isEmpty() ? client : DedupDomainMoveFields.withFormerDomains(client, former);
     }
 
     /** Returns a client with the keys of another version of it. */
@@ -102,15 +102,18 @@ final class ClientKeyMerge {
 
     private static Map<String, String> keyFields(Resource client) {
         Map<String, String> fields =
-                selectFields(client, DedupDomainMoveFields.MOVE, DedupDomainMoveFields.FORMER);
+                selectFields(
+                        client,
+                        DedupDomainMoveFields.MOVE_KEY,
+                        DedupDomainMoveFields.FORMER_DOMAINS_KEY);
         fields.putAll(agentKeys(client));
-        fields.putAll(EscrowedClientSecrets.fields(client));
+        fields.putAll(EscrowedClientSecrets.secretFields(client));
         return fields;
     }
 
     private static Map<String, String> agentKeys(Resource client) {
         return selectFields(
-                client, AgentPublicKey.field(Site.LOCAL), AgentPublicKey.field(Site.DR));
+                client, AgentPublicKey.fieldName(Site.LOCAL), AgentPublicKey.fieldName(Site.DR));
     }
 
     private static Map<String, String> selectFields(Resource client, String... names) {

@@ -52,7 +52,7 @@ record DomainKeyMerge(
     /** Whether this site's passphrases open a key of the returned site. */
     static boolean canUnlock(ClusterState state, ReturnedResources returned, Resource key) {
         Optional<Keyring> own =
-                state.resource(Resource.Type.DOMAIN_KEY, ClusterFolderCreator.DOMAIN_KEY)
+                state.resource(Resource.Type.DOMAIN_KEY, ClusterFolderCreator.DEFAULT_DOMAIN_KEY)
                         .flatMap(r -> keyring(r.resource()));
         return KeyringSlots.isUnderMasterSecret(DomainKeyResource.of(key))
                 ? own.flatMap(ring -> returned.keyring().filter(ring::hasSecretsOf)).isPresent()
@@ -83,7 +83,7 @@ record DomainKeyMerge(
         if (counterpart(plan.state(), key).isPresent() || !canUnlock(plan.state(), returned, key)) {
             return;
         }
-        Resource copy = ReturnedDomainKeys.copy(key, keys(plan.state()));
+        Resource copy = ReturnedDomainKeys.copyForMerge(key, keys(plan.state()));
         boolean fitsAsItIs =
                 copy.id().equals(key.id()) && copy.name().equals(key.name()) && isAllowed(key);
         plan.add(plan.putCommand(fitsAsItIs ? key : copy), "Added key " + copy.name() + ".");
@@ -124,7 +124,7 @@ record DomainKeyMerge(
         Optional<Resource> found =
                 returned.named(
                         Resource.Type.DOMAIN_KEY,
-                        RetiredDomainKeys.name(DomainKeyResource.of(key)));
+                        RetiredDomainKeys.retiredName(DomainKeyResource.of(key)));
         if (found.isEmpty()) {
             return false;
         }
@@ -153,7 +153,7 @@ record DomainKeyMerge(
     }
 
     private boolean isAllowed(Resource key) {
-        return DomainKeyRules.refusal(
+        return DomainKeyRules.refusalReason(
                         plan.resource(key.id()).map(DomainKeyResource::of),
                         DomainKeyResource.of(key),
                         keys(plan.state()).stream()

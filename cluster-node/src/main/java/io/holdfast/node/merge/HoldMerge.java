@@ -38,7 +38,7 @@ final class HoldMerge {
         Predicate<UUID> wasUndeleted =
                 id ->
                         subjects.contains(id.toString())
-                                && theirs.ending(id).isEmpty()
+                                && theirs.pendingExpiry(id).isEmpty()
                                 && theirs.expiry(id).isEmpty();
 
         Set<UUID> held = ours.holds().stream().map(LegalHold::id).collect(Collectors.toSet());
@@ -50,7 +50,7 @@ final class HoldMerge {
                 add(plan, hold, describe(hold, theirs));
             }
         }
-        for (PendingExpiry ending : ours.endings()) {
+        for (PendingExpiry ending : ours.pendingExpiries()) {
             if (wasUndeleted.test(ending.id())) {
                 plan.add(
                         new StateCommand.TakeBack(
@@ -64,9 +64,9 @@ final class HoldMerge {
         Set<String> released =
                 report.notes().stream().map(AuditRecord::subject).collect(Collectors.toSet());
         for (LegalHold hold : plan.state().holds()) {
-            if (ours.ending(hold.id()).isEmpty()
+            if (ours.pendingExpiry(hold.id()).isEmpty()
                     && (released.contains(hold.id().toString())
-                            || theirs.ending(hold.id()).isPresent())) {
+                            || theirs.pendingExpiry(hold.id()).isPresent())) {
                 plan.addNote(
                         "Kept %s, which that site had released. To release it: holdfast hold release %s"
                                 .formatted(describe(hold, theirs), hold.id()));

@@ -82,7 +82,7 @@ final class MergePlan {
                 resource,
                 state.resource(resource.id())
                         .map(VersionedResource::version)
-                        .orElse(StateCommand.NEW));
+                        .orElse(StateCommand.MUST_NOT_EXIST));
     }
 
     /** Adds a sentence for the report. Returns false if the report has it already. */

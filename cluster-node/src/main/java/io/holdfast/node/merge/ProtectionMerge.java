@@ -62,7 +62,7 @@ final class ProtectionMerge {
 
     /** An unfinished WAL job leaves checkpoints, which become a backup. */
     private static boolean mayHaveData(JobRecord job) {
-        return (job.row().isPresent() || job.isLog()) && !job.isExpired();
+        return (job.row().isPresent() || job.isLogShipping()) && !job.isExpired();
     }
 
     /** The state machine refuses a shorter lock, so the longer one of the two sites remains. */

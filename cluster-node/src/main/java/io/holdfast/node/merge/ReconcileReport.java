@@ -68,7 +68,7 @@ public final class ReconcileReport {
                                 j.row().stream().map(row -> merged(j, row, isProtected.test(j))))
                         .toList(),
                 Stream.concat(aborted.stream(), unseen.stream()).toList(),
-                state.reports().stream()
+                state.divergenceReports().stream()
                         .filter(r -> r.isOpen() || report.filter(r::equals).isPresent())
                         .flatMap(r -> settings(r, state))
                         .toList(),
@@ -82,7 +82,7 @@ public final class ReconcileReport {
                                         j.theirs().map(Object::toString).orElse(""),
                                         j.ours().map(Object::toString).orElse("")))
                         .toList(),
-                state.reports().stream().anyMatch(DivergenceReport::isOpen),
+                state.divergenceReports().stream().anyMatch(DivergenceReport::isOpen),
                 report.flatMap(DivergenceReport::signature)
                         .map(s ->
                                 new ReconcileView.Signature(
@@ -125,7 +125,7 @@ public final class ReconcileReport {
         DivergentResource item = change.item;
         DivergenceDetector.Kind kind = change.kind();
         Optional<VersionedResource> ours = state.resource(item.id());
-        Optional<Resource> named = item.named().or(() -> ours.map(VersionedResource::resource));
+        Optional<Resource> named = item.lastKnown().or(() -> ours.map(VersionedResource::resource));
         return new ReconcileView.Setting(
                 item.id(),
                 named.map(Resource::name).orElse(item.id().toString()),
@@ -134,11 +134,11 @@ public final class ReconcileReport {
                 detail(item, ours.map(VersionedResource::resource), kind, change.needsPassphrase()),
                 view(item.base(), -1),
                 view(item.theirs(), -1),
-                ours.map(o -> Invitation.shown(o.resource(), o.version())).orElse(null));
+                ours.map(o -> Invitation.redactedView(o.resource(), o.version())).orElse(null));
     }
 
     private static @Nullable ResourceView view(Optional<Resource> resource, long version) {
-        return resource.map(r -> Invitation.shown(r, version)).orElse(null);
+        return resource.map(r -> Invitation.redactedView(r, version)).orElse(null);
     }
 
     private static String detail(

@@ -82,8 +82,9 @@ public final class ReturnMerger implements NodeSiteRpcHandler.ReportGate {
         if (accepted.reply() instanceof CommandReply.Refused refused) {
             throw new SubmitException.Unavailable(refused.message() + " " + refused.next(), null);
         }
-        before.reports().forEach(report -> mergedLogs.add(LogEnd.of(end.epoch(), report)));
-        for (DivergenceReport report : accepted.state().reports()) {
+        before.divergenceReports()
+                .forEach(report -> mergedLogs.add(LogEnd.of(end.epoch(), report)));
+        for (DivergenceReport report : accepted.state().divergenceReports()) {
             LogEnd logEnd = LogEnd.of(end.epoch(), report);
             if (!mergedLogs.contains(logEnd)) {
                 ClusterState theirs = memberStates.read(member, report.lineage(), end.epoch());

@@ -41,7 +41,7 @@ public final class ReturnedChange {
 
     /** Finds a resource in the newest report that names it. @throws ApiException NOT_FOUND */
     public static ReturnedChange of(ClusterState state, UUID id) {
-        for (DivergenceReport report : state.reports().reversed()) {
+        for (DivergenceReport report : state.divergenceReports().reversed()) {
             for (DivergentResource item : report.resources()) {
                 if (item.id().equals(id)) {
                     return new ReturnedChange(state, new ReturnedResources(report, state), item);
@@ -108,8 +108,8 @@ public final class ReturnedChange {
                                 .orElse(theirs));
         // A rotation since the merge has given the retired client a secret, too.
         return ours.filter(own ->
-                        !EscrowedClientSecrets.fields(own)
-                                .equals(EscrowedClientSecrets.fields(theirs)))
+                        !EscrowedClientSecrets.secretFields(own)
+                                .equals(EscrowedClientSecrets.secretFields(theirs)))
                 .map(own -> ClientKeyMerge.withKeysOf(client, own))
                 .orElse(client);
     }
@@ -143,7 +143,7 @@ public final class ReturnedChange {
                             .collect(Collectors.joining("\n")));
         }
         String lock = own.info().get(PolicyResource.LOCK);
-        return lock != null && ReferentialIntegrity.unlocks(own, theirs).isPresent()
+        return lock != null && ReferentialIntegrity.weakenedLock(own, theirs).isPresent()
                 ? FieldMerge.withInfo(merged, PolicyResource.LOCK, lock)
                 : merged;
     }
@@ -179,7 +179,7 @@ public final class ReturnedChange {
     }
 
     private ApiException refused(String reason, String hint) {
-        Resource named = item.named().orElseThrow();
+        Resource named = item.lastKnown().orElseThrow();
         return new ApiException(
                 ApiException.Kind.REFUSED,
                 "Refused %s '%s': %s".formatted(named.type().word(), named.name(), reason),

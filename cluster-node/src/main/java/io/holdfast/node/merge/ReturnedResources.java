@@ -83,7 +83,7 @@ final class ReturnedResources {
     }
 
     Optional<Keyring> keyring() {
-        return named(Resource.Type.DOMAIN_KEY, ClusterFolderCreator.DOMAIN_KEY)
+        return named(Resource.Type.DOMAIN_KEY, ClusterFolderCreator.DEFAULT_DOMAIN_KEY)
                 .flatMap(DomainKeyMerge::keyring);
     }
 
@@ -95,7 +95,7 @@ final class ReturnedResources {
     /** Returns the keys of a client's present and former dedup domains. */
     List<Resource> keysOf(Resource client) {
         Stream<Resource> former =
-                DedupDomainMoveFields.former(client).stream()
+                DedupDomainMoveFields.formerDomains(client).stream()
                         .flatMap(domain -> Stream.ofNullable(keysByDomain.get(domain)));
         return Stream.concat(keyOf(client).stream(), former).toList();
     }

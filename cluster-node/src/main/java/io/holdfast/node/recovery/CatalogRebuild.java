@@ -100,7 +100,7 @@ final class CatalogRebuild {
     /** Adds the missing rows and leaves existing ones unchanged. An expired backup also gets a row, which its tombstone needs. */
     void rebuildInto(CatalogDatabase catalog, Predicate<CatalogRecord> belongs, Visitor visitor)
             throws IOException {
-        store.damage().forEach(report::addProblem);
+        store.damageMessages().forEach(report::addProblem);
         Optional<PoolResource> pool = poolOfStore();
         pooled = pool.isPresent();
         pool.ifPresent(of ->
@@ -203,8 +203,8 @@ final class CatalogRebuild {
 
     /** Checked first, so that a header expired as unlisted does not take the row of its job's real backup. */
     private boolean isNotExpiredAsUnlisted(PieceHeader header) {
-        UUID unlisted = ExpiredPiece.ofUnlisted(header.id());
-        if (state.ending(unlisted).isPresent()) {
+        UUID unlisted = ExpiredPiece.unlistedId(header.id());
+        if (state.pendingExpiry(unlisted).isPresent()) {
             report.addProblem(
                     describe(new CatalogRow(header.record(), header.id()))
                             + " was not added: it was expired because no catalog listed it. To keep it: holdfast undelete "
@@ -220,7 +220,7 @@ final class CatalogRebuild {
         boolean backup =
                 found.kind() != CatalogRowBuilder.Kind.LEFT_BEHIND
                         && found.kind() != CatalogRowBuilder.Kind.TWIN;
-        if (backup && expiry.filter(ExpiredPiece::isEverywhere).isPresent()) {
+        if (backup && expiry.filter(ExpiredPiece::isExpiredEverywhere).isPresent()) {
             return true;
         }
         if (!backup || !visitor.accepts(found)) {
@@ -235,7 +235,7 @@ final class CatalogRebuild {
         } else if (!pooled && lacksChunks(found)) {
             complete &=
                     found.kind() == CatalogRowBuilder.Kind.RECORDED
-                            && (state.isForgotten(found.header().job()) || isRevoked(found.row()));
+                            && (state.isJobDropped(found.header().job()) || isRevoked(found.row()));
             report.addProblem(
                     describe(found.row())
                             + " lacks chunks in this store. See, once the node runs: holdfast verify --heal");
@@ -252,7 +252,7 @@ final class CatalogRebuild {
     private boolean shouldSkipVerification(CatalogRowBuilder.Found found) {
         return found.kind() == CatalogRowBuilder.Kind.RECORDED
                 && isRevoked(found.row())
-                && state.ending(found.row().piece()).isPresent();
+                && state.pendingExpiry(found.row().piece()).isPresent();
     }
 
     /** Whether verification finds chunks missing. Returns false once the client's time limit is used up. */
@@ -260,7 +260,7 @@ final class CatalogRebuild {
         CatalogRecord row = found.row().record();
         long began = System.nanoTime() - verifyNanosByClient.getOrDefault(row.client(), 0L);
         try {
-            return !store.isWhole(
+            return !store.isComplete(
                     found.header().root(),
                     () -> {
                         if (System.nanoTime() - began >= maxNanosPerClient) {

@@ -148,8 +148,8 @@ final class NodeMove {
         }
         NodeStoreBinding store = new NodeStoreBinding(config);
         store.requirePresent();
-        if (Files.isDirectory(store.folder())) {
-            FolderChunkStore.requireUnused(store.folder());
+        if (Files.isDirectory(store.storeFolder())) {
+            FolderChunkStore.requireUnused(store.storeFolder());
         }
     }
 
@@ -287,7 +287,7 @@ final class NodeMove {
                         RaftSettings.LOOPBACK,
                         clock,
                         broken::set)) {
-            for (UUID lineage : server.lineages()) {
+            for (UUID lineage : server.openLineages()) {
                 logs.add(server.readTail(lineage));
             }
         }
@@ -325,7 +325,7 @@ final class NodeMove {
             X509Certificate old = Pem.readCertificates(file).getFirst();
             Pem.writeCertificates(
                     file,
-                    keys.members()
+                    keys.memberCa()
                             .issue(
                                     role,
                                     config.node(),
@@ -345,7 +345,7 @@ final class NodeMove {
         try {
             OperatorContext context = OperatorContext.read(file);
             if (context.cluster().equals(mbr.cluster())) {
-                context.with(SitesView.of(mbr)).save();
+                context.withNodes(SitesView.of(mbr)).save();
                 report.addResult(
                         "The context " + file + " has the new address.",
                         Map.of("context", file.toString()));

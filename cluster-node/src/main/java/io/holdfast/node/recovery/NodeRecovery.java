@@ -158,7 +158,7 @@ final class NodeRecovery {
                     .orElseThrow(() ->
                             new ApiException(
                                     ApiException.Kind.USAGE,
-                                    "The MBR lists " + MbrNodeBootstrap.shown(all) + ".",
+                                    "The MBR lists " + MbrNodeBootstrap.describeNodes(all) + ".",
                                     "Say which of them moves to this machine: --node ID."))
                     .id();
         }
@@ -168,7 +168,7 @@ final class NodeRecovery {
                                 named.map(n.id()::equals).orElse(true)
                                         && MbrNodeBootstrap.canBind(
                                                 named.isPresent()
-                                                        ? BindAddressChooser.host(n.host())
+                                                        ? BindAddressChooser.bindHost(n.host())
                                                         : n.host()))
                         .map(NodeAddress::id)
                         .toList();
@@ -184,7 +184,7 @@ final class NodeRecovery {
                     "This machine has the address of no node"
                             + named.map(id -> " " + id).orElse("")
                             + "; the MBR lists "
-                            + MbrNodeBootstrap.shown(all)
+                            + MbrNodeBootstrap.describeNodes(all)
                             + ".",
                     "Give it the lost node's address, or point that node's host name at it; behind NAT, say --node ID. To move the node here instead: --node ID --host HOST.");
         }
@@ -291,7 +291,7 @@ final class NodeRecovery {
             throw RecoveryPlan.refused(
                     nodeId,
                     "the cluster state to recover from lists "
-                            + MbrNodeBootstrap.shown(other.others("")),
+                            + MbrNodeBootstrap.describeNodes(other.others("")),
                     "Recover one of those. If the node has moved, add --node ID --host HOST.");
         }
     }
@@ -397,7 +397,7 @@ final class NodeRecovery {
                         state.unprotectedPieces().stream()
                                 .filter(job -> job.epoch().site() == site)
                                 .count();
-        if (unsure > 0 && store.isEmpty() && config.is(NodeConfig.STORAGE)) {
+        if (unsure > 0 && store.isEmpty() && config.hasRole(NodeConfig.STORAGE)) {
             report.addProblem(
                     unsure
                             + " backups of this site were not known to be at the other one."
@@ -483,7 +483,7 @@ final class NodeRecovery {
                         issuer.operatorResource(state, newId()), StateCommand.ANY_VERSION));
         rollForward.apply(
                 new StateCommand.PutResource(
-                        issuer.revocation().toResource(newId()), StateCommand.NEW));
+                        issuer.revocation().toResource(newId()), StateCommand.MUST_NOT_EXIST));
         Epoch promise =
                 RecoveryPlan.leapEpoch(
                         Collections.max(
@@ -594,7 +594,7 @@ final class NodeRecovery {
                 CatalogDatabase catalog =
                         CatalogDatabase.open(CatalogLocation.databaseConfig(config))) {
             new NodeStoreBinding(config)
-                    .remember(FolderChunkStore.findIncarnation(folder).orElseThrow());
+                    .bind(FolderChunkStore.findIncarnation(folder).orElseThrow());
             CatalogRebuild rebuild =
                     new CatalogRebuild(reader, config.node(), state, report)
                             .withVerifyTimeout(timeoutPerClient);
@@ -628,7 +628,7 @@ final class NodeRecovery {
                 .forEach(alert ->
                         report.addNextStep(
                                 "this node cannot send an alert without its secret: "
-                                        + AlertSecretCipher.advice(alert.name())));
+                                        + AlertSecretCipher.setSecretCommand(alert.name())));
     }
 
     /** Writes a new operator folder, next to any that has survived, and returns its context file. */
@@ -638,7 +638,7 @@ final class NodeRecovery {
         for (int n = 2; ClusterFolderLayout.isOccupied(folder); n++) {
             folder = request.folder().resolve("operator-" + n);
         }
-        return keys.writeOperator(
+        return keys.writeOperatorFolder(
                 folder,
                 state.mbr().orElseThrow(),
                 request.operator(),
@@ -653,7 +653,7 @@ final class NodeRecovery {
         for (VersionedResource resource : state.resources(Resource.Type.DOMAIN_KEY)) {
             DomainKeyResource key = DomainKeyResource.of(resource.resource());
             try {
-                opened.put(key.domain(), keys.open(key));
+                opened.put(key.domain(), keys.openDomain(key));
             } catch (WrongPassphrase | IOException e) {
                 report.addProblem(
                         "This passphrase does not open key "

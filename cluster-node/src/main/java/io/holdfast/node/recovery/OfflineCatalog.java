@@ -63,13 +63,14 @@ final class OfflineCatalog implements AutoCloseable {
         this.portLock = new ServerSocket();
         try {
             portLock.bind(
-                    new InetSocketAddress(BindAddressChooser.host(node.listen().host()), number));
+                    new InetSocketAddress(
+                            BindAddressChooser.bindHost(node.listen().host()), number));
         } catch (IOException e) {
             portLock.close();
             throw new ApiException(
                     ApiException.Kind.REFUSED,
                     "Nothing was done: "
-                            + node.listen().at(number)
+                            + node.listen().endpointAt(number)
                             + " is not free here ("
                             + ErrorText.of(e)
                             + ").",

@@ -44,7 +44,7 @@ import java.util.function.Function;
  */
 final class RecoveryCertIssuer {
     /** Nodes tolerate five minutes of clock skew for revocations and certificate start times. Each gets half of that margin. */
-    private static final Duration REVOCATION_BACKDATE = CertificateAuthority.EARLY.dividedBy(2);
+    private static final Duration REVOCATION_BACKDATE = CertificateAuthority.BACKDATE.dividedBy(2);
 
     private final UnlockedMbr keys;
     private final InstantSource clock;
@@ -67,21 +67,22 @@ final class RecoveryCertIssuer {
         this.clock = clock;
         revocationsIn(state, keys, clock).forEach(this::addRevocation);
         this.credentials =
-                keys.members()
+                keys.memberCa()
                         .enrol(
                                 PeerIdentity.OPERATOR,
                                 name,
-                                revocations.begin(
+                                revocations.earliestNotBefore(
                                         "operator/" + name,
-                                        clock.instant().minus(CertificateAuthority.EARLY)),
+                                        clock.instant().minus(CertificateAuthority.BACKDATE)),
                                 ClusterFolderCreator.MEMBER_VALIDITY,
                                 List.of());
-        this.operator = keys.identity(credentials);
+        this.operator = keys.toTlsMaterial(credentials);
         this.lostNodesRevocation =
                 Revocation.sign(
                         operator,
                         lostNodes.stream()
-                                .flatMap(node -> NodeCredentialIssuer.subjects(node).stream())
+                                .flatMap(node ->
+                                        NodeCredentialIssuer.revocationSubjects(node).stream())
                                 .toList(),
                         InstantSource.offset(clock, REVOCATION_BACKDATE.negated()));
         addRevocation(lostNodesRevocation);
@@ -89,11 +90,14 @@ final class RecoveryCertIssuer {
 
     private static List<Revocation> revocationsIn(
             ClusterState state, UnlockedMbr keys, InstantSource clock) throws IOException {
-        TlsMaterial verifier = keys.identity(PeerIdentity.OPERATOR, "recovery", clock.instant());
+        TlsMaterial verifier =
+                keys.temporaryIdentity(PeerIdentity.OPERATOR, "recovery", clock.instant());
         List<Revocation> all = new ArrayList<>();
         for (VersionedResource resource : state.resources(Resource.Type.REVOCATION)) {
             try {
-                all.add(verifier.revocation(RevocationResource.of(resource.resource()).signed()));
+                all.add(
+                        verifier.verifyRevocation(
+                                RevocationResource.of(resource.resource()).signed()));
             } catch (CertificateException e) {
                 // Nodes ignore an invalid revocation too.
             }
@@ -104,7 +108,7 @@ final class RecoveryCertIssuer {
     /** Refuses an MBR whose CA this state has revoked: nobody would accept the node or the operator that it certifies. */
     static void requireCurrentCa(UnlockedMbr keys, ClusterState state, InstantSource clock)
             throws IOException {
-        X509Certificate ca = keys.members().chain().getFirst();
+        X509Certificate ca = keys.memberCa().chain().getFirst();
         String subject;
         try {
             subject = IssuerIdentity.from(ca).subject();
@@ -143,7 +147,7 @@ final class RecoveryCertIssuer {
     }
 
     NodeCredentialIssuer nodeIssuer() {
-        return new NodeCredentialIssuer(keys.members(), revocations, clock);
+        return new NodeCredentialIssuer(keys.memberCa(), revocations, clock);
     }
 
     /** Returns the revocation of the lost machines' certificates. */
@@ -170,7 +174,7 @@ final class RecoveryCertIssuer {
 
     /** Calls a node as the operator. */
     <T> T callAsOperator(NodeAddress node, Function<NodeApi, T> call) {
-        try (HttpClient pool = TlsIdentity.pool(operator)) {
+        try (HttpClient pool = TlsIdentity.newHttpClient(operator)) {
             return call.apply(RestClient.of(pool, new TlsIdentity(operator), node.rest()).api());
         }
     }

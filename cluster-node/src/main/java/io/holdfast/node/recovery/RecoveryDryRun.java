@@ -83,7 +83,7 @@ final class RecoveryDryRun {
             if (keys.mbr().isOlderThan(now) && !keys.mbr().sites().equals(now.sites())) {
                 report.addProblem(
                         "The cluster's nodes are "
-                                + MbrNodeBootstrap.shown(now.others(""))
+                                + MbrNodeBootstrap.describeNodes(now.others(""))
                                 + " now, and this MBR lists others. Keep a new copy of a node's mbr.json.");
             }
             report.progress("Taking over in the sandbox");
@@ -93,14 +93,14 @@ final class RecoveryDryRun {
                             sandbox,
                             tail,
                             RecoveryPlan.leapEpoch(now.epoch(), now.activeSite(), random),
-                            keys.identity(PeerIdentity.REHEARSAL, node, clock.instant()),
+                            keys.temporaryIdentity(PeerIdentity.REHEARSAL, node, clock.instant()),
                             clock,
                             random);
             report.addResult(
                     "With a new certificate, a sandbox took over from that state and committed a write.",
                     Map.of("sandboxEpoch", epoch.toString()));
         } finally {
-            ClusterFolderLayout.delete(sandbox);
+            ClusterFolderLayout.deleteRecursively(sandbox);
         }
         report.addResult(
                 report.isClean() ? "PASSED" : "FAILED", Map.of("passed", report.isClean()));
@@ -123,7 +123,7 @@ final class RecoveryDryRun {
                                     new ApiException(
                                             ApiException.Kind.UNAVAILABLE,
                                             "None of "
-                                                    + MbrNodeBootstrap.shown(nodes)
+                                                    + MbrNodeBootstrap.describeNodes(nodes)
                                                     + " answers with the cluster state.",
                                             "Name a store with --store."));
             LogTail tail = survivors.readState(newest);
@@ -243,7 +243,7 @@ final class RecoveryDryRun {
     /** Reads and decrypts every chunk of a backup. */
     private boolean read(StoreReader store, Sample sample) {
         try {
-            store.openAll(
+            store.decryptAll(
                     sample.root(),
                     more -> {
                         if (bytesRead / PROGRESS_STEP_BYTES

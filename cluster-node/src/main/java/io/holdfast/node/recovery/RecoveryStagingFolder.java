@@ -46,14 +46,14 @@ final class RecoveryStagingFolder implements AutoCloseable {
     /** @throws ApiException if the folder contains files, since a recovery overwrites nothing */
     RecoveryStagingFolder(Path folder, String nodeId) throws IOException {
         this.nodeId = nodeId;
-        this.nodeFolder = ClusterFolderLayout.node(folder, nodeId);
+        this.nodeFolder = ClusterFolderLayout.nodeFolder(folder, nodeId);
         this.staging = nodeFolder.resolve("recovering");
         requireNoFiles(nodeFolder);
-        ClusterFolderLayout.delete(staging);
+        ClusterFolderLayout.deleteRecursively(staging);
     }
 
     static Path storePath(Path folder, String nodeId) {
-        return ClusterFolderLayout.node(folder, nodeId).resolve("data/store");
+        return ClusterFolderLayout.nodeFolder(folder, nodeId).resolve("data/store");
     }
 
     private void requireNoFiles(Path path) throws IOException {
@@ -108,11 +108,11 @@ final class RecoveryStagingFolder implements AutoCloseable {
                 devices.stream()
                         .findFirst()
                         .flatMap(d -> port.apply(d.storage()))
-                        .orElse(NodeConfig.STORAGE_PORT);
+                        .orElse(NodeConfig.DEFAULT_STORAGE_PORT);
         Path file =
                 new NodeFolderInitializer(mbr, keys.clusterKey(), nodeId, storagePort, self.host())
                         .write(staging, issuer, Optional.empty());
-        keys.sealedIssuer().at(site).save(staging);
+        keys.sealedMemberCa().forSite(site).save(staging);
         String yaml = TextFiles.decode(Files.readAllBytes(file));
         List<String> media =
                 devices.stream()
@@ -183,6 +183,6 @@ final class RecoveryStagingFolder implements AutoCloseable {
 
     @Override
     public void close() throws IOException {
-        ClusterFolderLayout.delete(staging);
+        ClusterFolderLayout.deleteRecursively(staging);
     }
 }

@@ -50,7 +50,7 @@ final class StateRollForward {
         this.problems = problems;
         this.state = copy.materialize();
         this.index = copy.lastIndex();
-        if (state.draining().isPresent()) {
+        if (state.pendingSwitchover().isPresent()) {
             apply(new StateCommand.SwitchAbort("its site was lost"));
         }
     }
@@ -142,7 +142,7 @@ final class StateRollForward {
                                         true,
                                         BackupRules.NONE)
                                 .toResource(row.client()),
-                        StateCommand.NEW));
+                        StateCommand.MUST_NOT_EXIST));
         apply(
                 new StateCommand.HoldAdd(
                         idGenerator.get(),
@@ -172,7 +172,7 @@ final class StateRollForward {
 
     /** Returns the updated state at the copy's original log position, so that a returning node reports every later entry. */
     LogTail tail() {
-        return tailWith(state.recoveredAt(nowMicros));
+        return tailWith(state.withRecoveryTime(nowMicros));
     }
 
     /** Like {@link #tail}, for a node's own complete log, so expiry is not paused. */

@@ -48,7 +48,7 @@ final class SurvivingNodeClient implements AutoCloseable {
         this.clock = clock;
         this.channels =
                 new ChannelCache(
-                        keys.identity(
+                        keys.temporaryIdentity(
                                 PeerIdentity.NODE, nodeId, clock.instant().minus(CERT_BACKDATE)));
     }
 
@@ -85,7 +85,9 @@ final class SurvivingNodeClient implements AutoCloseable {
         } catch (RemoteException e) {
             // The lost node may have been revoked just now.
             channels.close();
-            channels = new ChannelCache(keys.identity(PeerIdentity.NODE, nodeId, clock.instant()));
+            channels =
+                    new ChannelCache(
+                            keys.temporaryIdentity(PeerIdentity.NODE, nodeId, clock.instant()));
         }
         try {
             return client(node).describe(Optional.empty());

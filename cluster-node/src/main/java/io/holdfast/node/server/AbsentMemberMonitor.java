@@ -98,7 +98,7 @@ final class AbsentMemberMonitor implements PoolReconciler.Absences {
         List<Object> inputs =
                 nodesAnswer
                         ? List.of()
-                        : List.of(device, pool, before, silent, queries.state().endings());
+                        : List.of(device, pool, before, silent, queries.state().pendingExpiries());
         LastCheck last = lastChecksByPool.get(pool.storage());
         if (last != null
                 && last.inputs.equals(inputs)
@@ -122,7 +122,7 @@ final class AbsentMemberMonitor implements PoolReconciler.Absences {
         Map<String, Duration> waited = new HashMap<>();
         since.forEach((node, nanos) -> waited.put(node, Duration.ofNanos(now - nanos)));
         List<AbsentMember> next =
-                PoolRebuildRules.next(
+                PoolRebuildRules.nextAbsentMembers(
                         pool,
                         new PoolRebuildRules.Settings(nodes, device.rebuildAfter()),
                         before,
@@ -199,8 +199,8 @@ final class AbsentMemberMonitor implements PoolReconciler.Absences {
                         .mapToObj(i -> unreplicated(state, backups.get(i)))
                         .toList(),
                 state.expiries().stream()
-                        .filter(expiry -> expiry.keeper().equals(Optional.of(site)))
-                        .filter(expiry -> state.ending(expiry.piece()).isEmpty())
+                        .filter(expiry -> expiry.soleKeepingSite().equals(Optional.of(site)))
+                        .filter(expiry -> state.pendingExpiry(expiry.piece()).isEmpty())
                         .count(),
                 outdatedNodes());
     }
@@ -213,9 +213,9 @@ final class AbsentMemberMonitor implements PoolReconciler.Absences {
             Map<String, Endpoint> members, Set<String> nodes, Call<T> call) throws RemoteException {
         return PoolResponses.of(
                         nodes,
-                        PoolResponses.PROMPT,
+                        PoolResponses.SHORT_GRACE,
                         node -> call.invoke(Objects.requireNonNull(members.get(node))))
-                .given();
+                .successes();
     }
 
     /** Returns the pool's unexpired backups: all unprotected ones, and the newest {@link #MAX_PROTECTED_CHECKED} protected ones. */
@@ -232,7 +232,7 @@ final class AbsentMemberMonitor implements PoolReconciler.Absences {
                         .filter(job ->
                                 job.row()
                                         .filter(row -> !expired.contains(row.piece()))
-                                        .filter(row -> state.ending(row.piece()).isEmpty())
+                                        .filter(row -> state.pendingExpiry(row.piece()).isEmpty())
                                         .map(row -> Identifier.parse(row.location()))
                                         .flatMap(at -> NodeRpcClients.storageAt(queries, at, site))
                                         .equals(Optional.of(pool.storage())))
@@ -259,9 +259,9 @@ final class AbsentMemberMonitor implements PoolReconciler.Absences {
         if (!stores.stream().allMatch(Response::reachable)) {
             return OtherSite.UNREACHABLE;
         }
-        if (state.forcedMicros() != 0
-                || state.draining().isPresent()
-                || state.storageMoves().stream().anyMatch(FailedOverStorage::isActive)) {
+        if (state.forcedFailoverMicros() != 0
+                || state.pendingSwitchover().isPresent()
+                || state.failedOverStorages().stream().anyMatch(FailedOverStorage::isActive)) {
             return OtherSite.CHANGING;
         }
         return stores.stream().allMatch(store -> store.status().orElseThrow().getSound())

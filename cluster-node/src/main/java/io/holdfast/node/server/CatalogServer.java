@@ -73,7 +73,7 @@ final class CatalogServer implements AutoCloseable {
      * @return the database, if {@code node.yml} names one
      */
     Optional<CatalogDatabase> start(Supplier<ClusterState> clusterState) throws IOException {
-        if (config.is(NodeConfig.CATALOG_SERVER)) {
+        if (config.hasRole(NodeConfig.CATALOG_SERVER)) {
             return serve(config.listen().catalog().orElseThrow());
         }
         if (config.site() != Site.WITNESS) {
@@ -155,7 +155,7 @@ final class CatalogServer implements AutoCloseable {
                         .alarms(alarms)
                         .listen(
                                 new InetSocketAddress(
-                                        BindAddressChooser.host(config.listen().host()), port))
+                                        BindAddressChooser.bindHost(config.listen().host()), port))
                         .service(
                                 new CatalogService(
                                         open,

@@ -67,7 +67,7 @@ final class ChunkStoreServer {
 
     /** Returns the state of the store's bucket for this node's health report. */
     static HostHealthReport.BucketState bucketState(BucketUploader uploader) {
-        BucketSyncStatus report = uploader.report();
+        BucketSyncStatus report = uploader.status();
         return new HostHealthReport.BucketState(
                 uploader.settings().location().toString(),
                 report.trouble().map(BucketSyncStatus.Trouble::why).orElse(""),
@@ -81,21 +81,21 @@ final class ChunkStoreServer {
 
     Optional<FolderChunkStore> openStore(NodeStoreBinding storeBinding)
             throws IOException, ConfigException {
-        if (!config.is(NodeConfig.STORAGE)) {
+        if (!config.hasRole(NodeConfig.STORAGE)) {
             return Optional.empty();
         }
         FolderChunkStore store =
                 FolderChunkStore.open(
-                        storeBinding.folder(),
+                        storeBinding.storeFolder(),
                         new FolderChunkStore.Options(
                                 FolderChunkStore.Options.DEFAULT.packBytes(),
                                 new GcState.Config(
                                         config.collection().grace(), StoreGcClients.MAX_SKEW)));
         parts.own(store);
-        storeBinding.remember(store.incarnation());
+        storeBinding.bind(store.incarnation());
         store.findings().forEach(f -> LOG.warn("Store {}: {}", config.data(), f));
-        store.tellOfIndex(what -> LOG.warn("Store {}: {}", config.data(), what));
-        store.bucket().ifPresent(bucket -> bucket.start(news -> LOG.warn("{}", news)));
+        store.setIndexListener(what -> LOG.warn("Store {}: {}", config.data(), what));
+        store.bucketUploader().ifPresent(bucket -> bucket.start(news -> LOG.warn("{}", news)));
         return Optional.of(store);
     }
 
@@ -136,7 +136,7 @@ final class ChunkStoreServer {
                                 StorageLimits.of(
                                         config.streams(), config.collection().sessionIdle()),
                                 alarms));
-        service.remembersIn(config.data().resolve("sent"));
+        service.persistBudgetsTo(config.data().resolve("sent"));
         member.attach(service);
         GcService collector =
                 parts.own(
@@ -151,7 +151,7 @@ final class ChunkStoreServer {
                                                 localGcState(epoch, rehearsing.getAsBoolean())),
                                 core.clock,
                                 alarms));
-        member.grid().collects(collector);
+        member.grid().registerCollector(collector);
         RequestContextCheck check = new RequestContextCheck(cluster, guard, alarms);
         parts.own(
                 GrpcServerHost.builder(tls)
@@ -203,7 +203,7 @@ final class ChunkStoreServer {
             for (var device : queries.devices()) {
                 Optional<Endpoint> endpoint = queries.addressAt(device.storage(), site);
                 if (endpoint.isPresent()) {
-                    if (rpcClients.storage(endpoint.get()).keeps(new UUID(0, 0), header)) {
+                    if (rpcClients.storage(endpoint.get()).hasCommitted(new UUID(0, 0), header)) {
                         return true;
                     }
                 }
@@ -223,7 +223,7 @@ final class ChunkStoreServer {
             EpochGuard guard,
             RaftEventFanout events)
             throws IOException {
-        if (!config.is(NodeConfig.STORAGE)) {
+        if (!config.hasRole(NodeConfig.STORAGE)) {
             return List::of;
         }
         StateBackupWriter copier =

@@ -46,24 +46,28 @@ public final class ClusterEventLogger implements RaftHostEventListener {
         return switch (event) {
             // Written every second during a group restore. The leader logs the outcome.
             case StateChangeEvent.ResourceWritten e
-                    when e.now().type() == Resource.Type.GROUP_RESTORE ->
+                    when e.after().type() == Resource.Type.GROUP_RESTORE ->
                     Optional.empty();
             case StateChangeEvent.ResourceRemoved e
-                    when e.was().type() == Resource.Type.GROUP_RESTORE ->
+                    when e.resource().type() == Resource.Type.GROUP_RESTORE ->
                     Optional.empty();
             case StateChangeEvent.ResourceWritten e ->
                     Optional.of(
-                            name(e.now())
+                            name(e.after())
                                     + (e.before().isEmpty()
                                             ? " is new"
-                                            : e.before().get().equals(e.now())
+                                            : e.before().get().equals(e.after())
                                                     ? " was written again"
                                                     : " was changed"));
-            case StateChangeEvent.ResourceRemoved e -> Optional.of(name(e.was()) + " was removed");
-            case StateChangeEvent.JobChanged e -> describeJob(queries, e.before(), e.now());
+            case StateChangeEvent.ResourceRemoved e ->
+                    Optional.of(name(e.resource()) + " was removed");
+            case StateChangeEvent.JobChanged e -> describeJob(queries, e.before(), e.after());
             case StateChangeEvent.ReplicationChanged e ->
                     Optional.of(
-                            "Replication is " + e.now().mode() + ", and was " + e.before().mode());
+                            "Replication is "
+                                    + e.after().mode()
+                                    + ", and was "
+                                    + e.before().mode());
             case StateChangeEvent.Noted e -> Optional.of(describeAudit(queries, e.record()));
         };
     }
@@ -79,7 +83,7 @@ public final class ClusterEventLogger implements RaftHostEventListener {
     private static Optional<String> describeJob(
             StateQueries queries, Optional<JobRecord> before, JobRecord job) {
         String what =
-                (job.isLog() ? "WAL job" : capitalize(job.kind()))
+                (job.isLogShipping() ? "WAL job" : capitalize(job.kind()))
                         + " of "
                         + queries.client(job.client())
                                 .map(c -> LogSanitizer.of(c.view().name()))

@@ -80,8 +80,8 @@ final class CoreWiring {
         guard = files.openEpochGuard(role);
         tls = TlsMaterial.load(config.identity(), clock);
         revocations = RevocationList.open(config.data().resolve("revocations"), tls);
-        revocations.current(false);
-        tls.obey(revocations);
+        revocations.setCurrent(false);
+        tls.setRevocations(revocations);
         cluster = tls.identity().cluster();
         var lateStateStore = parts.lateReference(RaftClusterStateStore.class);
         alarms =
@@ -152,7 +152,7 @@ final class CoreWiring {
                                 config.node(),
                                 incarnation,
                                 raftFolder,
-                                config.listen().at(config.listen().raft()),
+                                config.listen().endpointAt(config.listen().raft()),
                                 tls,
                                 files.raftSettings(),
                                 clock,
@@ -183,12 +183,12 @@ final class CoreWiring {
                         config.data().resolve("site"));
 
         switchSteps.lastClosedState().ifPresent(stateStore::setLastKnownState);
-        var pool = TlsIdentity.pool(tls);
+        var pool = TlsIdentity.newHttpClient(tls);
         parts.own(pool::shutdownNow);
         restClients = endpoint -> RestClient.of(pool, new TlsIdentity(tls), endpoint).api();
     }
 
     InetSocketAddress address(int port) {
-        return new InetSocketAddress(BindAddressChooser.host(config.listen().host()), port);
+        return new InetSocketAddress(BindAddressChooser.bindHost(config.listen().host()), port);
     }
 }

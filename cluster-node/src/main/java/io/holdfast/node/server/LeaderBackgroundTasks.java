@@ -73,7 +73,8 @@ public final class LeaderBackgroundTasks
     private static final Duration ACK_TIMEOUT = Duration.ofSeconds(3);
 
     /** How long the other site may be silent while no write is pending. */
-    private static final Duration MAX_PEER_SILENCE = SiteAckSender.SELDOM.plusSeconds(1);
+    private static final Duration MAX_PEER_SILENCE =
+            SiteAckSender.IDLE_RESEND_INTERVAL.plusSeconds(1);
 
     private static final Duration BOOTSTRAP_TIMEOUT = Duration.ofSeconds(30);
 
@@ -173,7 +174,7 @@ public final class LeaderBackgroundTasks
             return;
         }
         SiteAckWaiter old = ackWaiter;
-        if (old != null && (!old.book().epoch().equals(epoch) || hasStaleMembers(old))) {
+        if (old != null && (!old.tracker().epoch().equals(epoch) || hasStaleMembers(old))) {
             old.close();
             ackWaiter = null;
         }
@@ -181,7 +182,7 @@ public final class LeaderBackgroundTasks
             SiteAckWaiter next =
                     new SiteAckWaiter(newAckTracker(mbr.get(), site, nodeId, lineage, epoch));
             ackWaiter = next;
-            handler.watch(Optional.of(next));
+            handler.setAckWaiter(Optional.of(next));
             stateStore.setAckProgress(new SiteAckProgress(next, stateStore.appliedIndex()));
         }
         startWork();
@@ -210,7 +211,7 @@ public final class LeaderBackgroundTasks
         }
         SiteAckWaiter old = ackWaiter;
         ackWaiter = null;
-        handler.watch(Optional.empty());
+        handler.setAckWaiter(Optional.empty());
         stateStore.setAckProgress(SiteAckProgress.NOT_LEADER);
         if (old != null) {
             old.close();
@@ -366,7 +367,7 @@ public final class LeaderBackgroundTasks
      */
     private void ensureSuspended() throws InterruptedException {
         StateCommand.SetSuspended now = StateQueries.of(stateStore.state()).suspensionCommand(site);
-        if (!stateStore.state().suspended().equals(now.clients())) {
+        if (!stateStore.state().suspendedClients().equals(now.clients())) {
             stateStore.submitWhileLeading(now, UUID.randomUUID());
         }
     }
@@ -388,7 +389,7 @@ public final class LeaderBackgroundTasks
     }
 
     private boolean hasStaleMembers(SiteAckWaiter waiter) {
-        return !waiter.book().otherSite().equals(nodeIds(mbr.get(), site.peer()));
+        return !waiter.tracker().peerMembers().equals(nodeIds(mbr.get(), site.peer()));
     }
 
     /**
@@ -403,7 +404,7 @@ public final class LeaderBackgroundTasks
         try {
             if (current != null
                     && stateStore.isLeader()
-                    && current.book().waitsForEntry(raft.lastIndex(stateStore.lineage()))) {
+                    && current.tracker().needsNoOpEntry(raft.lastIndex(stateStore.lineage()))) {
                 stateStore.submit(
                         new StateCommand.AuditNote(
                                 nodeId,
@@ -421,7 +422,7 @@ public final class LeaderBackgroundTasks
 
     /** Aborts a drain whose node is gone or could not abort it. */
     private void abortOrphanedDrain() {
-        Optional<PendingSwitchover> drain = stateStore.state().draining();
+        Optional<PendingSwitchover> drain = stateStore.state().pendingSwitchover();
         if (drain.isPresent()
                 && authority.role() != SiteRole.DRAINING
                 && SwitchoverDrain.isStale(drain.get(), clock.instant())) {

@@ -36,7 +36,7 @@ record NodeAuditPeers(
 
     @Override
     public void submit(StateCommand.DeedsNoted command) {
-        if (!siteDriver.isServing() || state().draining().isPresent()) {
+        if (!siteDriver.isServing() || state().pendingSwitchover().isPresent()) {
             throw unavailable(
                     nodeId,
                     "accepts no audit entries now: it is not the leader, or is switching over");

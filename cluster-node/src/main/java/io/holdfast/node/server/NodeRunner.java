@@ -29,7 +29,7 @@ public final class NodeRunner implements ServerRunner {
                         + " ("
                         + config.site().word()
                         + ") listens on "
-                        + config.listen().at(config.listen().rest()));
+                        + config.listen().endpointAt(config.listen().rest()));
         System.out.flush();
         server.join();
         return 0;

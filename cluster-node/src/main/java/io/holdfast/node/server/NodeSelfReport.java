@@ -57,7 +57,7 @@ final class NodeSelfReport {
                 certificates.expiringSoon(),
                 alerts.unsentAlerts(),
                 storage.folderStore
-                        .flatMap(FolderChunkStore::bucket)
+                        .flatMap(FolderChunkStore::bucketUploader)
                         .map(ChunkStoreServer::bucketState),
                 storage.intake(disks),
                 HandshakeLimiter.floods(),

@@ -48,7 +48,7 @@ final class NodeStartupFiles {
     /** Reads the persisted role. An unreadable or unmounted data folder is not lost, so its node must not be readmitted. */
     SiteRoleFile readRole() throws IOException, ConfigException {
         Path data = config.data();
-        Optional<String> denied = UnreadableFileExplainer.denied(data);
+        Optional<String> denied = UnreadableFileExplainer.explainUnreadable(data);
         if (denied.isPresent()) {
             throw new ConfigException(
                     denied.get() + "\nNothing is lost: correct the owner, and restart the node.");
@@ -118,13 +118,13 @@ final class NodeStartupFiles {
                 config.node(),
                 nodeIds(mbr, witness ? Site.LOCAL : config.site()),
                 nodeIds(mbr, witness ? Site.DR : config.site().peer()),
-                config.replication().degrade().toMillis(),
-                Math.max(1, config.replication().stable().toMillis()),
-                SiteStateMachineConfig.ATTEMPT_MILLIS,
+                config.replication().degradeAfter().toMillis(),
+                Math.max(1, config.replication().stableFor().toMillis()),
+                SiteStateMachineConfig.DEFAULT_ATTEMPT_MILLIS,
                 mbr.nodes(Site.WITNESS).stream()
                         .findFirst()
-                        .map(w -> FailoverProfile.p3(w.id()))
-                        .orElseGet(FailoverProfile::p2),
+                        .map(w -> FailoverProfile.withWitness(w.id()))
+                        .orElseGet(FailoverProfile::twoSites),
                 mbr.revision(),
                 mbr.leaving());
     }
@@ -150,7 +150,7 @@ final class NodeStartupFiles {
         return Optional.of(
                 AgentCertIssuer.load(
                         config.issuer().get(),
-                        config.certificates().life(),
+                        config.certificates().validity(),
                         clock,
                         new SecureRandom()));
     }

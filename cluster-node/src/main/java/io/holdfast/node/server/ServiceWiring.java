@@ -81,7 +81,7 @@ final class ServiceWiring {
         ackWaiter =
                 new WriteAckWaiter(
                         new WriteAckLogAdapter(stateStore, controller, clock),
-                        config.replication().degrade());
+                        config.replication().degradeAfter());
         Path auditFolder = config.data().resolve("audit");
         audit =
                 parts.own(

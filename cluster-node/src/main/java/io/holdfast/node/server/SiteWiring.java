@@ -77,7 +77,7 @@ final class SiteWiring {
                         core.peerMonitor,
                         core.rpcClients,
                         jobs.protectionRecorder::isShownProtected,
-                        config.collection().every(),
+                        config.collection().interval(),
                         config.collection().undelete(),
                         config.collection().grace(),
                         parts.own(ClockJumpDetector.start(config.data().resolve("clock"), clock)),

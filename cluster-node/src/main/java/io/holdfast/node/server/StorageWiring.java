@@ -66,7 +66,7 @@ final class StorageWiring {
                         ? Optional.empty()
                         : Optional.of(
                                 TlsMaterial.load(config.storageIdentity().orElseThrow(), clock));
-        tls.ifPresent(identity -> identity.obey(core.revocations));
+        tls.ifPresent(identity -> identity.setRevocations(core.revocations));
         shipping =
                 parts.own(
                         new StoreReplicationService(
@@ -160,8 +160,9 @@ final class StorageWiring {
                         .map(disk ->
                                 new HostHealthReport.Intake(
                                         disk.folder(),
-                                        clients.refuses(disk.freeBytes(), disk.totalBytes()),
-                                        clients.most())));
+                                        clients.isRefusingBackups(
+                                                disk.freeBytes(), disk.totalBytes()),
+                                        clients.topSenders())));
     }
 
     Stream<Fact> healthFacts() {
@@ -171,6 +172,6 @@ final class StorageWiring {
     }
 
     private Endpoint storageEndpoint() {
-        return config.listen().at(config.listen().storage().orElseThrow());
+        return config.listen().endpointAt(config.listen().storage().orElseThrow());
     }
 }

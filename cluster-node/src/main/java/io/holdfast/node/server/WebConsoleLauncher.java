@@ -60,16 +60,17 @@ final class WebConsoleLauncher implements RaftHostEventListener, AutoCloseable {
 
     /** Returns the address at which a node reaches its own REST API. */
     static Endpoint localRestEndpoint(NodeConfig config) throws IOException {
-        String host = BindAddressChooser.host(config.listen().host());
+        String host = BindAddressChooser.bindHost(config.listen().host());
         return Endpoint.of(
                 InetAddress.getByName(host).isAnyLocalAddress() ? "127.0.0.1" : host,
                 config.listen().rest());
     }
 
     private Optional<PageServer> open(String cluster, TlsMaterial tls, Object... extraBeans) {
-        Endpoint rest = config.listen().at(config.listen().rest());
+        Endpoint rest = config.listen().endpointAt(config.listen().rest());
         try {
-            Endpoint bound = Endpoint.of(BindAddressChooser.host(rest.host()), rest.requirePort());
+            Endpoint bound =
+                    Endpoint.of(BindAddressChooser.bindHost(rest.host()), rest.requirePort());
 
             List<Object> beans = new ArrayList<>(List.of(extraBeans));
             beans.add(reloadNotifier);
@@ -85,8 +86,8 @@ final class WebConsoleLauncher implements RaftHostEventListener, AutoCloseable {
                             tls,
                             this::reportCertificateProblem));
             PageServer started =
-                    ConsoleApp.start(SiteStatusSummary.console(bound), beans.toArray());
-            LOG.info("The console is at https://{}", SiteStatusSummary.console(rest));
+                    ConsoleApp.start(SiteStatusSummary.consoleEndpoint(bound), beans.toArray());
+            LOG.info("The console is at https://{}", SiteStatusSummary.consoleEndpoint(rest));
             return Optional.of(started);
         } catch (IOException | RuntimeException e) {
             LOG.error("This node continues without a console", e);
@@ -105,12 +106,12 @@ final class WebConsoleLauncher implements RaftHostEventListener, AutoCloseable {
     @Override
     public void changed(
             UUID lineage, ClusterState state, long timeMicros, List<StateChangeEvent> events) {
-        reloadNotifier.tell();
+        reloadNotifier.notifyChanged();
     }
 
     @Override
     public void leaderChanged(UUID lineage, Optional<String> nodeId, long term) {
-        reloadNotifier.tell();
+        reloadNotifier.notifyChanged();
     }
 
     @Override

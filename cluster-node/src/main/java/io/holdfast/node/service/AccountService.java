@@ -45,7 +45,11 @@ public final class AccountService implements PeopleApi, AccountStore {
     private static final int MAX_ACCOUNTS = 12_000;
 
     private static final Set<String> SELF_EDITABLE_FIELDS =
-            Set.of(UserAccount.WAY, UserAccount.DETAIL, UserAccount.LOCK, UserAccount.WALLET);
+            Set.of(
+                    UserAccount.AUTH_METHOD_FIELD,
+                    UserAccount.AUTH_DETAIL_FIELD,
+                    UserAccount.WRAPPED_KEY_FIELD,
+                    UserAccount.SECRETS_FIELD);
 
     private final LeaderRouter router;
     private final ClusterStateStore stateStore;
@@ -64,7 +68,7 @@ public final class AccountService implements PeopleApi, AccountStore {
         this.stateStore = stateStore;
         this.tls = tls;
         this.clusterPublicKey =
-                EcKeys.print(
+                EcKeys.toBase64(
                         ClusterFolderLayout.readPublicKey(
                                 identityFolder.resolve("cluster-pub.pem")));
         this.clock = clock;
@@ -94,14 +98,14 @@ public final class AccountService implements PeopleApi, AccountStore {
     }
 
     @Override
-    public List<UserAccount> everybody() {
+    public List<UserAccount> allAccounts() {
         return stateStore.state().resources(Resource.Type.ACCOUNT).stream()
                 .map(r -> UserAccount.of(r.resource()))
                 .toList();
     }
 
     @Override
-    public Dates dates(String name) {
+    public Dates dateStyleOf(String name) {
         ClusterState state = stateStore.state();
         return state.resource(Resource.Type.ACCOUNT, name)
                 .map(account ->
@@ -110,15 +114,15 @@ public final class AccountService implements PeopleApi, AccountStore {
     }
 
     @Override
-    public Optional<SsoConfig> signOn(boolean atPortal) {
+    public Optional<SsoConfig> ssoConfig(boolean atPortal) {
         return stateStore
                 .state()
-                .resource(Resource.Type.SIGN_ON, SsoConfig.name(atPortal))
+                .resource(Resource.Type.SIGN_ON, SsoConfig.resourceName(atPortal))
                 .map(r -> SsoConfig.of(r.resource().info()));
     }
 
     @Override
-    public void spend(UUID account, UsedTokenMarks marks) {
+    public void recordUsedTokens(UUID account, UsedTokenMarks marks) {
         UsedUp used = new UsedUp(account, marks.print());
         var _ = router.write(leader -> leader.useUp(used), () -> useUp(used));
     }
@@ -126,7 +130,7 @@ public final class AccountService implements PeopleApi, AccountStore {
     @Override
     public Accounts accounts(@Nullable String name) {
         return new Accounts(
-                (name == null ? everybody().stream() : account(name).stream())
+                (name == null ? allAccounts().stream() : account(name).stream())
                         .map(this::view)
                         .toList(),
                 clusterPublicKey);
@@ -143,9 +147,9 @@ public final class AccountService implements PeopleApi, AccountStore {
             requireCanCreate(change);
         }
         UserAccount old = before.orElse(new UserAccount(change.id(), change.name(), Map.of()));
-        UserAccount next = applyChange(old, UserAccount.CHAIN, change);
+        UserAccount next = applyChange(old, UserAccount.CHAIN_FIELD, change);
         try {
-            if (!tls.signer(next.chain(), PeerIdentity.OPERATOR).id().equals(next.name())) {
+            if (!tls.verifySigner(next.chain(), PeerIdentity.OPERATOR).id().equals(next.name())) {
                 throw new CertificateException("its certificate is somebody else's");
             }
         } catch (CertificateException | FormatException e) {
@@ -174,7 +178,7 @@ public final class AccountService implements PeopleApi, AccountStore {
 
     private static UserAccount applyChange(
             UserAccount old, String guardField, AccountChange change) {
-        UserAccount next = old.with(change.fields());
+        UserAccount next = old.withFields(change.fields());
         if (!old.name().equals(change.name())
                 || !(next.equals(old)
                         || JoinToken.digest(old.field(guardField)).equals(change.replaces()))) {
@@ -192,17 +196,22 @@ public final class AccountService implements PeopleApi, AccountStore {
         UserAccount old = requireAccount(change.id());
         if (Caller.current().filter(c -> !c.isNode() && c.id().equals(old.name())).isEmpty()
                 || !change.fields().keySet().equals(SELF_EDITABLE_FIELDS)
-                || !(old.way().hasPassword() || old.way() == AccountView.Way.LINK)
+                || !(old.authMethod().hasPassword() || old.authMethod() == AccountView.Way.LINK)
                 || Stream.of(AccountView.Way.values())
                         .noneMatch(w ->
                                 w.hasPassword()
-                                        && w.name().equals(change.fields().get(UserAccount.WAY)))) {
+                                        && w.name()
+                                                .equals(
+                                                        change.fields()
+                                                                .get(
+                                                                        UserAccount
+                                                                                .AUTH_METHOD_FIELD)))) {
             throw refused(
                     change.name(),
                     "users can change only their own password and second factor",
                     "Ask an administrator: holdfast user set NAME --reset");
         }
-        return view(write(applyChange(old, UserAccount.WALLET, change)));
+        return view(write(applyChange(old, UserAccount.SECRETS_FIELD, change)));
     }
 
     @Override
@@ -224,16 +233,20 @@ public final class AccountService implements PeopleApi, AccountStore {
     private synchronized UUID markUsed(UsedUp used) {
         UserAccount account = requireAccount(used.account());
         UsedTokenMarks known =
-                UsedTokenMarks.parse(account.field(UserAccount.SPENT)).at(clock.instant());
-        UsedTokenMarks all = known.and(UsedTokenMarks.parse(used.marks()).at(clock.instant()));
-        if (all.ends().size() > UsedTokenMarks.MOST) {
+                UsedTokenMarks.parse(account.field(UserAccount.SPENT_FIELD))
+                        .unexpiredAt(clock.instant());
+        UsedTokenMarks all =
+                known.merge(UsedTokenMarks.parse(used.marks()).unexpiredAt(clock.instant()));
+        if (all.expiryByMark().size() > UsedTokenMarks.MAX_PER_ACCOUNT) {
             throw refused(
                     account.name(),
-                    "more than " + UsedTokenMarks.MOST + " of its sessions and codes are used up",
+                    "more than "
+                            + UsedTokenMarks.MAX_PER_ACCOUNT
+                            + " of its sessions and codes are used up",
                     "Give it a new key: holdfast user set " + account.name() + " --reset");
         }
         if (!all.equals(known)) {
-            var _ = write(account.with(Map.of(UserAccount.SPENT, all.print())));
+            var _ = write(account.withFields(Map.of(UserAccount.SPENT_FIELD, all.print())));
         }
         return account.id();
     }
@@ -258,7 +271,7 @@ public final class AccountService implements PeopleApi, AccountStore {
     }
 
     private AccountView view(UserAccount account) {
-        return account.view(tls.revocations(), clock.instant());
+        return account.toView(tls.revocations(), clock.instant());
     }
 
     private static ApiException refused(String name, String why, String hint) {

@@ -33,16 +33,16 @@ public final class MariaDbParsers {
     public static void binlog(byte[] log) throws IOException {
         BinlogTimeFilter.Log surveyed =
                 new BinlogTimeFilter("a", UNTIL, _ -> {})
-                        .survey("bin.1", new ByteArrayInputStream(log), 400);
-        try (InputStream in = surveyed.chosen(new ByteArrayInputStream(log))) {
+                        .scan("bin.1", new ByteArrayInputStream(log), 400);
+        try (InputStream in = surveyed.filter(new ByteArrayInputStream(log))) {
             in.skipNBytes(4);
             for (var next = BinlogEventHead.read(in);
                     next.isPresent();
                     next = BinlogEventHead.read(in)) {
-                if (next.get().beginsXa() || next.get().beginsEndOfXa()) {
+                if (next.get().beginsXa() || next.get().beginsXaCompletion()) {
                     throw new AssertionError("an XA transaction is played");
                 }
-                in.skipNBytes(next.get().unread());
+                in.skipNBytes(next.get().unreadBytes());
             }
         } catch (JobFailed e) {
             throw new AssertionError("refused after the survey", e);
@@ -57,7 +57,7 @@ public final class MariaDbParsers {
         BinlogEventReader walk =
                 new BinlogEventReader(
                         new ByteArrayInputStream(
-                                own.kept(new ByteArrayInputStream(log)).readAllBytes()));
+                                own.filter(new ByteArrayInputStream(log)).readAllBytes()));
         try {
             while (walk.next().isPresent()) {
                 // Only its end counts.
@@ -65,8 +65,8 @@ public final class MariaDbParsers {
         } catch (EOFException e) {
             throw new AssertionError("what is kept breaks off", e);
         }
-        if (walk.end() != own.size()) {
-            throw new AssertionError(walk.end() + " bytes are kept, not " + own.size());
+        if (walk.endOffset() != own.size()) {
+            throw new AssertionError(walk.endOffset() + " bytes are kept, not " + own.size());
         }
     }
 
@@ -74,7 +74,7 @@ public final class MariaDbParsers {
     public static void rows(byte[] printed) throws IOException {
         try (MariaDbRowDumper rows =
                 new MariaDbRowDumper(new ByteArrayInputStream(printed), TABLES)) {
-            var _ = rows.position();
+            var _ = rows.readLogPosition();
             rows.transferTo(OutputStream.nullOutputStream());
         }
     }

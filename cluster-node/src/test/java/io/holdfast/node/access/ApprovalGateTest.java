@@ -217,7 +217,7 @@ class ApprovalGateTest {
         UUID before =
                 DomainKeyResource.of(fixture.view("domain-key", "main").toResource()).domain();
         Resource moved =
-                DedupDomainMoveFields.moved(
+                DedupDomainMoveFields.withMoveFrom(
                         www.with("domainKey", "payroll").toResource(),
                         before,
                         DomainMove.newBuilder().setSignature(ByteString.copyFromUtf8("x")).build());

@@ -129,7 +129,7 @@ class AuthorizerTest {
                     .contains("domain-key")
                     .doesNotContain("slot.");
             fixture.assertForbidden(
-                    () -> ReadGrantInputs.domains(as(rights)), "for another client");
+                    () -> ReadGrantInputs.fetchDomainKeys(as(rights)), "for another client");
         }
     }
 
@@ -235,7 +235,7 @@ class AuthorizerTest {
         Resource www = fixture.view("client", "www").toResource();
         String key =
                 new AgentPublicKey(fixture.now, EcKeys.generate(new SecureRandom()).getPublic())
-                        .print();
+                        .toFieldValue();
         fixture.assertForbidden(
                 () ->
                         as(ALL_BUT)
@@ -255,7 +255,7 @@ class AuthorizerTest {
                         since,
                         since.plusSeconds(60),
                         by,
-                        Map.of(Invitation.SITE, "local"));
+                        Map.of(Invitation.SITE_KEY, "local"));
         return new Requests.Changes(
                 List.of(
                         ResourceView.of(client, -1),

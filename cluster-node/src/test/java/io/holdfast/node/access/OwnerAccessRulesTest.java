@@ -148,7 +148,7 @@ class OwnerAccessRulesTest {
     void anotherSystemNeedsTheSameOwnerAndAPermitAndGetsACopyAlone() {
         Resource finance = fixture.view("owner", "finance").toResource();
         Permit both =
-                OwnerPermitCrypto.make(
+                OwnerPermitCrypto.sign(
                         Map.of(AccessFixture.WWW, List.of(), TestCluster.CRIT, List.of()),
                         new TestPki(TestCluster.CLUSTER).of("operator", "permit.x"));
         fixture.cluster.put(

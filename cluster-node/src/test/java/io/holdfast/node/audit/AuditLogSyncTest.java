@@ -59,7 +59,7 @@ class AuditLogSyncTest {
         AuditChain chain = ClusterState.parse(cluster.state.toBytes()).auditChain();
         assertThat(IntStream.range(0, 4).map(part -> chain.lines(part).size()))
                 .containsExactly(0, 0, 500, 101);
-        assertThat(chain.seal(0))
+        assertThat(chain.partHash(0))
                 .isEqualTo(AuditEntry.hashOf(Files.readAllLines(l1.file(0)).getLast()));
 
         Node d2 = cluster.start("d2");

@@ -104,7 +104,7 @@ class AuditOverRestTest {
         context =
                 Files.writeString(
                         home.resolve("operator/test.json"),
-                        Files.readString(ClusterFolderLayout.context(home))
+                        Files.readString(ClusterFolderLayout.contextFile(home))
                                 .replace("127.10.11.44:8443", leader.toString())
                                 .replace("127.50.4.4:8443", "127.0.0.1:1"));
         byWayOfDr = client(OperatorContext.read(context).identity(), dr);
@@ -181,7 +181,8 @@ class AuditOverRestTest {
     void anExportProvesItselfUntilSomebodyChangesIt() throws IOException {
         l1.did("expire", 1_100);
         cluster.settle();
-        String head = cluster.state.auditChain().size() + ":" + cluster.state.auditChain().head();
+        String head =
+                cluster.state.auditChain().size() + ":" + cluster.state.auditChain().headHash();
         Path file =
                 Files.writeString(
                         temp.resolve("export"),

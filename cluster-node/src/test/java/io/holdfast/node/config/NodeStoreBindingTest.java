@@ -54,8 +54,8 @@ class NodeStoreBindingTest {
     private UUID open() throws Exception {
         own.requirePresent();
         try (FolderChunkStore store =
-                FolderChunkStore.open(own.folder(), FolderChunkStore.Options.DEFAULT)) {
-            own.remember(store.incarnation());
+                FolderChunkStore.open(own.storeFolder(), FolderChunkStore.Options.DEFAULT)) {
+            own.bind(store.incarnation());
             return store.incarnation();
         }
     }
@@ -63,14 +63,14 @@ class NodeStoreBindingTest {
     /** As when the disk is not mounted: what was there is elsewhere, and an empty folder remains. */
     private Path unmount() throws IOException {
         Path disk = temp.resolve("disk-" + UUID.randomUUID());
-        Files.move(own.folder(), disk);
-        Files.createDirectory(own.folder());
+        Files.move(own.storeFolder(), disk);
+        Files.createDirectory(own.storeFolder());
         return disk;
     }
 
     private void mount(Path disk) throws IOException {
-        Files.delete(own.folder());
-        Files.move(disk, own.folder());
+        Files.delete(own.storeFolder());
+        Files.move(disk, own.storeFolder());
     }
 
     @Test
@@ -110,10 +110,10 @@ class NodeStoreBindingTest {
                         config.file().toString());
         assertThat(code).as(err.toString()).isEqualTo(2);
         assertThat(err.toString())
-                .contains("Chunk store " + store + " of node d1 is not at " + own.folder())
+                .contains("Chunk store " + store + " of node d1 is not at " + own.storeFolder())
                 .contains("no store is there", "Mount its disk")
                 .contains("holdfast server --config " + config.file() + " --new-store " + store);
-        assertThat(own.folder()).isEmptyDirectory();
+        assertThat(own.storeFolder()).isEmptyDirectory();
         mount(disk);
         assertThat(open()).isEqualTo(store);
     }
@@ -122,7 +122,7 @@ class NodeStoreBindingTest {
     void anotherStoreIsRefusedByName() throws Exception {
         UUID first = open();
         Path disk = unmount();
-        own.giveUp(first);
+        own.unbindLost(first);
         UUID second = open();
         unmount();
         mount(disk);
@@ -130,7 +130,7 @@ class NodeStoreBindingTest {
                 .isInstanceOf(ConfigException.class)
                 .hasMessageContaining("Chunk store " + second + " of node d1 is not at")
                 .hasMessageContaining("store " + first + " is there");
-        own.giveUp(second);
+        own.unbindLost(second);
         assertThat(open()).isEqualTo(first);
     }
 
@@ -138,14 +138,14 @@ class NodeStoreBindingTest {
     @Test
     void onlyTheStoreThatIsNamedIsGivenUp() throws Exception {
         UUID first = open();
-        assertThatThrownBy(() -> own.giveUp(first))
+        assertThatThrownBy(() -> own.unbindLost(first))
                 .isInstanceOf(ConfigException.class)
                 .hasMessageContaining("Chunk store " + first + " is not lost");
         unmount();
-        own.giveUp(first);
+        own.unbindLost(first);
         UUID second = open();
         unmount();
-        own.giveUp(first);
+        own.unbindLost(first);
         assertThatThrownBy(this::open)
                 .isInstanceOf(ConfigException.class)
                 .hasMessageContaining(second.toString());

@@ -34,7 +34,7 @@ final class PackageTargets {
         Release one = new Release(1, 0, 0);
         MethodRollout rollout =
                 MethodRollout.none("tar")
-                        .with(
+                        .withPackage(
                                 new MethodRollout.Item(
                                         one, "acme", List.of("linux-x64"), "0".repeat(64), 7))
                         .rolledBack(Optional.of(one))
@@ -44,8 +44,8 @@ final class PackageTargets {
         targets.add(
                 texts(
                         "method-manifest",
-                        text -> PackageManifest.parse(text).reach(),
-                        Files.readString(EXAMPLE.resolve(PackageManifest.FILE))));
+                        text -> PackageManifest.parse(text).describeAccess(),
+                        Files.readString(EXAMPLE.resolve(PackageManifest.FILE_NAME))));
         targets.add(
                 texts(
                         "statement",

@@ -175,7 +175,7 @@ final class RequestTargets {
 
                     @Override
                     public void onClose(Status status, Metadata trailers) {
-                        byte[] detail = trailers.get(RpcErrors.DETAIL);
+                        byte[] detail = trailers.get(RpcErrors.DETAIL_KEY);
                         try {
                             answer.complete(
                                     new Answer(

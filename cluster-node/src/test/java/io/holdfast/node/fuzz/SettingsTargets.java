@@ -81,7 +81,7 @@ final class SettingsTargets {
                         bytes -> {
                             SettingsPiece sent = SettingsPiece.parseFrom(bytes);
                             var _ =
-                                    SettingsPieceCodec.requireOrdered(
+                                    SettingsPieceCodec.requireMatchesOrder(
                                             sent, "South", ordered, ID, keys.domain());
                             var _ = SettingsPieceCodec.open(sent, header -> header.open(keys));
                         }),
@@ -90,16 +90,16 @@ final class SettingsTargets {
                         SettingsPieceCodec.open(piece, _ -> root),
                         bytes ->
                                 adapter.write(
-                                        SettingsPieceCodec.document(bytes).getSettingsList())),
+                                        SettingsPieceCodec.parseDocument(bytes).getSettingsList())),
                 of(
                         "group-order",
                         GroupOrderBody.parseFrom(order.getBody()),
                         bytes ->
-                                GroupRestoreOrderCrypto.read(
+                                GroupRestoreOrderCrypto.parseUnverified(
                                                 order.toBuilder()
                                                         .setBody(ByteString.copyFrom(bytes))
                                                         .build())
-                                        .root(
+                                        .openRoot(
                                                 "South",
                                                 ID,
                                                 GroupRestoreOrderCrypto.Agreement.of(

@@ -195,7 +195,7 @@ final class Targets {
                         Optional.empty(),
                         bytes ->
                                 MariaDbDumpRewriter.of(
-                                                MariaDbEventDisabler.inDump(
+                                                MariaDbEventDisabler.filterDump(
                                                         new ByteArrayInputStream(bytes),
                                                         MariaDbEventDisabler.Change.DISABLE),
                                                 "shop")
@@ -214,9 +214,9 @@ final class Targets {
                         require(
                                 seal.open("p", text).orElse("ada").equals("ada"),
                                 "it opens as sealed, or not"),
-                seal.close("p", "ada", random));
+                seal.seal("p", "ada", random));
         Permit permit =
-                OwnerPermitCrypto.make(
+                OwnerPermitCrypto.sign(
                         Map.of(ID, List.of(EcKeys.generate(random).getPublic())),
                         new TestPki(ID).of("operator", "permit.x"));
         Resource owner =
@@ -255,14 +255,22 @@ final class Targets {
                                                         .startsWith("https://hooks.example/a/"),
                                                 "it stays where it is allowed")),
                 "https://hooks.example/a/b/c?d=e");
-        text("marks", UsedTokenMarks::parse, seal.mark("a") + ":17 " + seal.mark("b") + ":18");
+        text(
+                "marks",
+                UsedTokenMarks::parse,
+                seal.keyedHash("a") + ":17 " + seal.keyedHash("b") + ":18");
         try (MockProvider mock = new MockProvider()) {
             SsoConfig provider =
                     new SsoConfig(
                             mock.issuer, MockProvider.CLIENT, "", "email", "", mock.authority);
             UserAccount account =
-                    UserAccount.begin(ID, "ada", Pem.certificates(mock.authority), "bob")
-                            .with(Map.of(UserAccount.WAY, "LINK", UserAccount.DETAIL, "17"));
+                    UserAccount.create(ID, "ada", Pem.certificates(mock.authority), "bob")
+                            .withFields(
+                                    Map.of(
+                                            UserAccount.AUTH_METHOD_FIELD,
+                                            "LINK",
+                                            UserAccount.AUTH_DETAIL_FIELD,
+                                            "17"));
             text(
                     "account",
                     text ->
@@ -276,7 +284,7 @@ final class Targets {
             String keys = mock.keys();
             text(
                     "id-token",
-                    text -> IdTokenClaims.check(text, keys, provider, "n", Instant.EPOCH),
+                    text -> IdTokenClaims.validate(text, keys, provider, "n", Instant.EPOCH),
                     mock.token("n", Map.of()));
         }
     }
@@ -292,7 +300,7 @@ final class Targets {
                 "name-pattern",
                 text ->
                         new FileNameSearchPattern(text)
-                                .fit(text.getBytes(StandardCharsets.ISO_8859_1)),
+                                .match(text.getBytes(StandardCharsets.ISO_8859_1)),
                 "*.xls?",
                 "hr/Müller\\x0a");
         // One piece, which has the file /a.
@@ -388,7 +396,7 @@ final class Targets {
                                 AuditEntry.read(text).isPresent() == text.equals(link),
                                 "changed, and taken"),
                 link);
-        text("mbr-keys", text -> MbrRecoveryKeys.of(Json.parse(text)), keys.print());
+        text("mbr-keys", text -> MbrRecoveryKeys.fromJson(Json.parse(text)), keys.print());
         StateBackupFile copy =
                 new StateBackupFile(
                         "l1",
@@ -443,7 +451,7 @@ final class Targets {
                 "knock",
                 JoinRequest::parse,
                 new JoinRequest(ID, token.proof(), "mark", EcKeys.generate(chance).getPublic())
-                        .print());
+                        .toJson());
         text("release", Release::parse, "0.2", "1.10.3");
         text(
                 "rights",
@@ -659,7 +667,7 @@ final class Targets {
                 },
                 RECORD);
         List<byte[]> reports = new ArrayList<>(List.of(new byte[0]));
-        base.reports().forEach(report -> reports.add(report.toBytes().toByteArray()));
+        base.divergenceReports().forEach(report -> reports.add(report.toBytes().toByteArray()));
         bytes(
                 "return-report",
                 reports,
@@ -725,7 +733,7 @@ final class Targets {
                         ID, 1, Chunking.DEFAULT, "/data".getBytes(StandardCharsets.UTF_8));
         Path cache = temp.resolve("cache");
         try (FileCache.Writer writer = new FileCache.Writer(cache, key)) {
-            writer.folder(new byte[0], List.of());
+            writer.addFolder(new byte[0], List.of());
             writer.commit(ChunkId.of(new byte[ChunkId.BYTES]));
         }
         file(
@@ -733,7 +741,7 @@ final class Targets {
                 cache,
                 path -> {
                     try (FileCache opened = FileCache.open(path, key)) {
-                        opened.folder(new byte[0]);
+                        opened.readFolder(new byte[0]);
                     }
                 },
                 IO);

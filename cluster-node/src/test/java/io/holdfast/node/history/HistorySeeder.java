@@ -103,7 +103,7 @@ public final class HistorySeeder {
         NodeConfig dr = NodeConfig.load(Path.of(args[0], "nodes/d1/node.yml"));
         LogTail tail =
                 StateBackupFile.read(
-                                new NodeStoreBinding(local).folder(),
+                                new NodeStoreBinding(local).storeFolder(),
                                 ClusterFolderLayout.readClusterKey(local.identity()),
                                 System.err::println)
                         .orElseThrow()
@@ -141,7 +141,7 @@ public final class HistorySeeder {
 
     private static FolderChunkStore store(NodeConfig node) throws IOException {
         return FolderChunkStore.open(
-                new NodeStoreBinding(node).folder(), FolderChunkStore.Options.DEFAULT);
+                new NodeStoreBinding(node).storeFolder(), FolderChunkStore.Options.DEFAULT);
     }
 
     private static void copyRows(Path from, Path to) throws SQLException {
@@ -219,7 +219,7 @@ public final class HistorySeeder {
                         critical,
                         "ada",
                         key.name(),
-                        ClusterFolderCreator.GROUP,
+                        ClusterFolderCreator.DEFAULT_GROUP,
                         Optional.empty());
         put(client.toResource(id));
         ClientKeys keys =

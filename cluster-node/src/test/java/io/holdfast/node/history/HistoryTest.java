@@ -185,7 +185,8 @@ class HistoryTest {
         HistoryService node = node(Site.DR);
         JobRecord good = backUp(1);
         cluster.end(cluster.backup(CRIT, 2), JobState.FAILED, "no");
-        cluster.complete(cluster.backup(CRIT, 3), 1, Map.of(JobRecord.LACKS, "/data"));
+        cluster.complete(
+                cluster.backup(CRIT, 3), 1, Map.of(JobRecord.MISSING_SOURCES_KEY, "/data"));
         leader.runRound();
         assertThat(node.history(HistoryApi.Period.MONTH).total())
                 .isEqualTo(new Outcomes(1, 0, 0, 2, 0, 0, 500));
@@ -286,7 +287,8 @@ class HistoryTest {
         var _ = backUp(1);
         roundAfter(Duration.ofMinutes(10));
         JobRecord empty =
-                cluster.complete(cluster.backup(CRIT, 2), 0, Map.of(JobRecord.LACKS, "/data"));
+                cluster.complete(
+                        cluster.backup(CRIT, 2), 0, Map.of(JobRecord.MISSING_SOURCES_KEY, "/data"));
         local.sql.record(
                 TestCluster.FIRST,
                 new CatalogRow(empty.row().orElseThrow(), empty.pieceHeader().orElseThrow()));
@@ -482,8 +484,9 @@ class HistoryTest {
                         null,
                         new AnswerOrError<>(
                                 node(Site.LOCAL).history(HistoryApi.Period.MONTH), null));
-        assertThat(page.savings("local")).contains(Sizes.of(size), Sizes.of(size / 2), "2.0 to 1");
-        assertThat(page.savings("dr")).contains("not known");
+        assertThat(page.savingsSummary("local"))
+                .contains(Sizes.of(size), Sizes.of(size / 2), "2.0 to 1");
+        assertThat(page.savingsSummary("dr")).contains("not known");
     }
 
     @Test
@@ -504,7 +507,7 @@ class HistoryTest {
         int number = 2;
         for (String stored :
                 List.of(
-                        EndMessage.stored(
+                        EndMessage.encode(
                                 "The server has stopped; nothing was restored", EndReason.OTHER),
                         "Its agent says: Nothing was restored: loading t failed with error 1064",
                         "Its agent says: A binary log of this backup is damaged; nothing was restored")) {
@@ -514,7 +517,7 @@ class HistoryTest {
         }
 
         JobRecord refused =
-                failedRestore(backup, number, EndMessage.stored("It exists", EndReason.REFUSED));
+                failedRestore(backup, number, EndMessage.encode("It exists", EndReason.REFUSED));
         assertThat(
                         HistoryRunExtractor.outcome(
                                 cluster.reread().state().job(refused.id()).orElseThrow()))

@@ -57,11 +57,11 @@ final class OwnerSeeder {
     OwnerSeeder(Path cluster, String passphrase, NodeConfig node) throws Exception {
         issuer =
                 CertificateAuthority.open(
-                                ClusterFolderLayout.members(cluster),
+                                ClusterFolderLayout.memberCaFolder(cluster),
                                 passphrase.toCharArray(),
                                 InstantSource.system(),
                                 random)
-                        .giving(Rights.of(Rights.Role.DATA_OWNER));
+                        .withRights(Rights.of(Rights.Role.DATA_OWNER));
         seal = SealingKey.of(ClusterFolderLayout.readClusterKey(node.identity()));
     }
 
@@ -86,15 +86,15 @@ final class OwnerSeeder {
         UUID id = UUID.randomUUID();
         // As long as a sealed key is. Nobody signs in with it.
         Resource account =
-                UserAccount.begin(id, person, key.chain(), "bench")
-                        .with(
+                UserAccount.create(id, person, key.chain(), "bench")
+                        .withFields(
                                 Map.of(
-                                        UserAccount.WAY,
+                                        UserAccount.AUTH_METHOD_FIELD,
                                         "PASSWORD",
-                                        UserAccount.WALLET,
-                                        seal.close("", "k".repeat(400), random),
-                                        UserAccount.LOCK,
-                                        seal.close("", seal.print(), random)))
+                                        UserAccount.SECRETS_FIELD,
+                                        seal.seal("", "k".repeat(400), random),
+                                        UserAccount.WRAPPED_KEY_FIELD,
+                                        seal.seal("", seal.print(), random)))
                         .toResource();
         Resource owned =
                 ResourceView.of(client, 0)
@@ -156,7 +156,7 @@ final class OwnerSeeder {
             implements Identity {}
 
     private void fill(Path portal, List<Resource> clients) {
-        long today = BackupHistoryStore.day(now.toEpochMilli() * 1000);
+        long today = BackupHistoryStore.epochDay(now.toEpochMilli() * 1000);
         try (Connection database =
                         DriverManager.getConnection(
                                 "jdbc:sqlite:"

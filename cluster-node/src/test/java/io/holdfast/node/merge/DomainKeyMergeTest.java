@@ -30,7 +30,7 @@ import org.junit.jupiter.api.Test;
 class DomainKeyMergeTest {
     private static final SecureRandom RANDOM = new SecureRandom();
     private static final UUID MAIN = new UUID(0x6b, 9);
-    private static final String NAME = ClusterFolderCreator.DOMAIN_KEY;
+    private static final String NAME = ClusterFolderCreator.DEFAULT_DOMAIN_KEY;
     private static final Keyring.Author ADA =
             new Keyring.Author("ada", Instant.EPOCH, TestCluster.FIRST);
     private static final Keyring.Unlocked FIRST =
@@ -73,7 +73,7 @@ class DomainKeyMergeTest {
         assertThat(domainOf(CRIT)).isEqualTo(DomainKeyMerge.domain(ours));
         assertThat(DedupDomainMoveFields.hasLeft(sites.ours(CRIT), DomainKeyMerge.domain(theirs)))
                 .isTrue();
-        assertThat(EscrowedClientSecrets.fields(sites.ours(CRIT))).hasSize(2);
+        assertThat(EscrowedClientSecrets.secretFields(sites.ours(CRIT))).hasSize(2);
         assertAllMerged(theirs.id(), CRIT);
     }
 
@@ -118,8 +118,8 @@ class DomainKeyMergeTest {
     private void rotate(TestCluster site) {
         DomainKeyResource old = DomainKeyResource.of(original);
         site.put(
-                RetiredDomainKeys.retired(
-                        KeyringSlots.copy(old, RetiredDomainKeys.name(old))
+                RetiredDomainKeys.markRetired(
+                        KeyringSlots.copyAs(old, RetiredDomainKeys.retiredName(old))
                                 .toResource(UUID.randomUUID()),
                         MAIN));
         site.put(holder(FIRST.rotated("next".toCharArray(), _ -> new byte[1], ADA, RANDOM)));
@@ -145,7 +145,7 @@ class DomainKeyMergeTest {
     }
 
     private static Resource holder(Keyring.Unlocked keyring) {
-        return KeyringSlots.with(
+        return KeyringSlots.withKeyring(
                         UnlockedDomainKeys.create(NAME, UUID.randomUUID(), keyring, RANDOM),
                         keyring.keyring())
                 .withSlot(DomainKeyResource.SIGNATURE, new byte[1])

@@ -57,7 +57,7 @@ class ProtectionMergeTest {
     void aHoldIsKeptWhenTheAuditNoLongerShowsItsAge() {
         SplitSites sites = SplitSites.after(local);
         local.apply(ADD);
-        for (int i = 0; i < ClusterState.MAX_AUDIT; i++) {
+        for (int i = 0; i < ClusterState.MAX_AUDIT_RECORDS; i++) {
             local.apply(new StateCommand.AuditNote("ada", "looked", ""));
         }
 
@@ -91,7 +91,7 @@ class ProtectionMergeTest {
         SplitSites sites = SplitSites.after(local);
         local.apply(new StateCommand.TakeBack(List.of(HOLD), "ada", "appeal"));
 
-        assertThat(sites.merge().endings()).isEmpty();
+        assertThat(sites.merge().pendingExpiries()).isEmpty();
     }
 
     @Test
@@ -275,7 +275,7 @@ class ProtectionMergeTest {
                         before.withMachineInService(List.of("/data"), Site.DR, 2, _ -> 0)
                                 .toCommand());
 
-        sites.apply(sites.merge().reports().getFirst().resources().getFirst().id());
+        sites.apply(sites.merge().divergenceReports().getFirst().resources().getFirst().id());
 
         assertThat(
                         MachinesInService.of(sites.active().state(), CRIT)

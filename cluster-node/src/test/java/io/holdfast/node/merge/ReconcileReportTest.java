@@ -127,7 +127,8 @@ class ReconcileReportTest {
         assertThat(ReturnedChange.of(active.state(), NEW).toCommand(0))
                 .contains(
                         new StateCommand.PutResource(
-                                client(NEW, "new", "127.10.11.24:3456"), StateCommand.NEW));
+                                client(NEW, "new", "127.10.11.24:3456"),
+                                StateCommand.MUST_NOT_EXIST));
         assertThat(ReturnedChange.of(active.state(), TestCluster.NONCRIT).toCommand(1))
                 .contains(new StateCommand.DeleteResource(TestCluster.NONCRIT, 1));
         assertThatThrownBy(() -> ReturnedChange.of(active.state(), TestCluster.CRIT))

@@ -32,7 +32,12 @@ record SplitSites(TestCluster lost, TestCluster active, TestCluster untouched) {
     }
 
     DivergenceReport report(String member) {
-        return untouched.handOver(member, lost).state().reports().getLast().from(Set.of(member));
+        return untouched
+                .handOver(member, lost)
+                .state()
+                .divergenceReports()
+                .getLast()
+                .withMembers(Set.of(member));
     }
 
     /** Merges and hands over the report, and checks that a merge interrupted after any write ends the same. */
@@ -62,7 +67,7 @@ record SplitSites(TestCluster lost, TestCluster active, TestCluster untouched) {
         return List.of(
                 state.resources().stream().map(VersionedResource::resource).toList(),
                 state.holds().stream().map(LegalHold::id).toList(),
-                state.endings(),
+                state.pendingExpiries(),
                 MergePlan.notes(state, TestCluster.LOCAL_LINEAGE));
     }
 

@@ -45,7 +45,7 @@ class CatalogRebuildTest {
         ChunkId header = piece.row().header();
         return List.of(
                 new StateCommand.Expiring(
-                        ExpiredPiece.ofUnlisted(header),
+                        ExpiredPiece.unlistedId(header),
                         header,
                         TestCluster.CRIT,
                         Optional.empty(),
@@ -230,7 +230,7 @@ class CatalogRebuildTest {
                                 JobState.FAILED,
                                 "no");
             }
-            assertThat(sites.cluster.state().isForgotten(piece.header().job())).isTrue();
+            assertThat(sites.cluster.state().isJobDropped(piece.header().job())).isTrue();
             assertThat(isFitToMerge(sites)).isTrue();
         }
     }

@@ -70,7 +70,9 @@ class NodeMoveTest {
 
         // As its first start does, this adds the keys to the node's MBR.
         MasterBackupRecordFile.open(
-                        node.mbr(), node.identity(), MbrNodeBootstrap.read(lost.mbr).cluster())
+                        node.mbr(),
+                        node.identity(),
+                        MbrNodeBootstrap.readUnverified(lost.mbr).cluster())
                 .close();
 
         Path raft = node.data().resolve("raft");
@@ -98,7 +100,7 @@ class NodeMoveTest {
         assertThat(raft).isSymbolicLink();
         assertThat(raft.resolve("incarnation")).content().isNotEqualTo(incarnation);
         assertThat(NodeConfig.load(file).listen().host()).isEqualTo("127.61.1.51");
-        Mbr mbr = MbrNodeBootstrap.read(node.mbr());
+        Mbr mbr = MbrNodeBootstrap.readUnverified(node.mbr());
         assertThat(mbr.node("l1").orElseThrow().formerHosts())
                 .containsExactly("127.61.1.44", "127.61.1.50");
         assertThat(PostRecoveryFailover.readSavedTails(node.data()))

@@ -120,7 +120,7 @@ class NodeRecoveryTest {
         assertThat(backups)
                 .allSatisfy(p ->
                         assertThat(ended.pieces()).containsEntry(p.job(), Optional.of(p.id())));
-        assertThat(ended.disown(job.id(), unreported.id())).isTrue();
+        assertThat(ended.isOrphaned(job.id(), unreported.id())).isTrue();
         assertThat(state.job(running.job()).orElseThrow().isGoodBackup()).isTrue();
         assertThat(state.job(shrunk.job()).orElseThrow().isGoodBackup()).isFalse();
         assertThat(state.holdOn(ofLate.record().piece(), late.client())).isPresent();
@@ -158,7 +158,7 @@ class NodeRecoveryTest {
             Files.writeString(
                     lost.mbr,
                     MbrFormat.print(
-                                    MbrNodeBootstrap.read(lost.mbr),
+                                    MbrNodeBootstrap.readUnverified(lost.mbr),
                                     CertificateAuthority.generateKeyPair(new SecureRandom())
                                             .getPrivate())
                             + MbrFormat.keysLine(MbrFormat.keys(text).orElseThrow()));
@@ -246,7 +246,7 @@ class NodeRecoveryTest {
     @Test
     void aStoreGainsItsKeysAndMendsACopyOfThem() throws Exception {
         try (StoredCluster cluster = new StoredCluster(folder)) {
-            List<Path> copies = StoreKeysFile.copies(cluster.store);
+            List<Path> copies = StoreKeysFile.copyPaths(cluster.store);
             cluster.copier().close();
             String whole = Files.readString(copies.getFirst());
             assertThat(StoreKeysFile.read(cluster.store, _ -> {}).orElseThrow().recoveryKeys())

@@ -100,12 +100,13 @@ public final class StoredCluster implements AutoCloseable {
         }
         mbr = cluster.resolve("mbr.json");
         node = NodeConfig.load(cluster.resolve("nodes/l1/node.yml"));
-        store = new NodeStoreBinding(node).folder();
-        first = MbrNodeBootstrap.read(mbr);
+        store = new NodeStoreBinding(node).storeFolder();
+        first = MbrNodeBootstrap.readUnverified(mbr);
         apply(StateCommand.EpochChange.first(first.epoch(), first.lineage(), "init"));
         apply(new StateCommand.PutMbr(first));
-        ReferentialIntegrity.inOrder(ResourceSeedFile.read(cluster.resolve("resources.json")))
-                .forEach(r -> apply(new StateCommand.PutResource(r, StateCommand.NEW)));
+        ReferentialIntegrity.inDependencyOrder(
+                        ResourceSeedFile.read(cluster.resolve("resources.json")))
+                .forEach(r -> apply(new StateCommand.PutResource(r, StateCommand.MUST_NOT_EXIST)));
         key = DomainKeyResource.of(state.resources(Resource.Type.DOMAIN_KEY).getFirst().resource());
         domain = UnlockedDomainKeys.open(key, PASSPHRASE.toCharArray());
         frames = FolderChunkStore.open(store, FolderChunkStore.Options.DEFAULT);
@@ -163,10 +164,10 @@ public final class StoredCluster implements AutoCloseable {
                                         false,
                                         "ada",
                                         key.name(),
-                                        ClusterFolderCreator.GROUP,
+                                        ClusterFolderCreator.DEFAULT_GROUP,
                                         Optional.empty())
                                 .toResource(id),
-                        StateCommand.NEW));
+                        StateCommand.MUST_NOT_EXIST));
         return ClientKeys.create(
                 key.domain(), id, domain.secret(), domain.recoveryKey().publicKey(), random);
     }

@@ -125,7 +125,7 @@ class ConsoleAccountsTest {
                 HttpClient.newBuilder()
                         .sslContext(
                                 TlsMaterial.load(folder.resolve("c/operator/identity"))
-                                        .sslContext(PeerIdentity.PRODUCTION))
+                                        .sslContext(PeerIdentity.PRODUCTION_ROLES))
                         .version(HttpClient.Version.HTTP_1_1)
                         .build()) {
             http = client;

@@ -59,7 +59,7 @@ class LeaderBackgroundTasksTest {
         for (String node : nodes) {
             UUID storage =
                     UUID.nameUUIDFromBytes(node.getBytes(java.nio.charset.StandardCharsets.UTF_8));
-            book.enter(new SiteAck(LINEAGE, FIRST, 9, node, storage, FIRST), 5);
+            book.recordAck(new SiteAck(LINEAGE, FIRST, 9, node, storage, FIRST), 5);
         }
     }
 

@@ -159,7 +159,7 @@ class RolesTest {
                         .setCluster(cluster.context.getCluster())
                         .setEpoch(cluster.context.getEpoch())
                         .setStorage("l1")
-                        .setEndMicros(JobTickets.endMicros(InstantSource.system()))
+                        .setEndMicros(JobTickets.expiryMicros(InstantSource.system()))
                         .setJob(open.getJob())
                         .setClient(WireCodec.bytes(new UUID(1, 2)))
                         .setAgent(who)
@@ -234,7 +234,7 @@ class RolesTest {
 
     private static Outcome outcome(Status status, Metadata trailers)
             throws InvalidProtocolBufferException {
-        byte[] detail = trailers.get(RpcErrors.DETAIL);
+        byte[] detail = trailers.get(RpcErrors.DETAIL_KEY);
         if (detail != null) {
             return switch (ErrorDetail.parseFrom(detail).getCode()) {
                 case UNAUTHORIZED, REHEARSAL -> Outcome.REFUSED;

@@ -117,7 +117,7 @@ public final class ServedCluster implements AutoCloseable {
                 folder.resolve("agent/identity"));
         config = NodeConfig.load(home.resolve("node.yml"));
         node = NodeServer.start(config, Timing.REAL, why -> {});
-        node.revocations().current(true);
+        node.revocations().setCurrent(true);
         try {
             dialIn =
                     GrpcServerHost.builder(pki.of(PeerIdentity.NODE, "l1"))
@@ -153,9 +153,9 @@ public final class ServedCluster implements AutoCloseable {
         return List.of(
                 AGENT,
                 Endpoint.of(HOST, dialIn.port()),
-                config.listen().at(config.listen().site()),
-                config.listen().at(config.listen().storage().orElseThrow()),
-                config.listen().at(config.listen().catalog().orElseThrow()));
+                config.listen().endpointAt(config.listen().site()),
+                config.listen().endpointAt(config.listen().storage().orElseThrow()),
+                config.listen().endpointAt(config.listen().catalog().orElseThrow()));
     }
 
     /** How often the node has named a client for a call that was not for it. */
@@ -170,12 +170,12 @@ public final class ServedCluster implements AutoCloseable {
 
     /** Where the node's Raft listens. */
     Endpoint raft() {
-        return config.listen().at(config.listen().raft());
+        return config.listen().endpointAt(config.listen().raft());
     }
 
     /** Where the node's REST API listens. */
     public Endpoint rest() {
-        return config.listen().at(config.listen().rest());
+        return config.listen().endpointAt(config.listen().rest());
     }
 
     /** A channel with a certificate, or without; kept until the end. */

@@ -46,7 +46,8 @@ class DestructiveStatementsTest {
     void newsNeedASecondPersonAndANewSignatureDoesNot() {
         ClusterState before = TestCluster.create().state();
         StateCommand put =
-                new StateCommand.PutResource(signed(trust).toResource(), StateCommand.NEW);
+                new StateCommand.PutResource(
+                        signed(trust).toResource(), StateCommand.MUST_NOT_EXIST);
         ClusterState after =
                 before.apply(new CommandEntry(UUID.randomUUID(), before.epoch(), 1, put), 1 << 20)
                         .state();
@@ -86,15 +87,15 @@ class DestructiveStatementsTest {
         Release one = new Release(1, 0, 0);
         MethodRollout tar =
                 MethodRollout.none("tar")
-                        .with(
+                        .withPackage(
                                 new MethodRollout.Item(
                                         one, "acme", List.of("linux-x64"), "0".repeat(64), 1))
                         .staged(one, 100, List.of())
-                        .at(Instant.EPOCH);
+                        .withTimestamp(Instant.EPOCH);
         cluster.put(SignedAdminStatement.sign(tar, ada).toResource());
         assertThat(warnings(cluster, "tar:///srv")).isEmpty();
         StateQueries before = cluster.lookup();
-        cluster.put(SignedAdminStatement.sign(tar.without(List.of(one)), ada).toResource());
+        cluster.put(SignedAdminStatement.sign(tar.withoutVersions(List.of(one)), ada).toResource());
         assertThat(ProtectionDowngradeFinder.of(before, cluster.lookup()))
                 .singleElement()
                 .asString()

@@ -32,15 +32,16 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import java.util.stream.Gatherers;
 
-/** A {@link Bucket} of block blobs. It uses neither versions nor immutability, so every version is {@link #NEWEST}. */
+/** A {@link Bucket} of block blobs. It uses neither versions nor immutability, so every version is {@link #LATEST_VERSION}. */
 final class AzureBucket implements Bucket {
-    private static final int BLOCKS_SIDE_BY_SIDE = 4;
-    private static final int BEYOND_THE_END = 416;
-    private static final int READ_TRIES = 3;
-    private static final Set<String> EXISTS = Set.of("BlobAlreadyExists", "ConditionNotMet");
+    private static final int MAX_CONCURRENT_BLOCKS = 4;
+    private static final int RANGE_NOT_SATISFIABLE = 416;
+    private static final int MAX_READ_ATTEMPTS = 3;
+    private static final Set<String> ALREADY_EXISTS_CODES =
+            Set.of("BlobAlreadyExists", "ConditionNotMet");
 
     private interface Call<T> {
-        T on(BlobContainerClient container) throws IOException;
+        T run(BlobContainerClient container) throws IOException;
     }
 
     private final AzureConnection connection;
@@ -58,27 +59,27 @@ final class AzureBucket implements Bucket {
      *
      * @param action completes the message "Could not ... LOCATION"
      */
-    private <T> T call(String what, Call<T> call) throws IOException {
+    private <T> T call(String action, Call<T> call) throws IOException {
         BlobContainerClient container;
         try {
             container = connection.container();
         } catch (IOException e) {
-            throw failed(what, String.valueOf(e.getMessage()));
+            throw error(action, String.valueOf(e.getMessage()));
         }
         try {
-            return call.on(container);
+            return call.run(container);
         } catch (RuntimeException e) {
             if (e instanceof BlobStorageException answer
-                    && AzureConnection.code(answer).equals("BlobNotFound")) {
+                    && AzureConnection.errorCode(answer).equals("BlobNotFound")) {
                 throw new NoSuchFileException("is gone from " + location);
             }
-            throw failed(what, connection.explain(e));
+            throw error(action, connection.explain(e));
         }
     }
 
     /** Omits the cause, so that the request's URL is never logged. */
-    private IOException failed(String what, String why) {
-        return new IOException("Could not %s %s: %s".formatted(what, location, why));
+    private IOException error(String action, String reason) {
+        return new IOException("Could not %s %s: %s".formatted(action, location, reason));
     }
 
     private BlockBlobClient blob(BlobContainerClient container, String key) {
@@ -96,7 +97,7 @@ final class AzureBucket implements Bucket {
             conditional = true;
         }
         list(key, _ -> {});
-        var _ = delete(key, NEWEST);
+        var _ = delete(key, LATEST_VERSION);
         return new Capabilities(conditional, false);
     }
 
@@ -123,23 +124,23 @@ final class AzureBucket implements Bucket {
                             put(blob(container, key), source.part(0, bytes), onlyNew);
                         }
                     } catch (BlobStorageException e) {
-                        if (!EXISTS.contains(AzureConnection.code(e))) {
+                        if (!ALREADY_EXISTS_CODES.contains(AzureConnection.errorCode(e))) {
                             throw e;
                         }
                         // An earlier attempt may have succeeded although its response was lost.
-                        requireSame(
+                        requireSameContent(
                                 key,
                                 blob(container, key).getProperties().getBlobSize(),
                                 bytes,
                                 source);
                     }
-                    return NEWEST;
+                    return LATEST_VERSION;
                 });
     }
 
-    private void requireSame(String key, long there, long bytes, Content source)
+    private void requireSameContent(String key, long existingBytes, long bytes, Content source)
             throws IOException {
-        if (there != bytes || !source.matches(this, key, NEWEST, bytes)) {
+        if (existingBytes != bytes || !source.matches(this, key, LATEST_VERSION, bytes)) {
             throw new KeyExists(location.key(key));
         }
     }
@@ -169,13 +170,13 @@ final class AzureBucket implements Bucket {
         List<String> ids = new ArrayList<>();
         for (long at = 0; at < bytes; ) {
             List<byte[]> blocks = new ArrayList<>();
-            for (; at < bytes && blocks.size() < BLOCKS_SIDE_BY_SIDE; at += PART_BYTES) {
+            for (; at < bytes && blocks.size() < MAX_CONCURRENT_BLOCKS; at += PART_BYTES) {
                 blocks.add(source.part(at, bytes));
             }
             blocks.stream()
                     .gather(
                             Gatherers.mapConcurrent(
-                                    BLOCKS_SIDE_BY_SIDE, block -> stage(blob, block)))
+                                    MAX_CONCURRENT_BLOCKS, block -> stageBlock(blob, block)))
                     .forEach(ids::add);
         }
         blob.commitBlockListWithResponse(
@@ -185,7 +186,7 @@ final class AzureBucket implements Bucket {
     }
 
     /** @return the block's id, which no other upload to this blob has */
-    private String stage(BlockBlobClient blob, byte[] block) {
+    private String stageBlock(BlockBlobClient blob, byte[] block) {
         String id =
                 Base64.getEncoder()
                         .encodeToString(
@@ -214,14 +215,14 @@ final class AzureBucket implements Bucket {
                 container -> {
                     for (int tries = 1; ; tries++) {
                         try {
-                            return range(blob(container, key), offset, length);
+                            return readRange(blob(container, key), offset, length);
                         } catch (BlobStorageException e) {
-                            if (e.getStatusCode() != BEYOND_THE_END) {
+                            if (e.getStatusCode() != RANGE_NOT_SATISFIABLE) {
                                 throw e;
                             }
                             return new byte[0];
                         } catch (WrongRange e) {
-                            if (tries == READ_TRIES) {
+                            if (tries == MAX_READ_ATTEMPTS) {
                                 throw e;
                             }
                         }
@@ -232,7 +233,7 @@ final class AzureBucket implements Bucket {
     /** A truncated or wrong-range response, which must not be mistaken for a damaged object. */
     private static final class WrongRange extends RuntimeException {}
 
-    private byte[] range(BlockBlobClient blob, long offset, int length) {
+    private byte[] readRange(BlockBlobClient blob, long offset, int length) {
         ByteArrayOutputStream bytes = new ByteArrayOutputStream(Math.min(length, PART_BYTES));
         var headers =
                 blob.downloadStreamWithResponse(
@@ -254,16 +255,16 @@ final class AzureBucket implements Bucket {
     }
 
     @Override
-    public void list(String prefix, Consumer<Item> each) throws IOException {
+    public void list(String prefix, Consumer<Item> consumer) throws IOException {
         ListBlobsOptions options = new ListBlobsOptions().setPrefix(location.key(prefix));
         Iterator<BlobItem> blobs =
                 call("list", container -> container.listBlobs(options, null).iterator());
         while (call("list", _ -> blobs.hasNext())) {
             BlobItem blob = blobs.next();
-            each.accept(
+            consumer.accept(
                     new Item(
                             blob.getName().substring(location.key("").length()),
-                            NEWEST,
+                            LATEST_VERSION,
                             blob.getProperties().getContentLength(),
                             blob.getProperties().getLastModified().toInstant()));
         }
@@ -271,7 +272,7 @@ final class AzureBucket implements Bucket {
 
     @Override
     public void lock(String key, String version, Instant until) throws IOException {
-        throw failed("lock an object in", "Holdfast sets no locks in Azure");
+        throw error("lock an object in", "Holdfast sets no locks in Azure");
     }
 
     @Override

@@ -9,26 +9,27 @@ import java.time.Duration;
 
 /** Opens containers of Azure Blob Storage. Loading this class loads none of the SDK. */
 public final class AzureBucketFactory implements Bucket.Opener {
-    private final Duration firstPause;
+    private final Duration initialRetryDelay;
 
     /** For the service loader. */
     public AzureBucketFactory() {
         this(Duration.ofMillis(200));
     }
 
-    public AzureBucketFactory(Duration firstPause) {
-        this.firstPause = firstPause;
+    public AzureBucketFactory(Duration initialRetryDelay) {
+        this.initialRetryDelay = initialRetryDelay;
     }
 
     @Override
-    public boolean opens(BucketLocation location) {
+    public boolean supports(BucketLocation location) {
         return location.isAzure();
     }
 
     @Override
     public Bucket open(BucketSettings settings) throws IOException {
         return new AzureBucket(
-                new AzureConnection(settings, firstPause, new ProxyEnvironment(System.getenv())),
+                new AzureConnection(
+                        settings, initialRetryDelay, new ProxyEnvironment(System.getenv())),
                 settings.location());
     }
 }

@@ -42,11 +42,11 @@ import reactor.core.publisher.Mono;
  * credentials. Thread-safe.
  */
 final class AzureConnection {
-    private static final int TRIES = 7;
-    private static final int LONGEST_PAUSE = 20;
+    private static final int MAX_ATTEMPTS = 7;
+    private static final int MAX_BACKOFF_FACTOR = 20;
 
     /** Enough for four concurrent 8 MiB blocks on a 1 Mbit/s link. */
-    private static final Duration ONE_TRY = Duration.ofMinutes(5);
+    private static final Duration ATTEMPT_TIMEOUT = Duration.ofMinutes(5);
 
     /** Includes retries. */
     final AtomicLong requests = new AtomicLong();
@@ -55,17 +55,17 @@ final class AzureConnection {
 
     private final BucketSettings settings;
     private final Path keyFile;
-    private final Duration firstPause;
+    private final Duration initialRetryDelay;
     private final HttpClient http;
     private final String server;
     private final Optional<ProxyEnvironment.HttpProxy> proxy;
     private @Nullable AzureKey key;
     private @Nullable BlobContainerClient container;
 
-    AzureConnection(BucketSettings settings, Duration firstPause, ProxyEnvironment proxies)
+    AzureConnection(BucketSettings settings, Duration initialRetryDelay, ProxyEnvironment proxies)
             throws IOException {
         this.settings = settings;
-        this.firstPause = firstPause;
+        this.initialRetryDelay = initialRetryDelay;
         this.keyFile =
                 settings.credentials()
                         .orElseThrow(() ->
@@ -112,7 +112,7 @@ final class AzureConnection {
                         .configuration(Configuration.NONE)
                         .connectionTimeout(Duration.ofSeconds(5))
                         .readTimeout(Duration.ofSeconds(30))
-                        .responseTimeout(ONE_TRY) // includes the upload time
+                        .responseTimeout(ATTEMPT_TIMEOUT) // includes the upload time
                         .build();
     }
 
@@ -128,10 +128,10 @@ final class AzureConnection {
                             .retryOptions(
                                     new RequestRetryOptions(
                                             RetryPolicyType.EXPONENTIAL,
-                                            TRIES,
-                                            ONE_TRY,
-                                            firstPause,
-                                            firstPause.multipliedBy(LONGEST_PAUSE),
+                                            MAX_ATTEMPTS,
+                                            ATTEMPT_TIMEOUT,
+                                            initialRetryDelay,
+                                            initialRetryDelay.multipliedBy(MAX_BACKOFF_FACTOR),
                                             null));
             container =
                     (now.isSignature()
@@ -177,7 +177,7 @@ final class AzureConnection {
     }
 
     /** The error code of an answer; empty if it has none. */
-    static String code(BlobStorageException answer) {
+    static String errorCode(BlobStorageException answer) {
         String code = String.valueOf(answer.getErrorCode());
         return answer.getErrorCode() != null && code.matches("[A-Za-z0-9]{1,60}") ? code : "";
     }
@@ -187,7 +187,8 @@ final class AzureConnection {
         if (e instanceof BlobStorageException answer) {
             return "%s (%s)"
                     .formatted(
-                            refusal(answer), (answer.getStatusCode() + " " + code(answer)).strip());
+                            explainResponse(answer),
+                            (answer.getStatusCode() + " " + errorCode(answer)).strip());
         }
         String why = "the connection to " + server + " breaks, or its answer is not Azure's";
         for (Throwable cause = e; cause != null; cause = cause.getCause()) {
@@ -207,8 +208,8 @@ final class AzureConnection {
         return why + proxy.map(via -> " (through the proxy " + via + ")").orElse("");
     }
 
-    private String refusal(BlobStorageException answer) {
-        return switch (code(answer)) {
+    private String explainResponse(BlobStorageException answer) {
+        return switch (errorCode(answer)) {
             case "ContainerNotFound" ->
                     server + " has no container " + settings.location().bucket();
             case "BlobArchived" -> "the blob is in the archive tier, and must be rehydrated";

@@ -12,9 +12,9 @@ import java.util.regex.Pattern;
 /** An account key or a shared access signature (SAS). */
 record AzureKey(boolean isSignature, String secret) {
     private static final int MAX_BYTES = 16 << 10;
-    private static final Pattern SIGNATURE =
+    private static final Pattern SIGNATURE_PATTERN =
             Pattern.compile("(?:\\w+=[^\\s&;?\"'”’]*+&)*+\\w+=[^\\s&;?\"'”’]*+");
-    private static final Pattern ACCOUNT_KEY = Pattern.compile("[A-Za-z0-9+/]{86}==");
+    private static final Pattern ACCOUNT_KEY_PATTERN = Pattern.compile("[A-Za-z0-9+/]{86}==");
 
     /** Finds the one key in a file: bare, or in a connection string, a URL or a shell's assignment. No error quotes the file. */
     static AzureKey read(Path file) throws IOException {
@@ -25,7 +25,7 @@ record AzureKey(boolean isSignature, String secret) {
             throw new IOException("the key cannot be read: " + ErrorText.of(e));
         }
         List<AzureKey> keys =
-                SIGNATURE
+                SIGNATURE_PATTERN
                         .matcher(text)
                         .results()
                         .map(found -> found.group().replaceFirst("^(\\w+=)+(?=\\w+=)", ""))
@@ -35,7 +35,7 @@ record AzureKey(boolean isSignature, String secret) {
                         .toList();
         if (keys.isEmpty()) {
             keys =
-                    ACCOUNT_KEY
+                    ACCOUNT_KEY_PATTERN
                             .matcher(text)
                             .results()
                             .map(key -> new AzureKey(false, key.group()))

@@ -86,10 +86,10 @@ class AzureBucketIT extends BucketContractTest {
     @Test
     void aMissingContainerKeyOrServerIsNoMissingObject() throws Exception {
         try (Bucket other = open("azure://acme/absent", server.endpoint())) {
-            assertThatThrownBy(() -> other.read("a", Bucket.NEWEST, 0, 1))
+            assertThatThrownBy(() -> other.read("a", Bucket.LATEST_VERSION, 0, 1))
                     .isNotInstanceOf(NoSuchFileException.class)
                     .hasMessageContaining("has no container absent");
-            assertThatThrownBy(() -> other.delete("a", Bucket.NEWEST))
+            assertThatThrownBy(() -> other.delete("a", Bucket.LATEST_VERSION))
                     .hasMessageContaining("has no container");
         }
         int closed;
@@ -97,12 +97,12 @@ class AzureBucketIT extends BucketContractTest {
             closed = socket.getLocalPort();
         }
         try (Bucket other = open(Azurite.CONTAINER, URI.create("http://127.0.0.1:" + closed))) {
-            assertThatThrownBy(() -> other.read("a", Bucket.NEWEST, 0, 1))
+            assertThatThrownBy(() -> other.read("a", Bucket.LATEST_VERSION, 0, 1))
                     .hasMessageContaining("nothing answers");
             assertThat(other.traffic().requests()).isEqualTo(7);
         }
         Files.delete(temp.resolve("key"));
-        assertThatThrownBy(() -> read("a", Bucket.NEWEST, 0, 1))
+        assertThatThrownBy(() -> read("a", Bucket.LATEST_VERSION, 0, 1))
                 .isNotInstanceOf(NoSuchFileException.class)
                 .hasMessageContaining("the key cannot be read");
     }

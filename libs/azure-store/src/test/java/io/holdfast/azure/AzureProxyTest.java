@@ -61,7 +61,7 @@ class AzureProxyTest {
                 });
         proxy.start();
         try (Bucket bucket = through("127.0.0.1:" + proxy.getAddress().getPort())) {
-            assertThat(bucket.delete("a", Bucket.NEWEST)).isTrue();
+            assertThat(bucket.delete("a", Bucket.LATEST_VERSION)).isTrue();
         } finally {
             proxy.stop(0);
         }

@@ -66,7 +66,7 @@ public abstract class ArchiveWriter<E extends ArchiveEntry> {
                     }
 
                     @Override
-                    public void damaged(byte[] path, String why) throws IOException {
+                    public void onDamaged(byte[] path, String why) throws IOException {
                         throw corruptEntry(PathBytes.join(name, path), why);
                     }
                 });

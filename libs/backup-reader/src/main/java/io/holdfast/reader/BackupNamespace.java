@@ -133,7 +133,7 @@ public final class BackupNamespace {
             return openIfNeeded(Objects.requireNonNull(folder.items().get(name)));
         }
         if (parent instanceof Stored(PieceReader piece, ManifestEntry folder)) {
-            for (byte[] reading : TextNames.readings(name)) {
+            for (byte[] reading : TextNames.candidateNames(name)) {
                 Optional<ManifestEntry> found = piece.find(folder, reading);
                 if (found.isPresent()) {
                     return new Stored(piece, found.get());

@@ -141,7 +141,7 @@ public final class ManifestSearch {
                 byPath.values().forEach(match -> match.recordBackup(backup));
                 backupsSearched++;
             } catch (StoreException e) {
-                changes.damaged(new byte[0], ErrorText.of(e));
+                changes.onDamaged(new byte[0], ErrorText.of(e));
                 before = null;
             }
         }
@@ -186,7 +186,7 @@ public final class ManifestSearch {
                     change.path().length == 0
                             ? root
                             : Bytes.concat(root, new byte[] {'/'}, change.path());
-            FileNameSearchPattern.Fit fit = pattern.fit(path);
+            FileNameSearchPattern.Fit fit = pattern.match(path);
             if (path.length == 0 || fit == FileNameSearchPattern.Fit.NOT) {
                 return;
             }
@@ -204,7 +204,7 @@ public final class ManifestSearch {
         }
 
         @Override
-        public void damaged(byte[] path, String why) {
+        public void onDamaged(byte[] path, String why) {
             isDamaged = true;
             addGap("Backup " + backup.piece() + " is damaged; see: holdfast verify");
         }

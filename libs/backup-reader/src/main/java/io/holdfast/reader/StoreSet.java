@@ -43,9 +43,9 @@ public final class StoreSet implements FrameSource, Closeable {
     public StoreSet(List<Path> folders) throws IOException {
         try {
             for (Path folder : folders) {
-                LegacyStoreDetector.refuse(folder);
+                LegacyStoreDetector.requireNotLegacy(folder);
                 readers.add(new StoreReader(folder));
-                if (BucketSettingsFile.settings(folder).isPresent()) {
+                if (BucketSettingsFile.read(folder).isPresent()) {
                     bucketReaders.add(readers.getLast());
                 }
             }
@@ -64,7 +64,7 @@ public final class StoreSet implements FrameSource, Closeable {
         Map<UUID, PieceHeader> found = new HashMap<>();
         Set<ChunkId> ids = new LinkedHashSet<>();
         for (StoreReader reader : readers) {
-            reader.damage().forEach(damage);
+            reader.damageMessages().forEach(damage);
             ids.addAll(reader.pieces());
         }
         for (ChunkId id : ids) {

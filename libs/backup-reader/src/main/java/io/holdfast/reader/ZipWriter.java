@@ -35,7 +35,7 @@ public final class ZipWriter extends ArchiveWriter<ZipArchiveEntry> {
         if (!folder && !link && entry.type() != ManifestEntry.Type.FILE) {
             return Optional.empty();
         }
-        String name = TextNames.inZip(path);
+        String name = TextNames.zipEntryName(path);
         ZipArchiveEntry header = new ZipArchiveEntry(name + (folder ? "/" : ""));
         header.setUnixMode(mode(entry));
         header.setSize(link ? entry.linkTarget().length : entry.size());

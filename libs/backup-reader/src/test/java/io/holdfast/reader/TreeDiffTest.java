@@ -39,7 +39,7 @@ class TreeDiffTest {
                     }
 
                     @Override
-                    public void damaged(byte[] path, String why) {
+                    public void onDamaged(byte[] path, String why) {
                         lines.add("DAMAGED " + new String(path, UTF_8));
                     }
                 });

@@ -14,69 +14,69 @@ import java.util.stream.LongStream;
 
 /**
  * The frames that a walk found referenced but missing, each stored as an eight-byte hash that clients cannot predict. Holds at most
- * {@link #MOST}. Not thread-safe.
+ * {@link #MAX_ENTRIES}. Not thread-safe.
  *
  * <p>A client controls its manifest and how many sessions read it. So a process builds at most two sets at a time (one per client),
  * and first evicts the largest others until half as many entries remain. Evicted sets are recomputed on demand.
  */
 final class AbsentFrameSet {
-    private static final int MOST = 8 << 20;
-    private static final Semaphore FINDING = new Semaphore(2, true);
-    private static final Map<AbsentFrameSet, long[]> KEPT = new WeakHashMap<>();
+    private static final int MAX_ENTRIES = 8 << 20;
+    private static final Semaphore BUILD_PERMITS = new Semaphore(2, true);
+    private static final Map<AbsentFrameSet, long[]> CACHE = new WeakHashMap<>();
 
     private final MessageDigest sha256 = Frame.sha256();
     private final byte[] salt = UUID.randomUUID().toString().getBytes(StandardCharsets.US_ASCII);
     private final ClientVisibleFrames.Frames frames;
     private final FrameSet parents;
-    private final int most;
+    private final int maxEntries;
 
     /** @param parents the frames whose children are checked; read on the first lookup */
     AbsentFrameSet(ClientVisibleFrames.Frames frames, FrameSet parents) {
-        this(frames, parents, MOST);
+        this(frames, parents, MAX_ENTRIES);
     }
 
-    AbsentFrameSet(ClientVisibleFrames.Frames frames, FrameSet parents, int most) {
+    AbsentFrameSet(ClientVisibleFrames.Frames frames, FrameSet parents, int maxEntries) {
         this.frames = frames;
         this.parents = parents;
-        this.most = most;
+        this.maxEntries = maxEntries;
     }
 
     private long[] hashes() throws IOException {
-        synchronized (KEPT) {
-            long[] kept = KEPT.get(this);
-            if (kept != null) {
-                return kept;
+        synchronized (CACHE) {
+            long[] cached = CACHE.get(this);
+            if (cached != null) {
+                return cached;
             }
         }
-        FINDING.acquireUninterruptibly();
+        BUILD_PERMITS.acquireUninterruptibly();
         try {
-            makeRoom();
-            long[] hashes = find();
-            synchronized (KEPT) {
-                KEPT.put(this, hashes);
+            evictLargest();
+            long[] hashes = computeHashes();
+            synchronized (CACHE) {
+                CACHE.put(this, hashes);
             }
             return hashes;
         } finally {
-            FINDING.release();
+            BUILD_PERMITS.release();
         }
     }
 
-    private void makeRoom() {
-        synchronized (KEPT) {
-            long left = most / 2;
-            for (long[] kept :
-                    KEPT.values().stream()
+    private void evictLargest() {
+        synchronized (CACHE) {
+            long left = maxEntries / 2;
+            for (long[] cached :
+                    CACHE.values().stream()
                             .sorted(Comparator.comparingInt(one -> one.length))
                             .toList()) {
-                left -= kept.length;
+                left -= cached.length;
                 if (left < 0) {
-                    KEPT.values().remove(kept);
+                    CACHE.values().remove(cached);
                 }
             }
         }
     }
 
-    private long[] find() throws IOException {
+    private long[] computeHashes() throws IOException {
         MarkQueue waiting = new MarkQueue();
         parents.forEach(number -> {
             if (frames.kind(number) != FrameKind.DATA) {
@@ -85,7 +85,7 @@ final class AbsentFrameSet {
         });
         LongStream.Builder found = LongStream.builder();
         int count = 0;
-        while (!waiting.isEmpty() && count < most) {
+        while (!waiting.isEmpty() && count < maxEntries) {
             try {
                 for (ChunkId child : frames.children(frames.id(waiting.next()))) {
                     int number = frames.find(child);

@@ -13,9 +13,9 @@ import org.bouncycastle.crypto.params.Argon2Parameters;
 /** Argon2id by Bouncy Castle: the one class here that needs it, loaded only for passphrases. */
 public final class Argon2id {
     /** Enough for one derivation at the default cost and a cheaper one in parallel. */
-    private static final int ROOM_KIB = 96 << 10;
+    private static final int MEMORY_BUDGET_KIB = 96 << 10;
 
-    private static final Semaphore ROOM = new Semaphore(ROOM_KIB, true);
+    private static final Semaphore MEMORY_PERMITS = new Semaphore(MEMORY_BUDGET_KIB, true);
 
     private Argon2id() {}
 
@@ -55,25 +55,25 @@ public final class Argon2id {
      *
      * @throws FormatException if the memory cost exceeds both the budget and a third of the heap
      */
-    public static byte[] derive(char[] passphrase, byte[] salt, Cost cost, int bytes) {
-        long mostKib = Math.max(ROOM_KIB, Runtime.getRuntime().maxMemory() / 3 / 1024);
-        if (cost.memoryKib() > mostKib) {
+    public static byte[] derive(char[] passphrase, byte[] salt, Cost cost, int keyBytes) {
+        long maxKib = Math.max(MEMORY_BUDGET_KIB, Runtime.getRuntime().maxMemory() / 3 / 1024);
+        if (cost.memoryKib() > maxKib) {
             throw new FormatException(
                     "Argon2id cost",
                     cost.memoryKib() + " KiB",
                     0,
-                    "at most " + mostKib + " KiB with this heap");
+                    "at most " + maxKib + " KiB with this heap");
         }
-        int taken = Math.min(cost.memoryKib(), ROOM_KIB);
-        ROOM.acquireUninterruptibly(taken);
+        int permits = Math.min(cost.memoryKib(), MEMORY_BUDGET_KIB);
+        MEMORY_PERMITS.acquireUninterruptibly(permits);
         try {
-            return compute(passphrase, salt, cost, bytes);
+            return compute(passphrase, salt, cost, keyBytes);
         } finally {
-            ROOM.release(taken);
+            MEMORY_PERMITS.release(permits);
         }
     }
 
-    private static byte[] compute(char[] passphrase, byte[] salt, Cost cost, int bytes) {
+    private static byte[] compute(char[] passphrase, byte[] salt, Cost cost, int keyBytes) {
         byte[] space = new byte[3 * passphrase.length];
         ByteBuffer utf8 = ByteBuffer.wrap(space);
         StandardCharsets.UTF_8
@@ -91,7 +91,7 @@ public final class Argon2id {
                             .withParallelism(cost.lanes())
                             .withSalt(salt)
                             .build());
-            byte[] derived = new byte[bytes];
+            byte[] derived = new byte[keyBytes];
             generator.generateBytes(secret, derived);
             return derived;
         } finally {

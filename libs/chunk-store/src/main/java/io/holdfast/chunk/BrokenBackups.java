@@ -17,8 +17,8 @@ public final class BrokenBackups {
     /** The maximum length of a message with {@link #summary} and {@link #remedy}. Callers must not truncate it further. */
     public static final int MAX_CHARS = 2_000;
 
-    private static final int MOST_IDS = 30;
-    private static final int MOST_OTHERS = 2;
+    private static final int MAX_LISTED_IDS = 30;
+    private static final int MAX_LISTED_CLIENTS = 2;
 
     /** Determines how, and whether, a backup can be expired. */
     public enum Kind {
@@ -31,20 +31,22 @@ public final class BrokenBackups {
 
     private record Broken(CatalogRecord row, Kind kind) {}
 
-    private final Map<UUID, Broken> all = new LinkedHashMap<>();
+    private final Map<UUID, Broken> backupsById = new LinkedHashMap<>();
 
     public void add(CatalogRecord backup, Kind kind) {
-        all.putIfAbsent(backup.piece(), new Broken(backup, kind));
+        backupsById.putIfAbsent(backup.piece(), new Broken(backup, kind));
     }
 
     public boolean isEmpty() {
-        return all.isEmpty();
+        return backupsById.isEmpty();
     }
 
     /** Returns the number of backups and names the first with its client. Requires at least one backup. */
-    public String which() {
-        CatalogRecord first = all.values().iterator().next().row;
-        return (all.size() > 1 ? all.size() + " backups, first of backup " : "backup ")
+    public String summary() {
+        CatalogRecord first = backupsById.values().iterator().next().row;
+        return (backupsById.size() > 1
+                        ? backupsById.size() + " backups, first of backup "
+                        : "backup ")
                 + first.piece()
                 + " of client "
                 + first.clientName();
@@ -53,48 +55,49 @@ public final class BrokenBackups {
     /** Returns instructions for expiring the backups, without a final full stop. */
     public String remedy() {
         List<String> sentences = new ArrayList<>();
-        List<String> locked = of(Kind.LOCKED, CatalogRecord::clientName);
+        List<String> locked = labelsOf(Kind.LOCKED, CatalogRecord::clientName);
         if (!locked.isEmpty()) {
             sentences.add(
                     "Locked backups of client %s cannot be given up before their lock ends"
-                            .formatted(joined(locked, MOST_OTHERS, ", ")));
+                            .formatted(joinFirst(locked, MAX_LISTED_CLIENTS, ", ")));
         }
-        List<String> held = of(Kind.HELD, CatalogRecord::clientName);
+        List<String> held = labelsOf(Kind.HELD, CatalogRecord::clientName);
         if (!held.isEmpty()) {
             sentences.add(
                     "Held backups of client %s cannot be given up before their release: holdfast hold list"
-                            .formatted(joined(held, MOST_OTHERS, ", ")));
+                            .formatted(joinFirst(held, MAX_LISTED_CLIENTS, ", ")));
         }
         List<String> unlisted =
-                of(Kind.UNLISTED, row -> "holdfast expire --client " + row.clientName());
+                labelsOf(Kind.UNLISTED, row -> "holdfast expire --client " + row.clientName());
         if (!unlisted.isEmpty()) {
             sentences.add(
-                    "To give up what no catalog lists: " + joined(unlisted, MOST_OTHERS, "; "));
+                    "To give up what no catalog lists: "
+                            + joinFirst(unlisted, MAX_LISTED_CLIENTS, "; "));
         }
-        List<String> ids = of(Kind.LISTED, row -> row.piece().toString());
+        List<String> ids = labelsOf(Kind.LISTED, row -> row.piece().toString());
         if (!ids.isEmpty()) {
             sentences.add(
                     "To give up %s, after the undo period: holdfast expire %s"
                             .formatted(
-                                    ids.size() > MOST_IDS
+                                    ids.size() > MAX_LISTED_IDS
                                             ? "the first "
-                                                    + MOST_IDS
+                                                    + MAX_LISTED_IDS
                                                     + " (holdfast verify lists all)"
                                             : ids.size() > 1 ? "these backups" : "the backup",
-                                    joined(ids, MOST_IDS, " ")));
+                                    joinFirst(ids, MAX_LISTED_IDS, " ")));
         }
         return String.join(". ", sentences);
     }
 
-    private List<String> of(Kind kind, Function<CatalogRecord, String> word) {
-        return all.values().stream()
+    private List<String> labelsOf(Kind kind, Function<CatalogRecord, String> label) {
+        return backupsById.values().stream()
                 .filter(one -> one.kind == kind)
-                .map(one -> word.apply(one.row))
+                .map(one -> label.apply(one.row))
                 .distinct()
                 .toList();
     }
 
-    private static String joined(List<String> words, int most, String between) {
-        return words.stream().limit(most).collect(Collectors.joining(between));
+    private static String joinFirst(List<String> words, int limit, String separator) {
+        return words.stream().limit(limit).collect(Collectors.joining(separator));
     }
 }

@@ -27,19 +27,19 @@ import javax.crypto.Mac;
  */
 public final class ChunkSealer implements AutoCloseable {
 
-    static final byte RAW = 0;
-    static final byte ZSTD = 1;
+    static final byte CODEC_RAW = 0;
+    static final byte CODEC_ZSTD = 1;
     static final int TAG_BITS = 8 * Frame.TAG_BYTES;
 
     public static final int FINGERPRINT_BYTES = 16;
 
     /** Bytes per cipher call. Many small calls get JIT-compiled early; a few large ones never do. */
-    static final int STEP_BYTES = 4096;
+    static final int CIPHER_STEP_BYTES = 4096;
 
     private final FrameEncoder encoder;
-    private final Mac data;
-    private final Mac node;
-    private final PlaintextFingerprinter fingerprints;
+    private final Mac dataMac;
+    private final Mac nodeMac;
+    private final PlaintextFingerprinter fingerprinter;
 
     /** An encrypted frame and the reference needed to read it. The receiver owns the array. */
     @SuppressWarnings("ArrayRecordComponent") // never compared
@@ -56,12 +56,12 @@ public final class ChunkSealer implements AutoCloseable {
 
     private ChunkSealer(ClientKeys keys, boolean compresses) {
         this.encoder = new FrameEncoder(keys.domain(), compresses);
-        this.data = keys.dataMac();
-        this.node = keys.nodeMac();
-        this.fingerprints = new PlaintextFingerprinter(keys);
+        this.dataMac = keys.dataMac();
+        this.nodeMac = keys.nodeMac();
+        this.fingerprinter = new PlaintextFingerprinter(keys);
     }
 
-    static Cipher cipher() {
+    static Cipher newCipher() {
         try {
             return Cipher.getInstance("AES/GCM/NoPadding");
         } catch (GeneralSecurityException e) {
@@ -74,12 +74,12 @@ public final class ChunkSealer implements AutoCloseable {
      * only: in a manifest it would let an attacker pass off junk as known data.
      */
     public byte[] fingerprint(byte[] plain, int offset, int length) {
-        return fingerprints.of(plain, offset, length);
+        return fingerprinter.fingerprint(plain, offset, length);
     }
 
     /** Seals a chunk of file content. @throws IllegalArgumentException for more than 4 MiB */
     public Sealed data(byte[] plain, int offset, int length) {
-        return seal(FrameKind.DATA, data, plain, offset, length, List.of());
+        return seal(FrameKind.DATA, dataMac, plain, offset, length, List.of());
     }
 
     /**
@@ -89,7 +89,7 @@ public final class ChunkSealer implements AutoCloseable {
      * @throws IllegalArgumentException for more than 4 MiB or 8192 children
      */
     public Sealed node(byte[] plain, List<ChunkId> children) {
-        return seal(FrameKind.NODE, node, plain, 0, plain.length, children);
+        return seal(FrameKind.NODE, nodeMac, plain, 0, plain.length, children);
     }
 
     private Sealed seal(

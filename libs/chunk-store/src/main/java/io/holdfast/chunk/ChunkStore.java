@@ -64,7 +64,7 @@ public interface ChunkStore extends AutoCloseable {
      *
      * @param budget pays for fetched frames that the store did not have
      */
-    default ClientVisibleFrames.Frames mendedFrames(UUID session, FrameRepairer.Budget budget) {
+    default ClientVisibleFrames.Frames framesWithRepair(UUID session, FrameRepairer.Budget budget) {
         return frames(session);
     }
 
@@ -111,7 +111,7 @@ public interface ChunkStore extends AutoCloseable {
      * Returns the frame and byte counts that {@link #tail} yields between two positions. Progress displays poll this, even with
      * millions of frames left.
      */
-    default LogRange stretch(LogPosition from, LogPosition to) throws IOException {
+    default LogRange measureRange(LogPosition from, LogPosition to) throws IOException {
         long frames = 0;
         long bytes = 0;
         for (TailEntry frame : tail(from, Integer.MAX_VALUE)) {
@@ -136,12 +136,12 @@ public interface ChunkStore extends AutoCloseable {
     }
 
     /** Returns up to {@code limit} PIECE frames after {@code from}. */
-    default List<TailEntry> pieces(LogPosition from, int most) throws IOException {
-        return pieces().stream().filter(t -> t.after().compareTo(from) > 0).limit(most).toList();
+    default List<TailEntry> pieces(LogPosition from, int limit) throws IOException {
+        return pieces().stream().filter(t -> t.after().compareTo(from) > 0).limit(limit).toList();
     }
 
     /** Returns a live view of this store's pool membership. */
-    default PoolMembership pooling() {
+    default PoolMembership poolMembership() {
         return PoolMembership.NONE;
     }
 
@@ -166,22 +166,22 @@ public interface ChunkStore extends AutoCloseable {
             long freeBytes,
             long diskBytes,
             long freeFrames) {
-        private static final long MOST_RESERVED = 2L << 30;
+        private static final long MAX_RESERVED_BYTES = 2L << 30;
 
         /**
          * The free space that clients cannot use: 5% of the disk, at most 2 GiB. It keeps replication, store maintenance and the
          * node's other files working when a client fills the rest.
          */
         public long reservedBytes() {
-            return Math.min(diskBytes / 20, MOST_RESERVED);
+            return Math.min(diskBytes / 20, MAX_RESERVED_BYTES);
         }
 
-        public long clientBytes() {
+        public long freeForClients() {
             return Math.max(0, freeBytes - reservedBytes());
         }
 
         /** Returns the space available to replication and repair. Half of the reserve is left for the node itself. */
-        public long roomBytes() {
+        public long freeForReplication() {
             return Math.max(0, freeBytes - reservedBytes() / 2);
         }
     }

@@ -24,8 +24,8 @@ import java.util.Objects;
  */
 public final class Chunker {
     private static final long GEAR_SEED = 0x486f6c6466617374L;
-    private static final int WINDOW = 64;
-    private static final long[] GEAR = gear();
+    private static final int WINDOW_BYTES = 64;
+    private static final long[] GEAR = buildGearTable();
 
     private final Chunking chunking;
     private final long strictMask;
@@ -34,8 +34,8 @@ public final class Chunker {
     private InputStream in;
     private int offset;
     private int length;
-    private int filled;
-    private boolean ended;
+    private int bufferedBytes;
+    private boolean endOfStream;
 
     /** The caller closes {@code in}. */
     public Chunker(Chunking chunking, InputStream in) {
@@ -52,8 +52,8 @@ public final class Chunker {
         this.in = Objects.requireNonNull(in);
         offset = 0;
         length = 0;
-        filled = 0;
-        ended = false;
+        bufferedBytes = 0;
+        endOfStream = false;
     }
 
     /** Moves to the next chunk; false at the end of the stream. An empty stream has no chunks. */
@@ -61,7 +61,7 @@ public final class Chunker {
         offset += length;
         length = 0;
         while (true) {
-            int cut = cut(buffer, offset, filled - offset, ended);
+            int cut = findCut(buffer, offset, bufferedBytes - offset, endOfStream);
             if (cut >= 0) {
                 length = cut;
                 return cut > 0;
@@ -80,10 +80,10 @@ public final class Chunker {
             return next();
         }
         offset += length;
-        if (filled - offset < storedLength && !ended) {
+        if (bufferedBytes - offset < storedLength && !endOfStream) {
             fill();
         }
-        length = Math.min(storedLength, filled - offset);
+        length = Math.min(storedLength, bufferedBytes - offset);
         return length > 0;
     }
 
@@ -103,14 +103,14 @@ public final class Chunker {
     }
 
     /** Length of the chunk that begins at {@code from}, or -1 when more bytes are needed to tell. */
-    private int cut(byte[] bytes, int from, int available, boolean atEnd) {
+    private int findCut(byte[] bytes, int from, int available, boolean atEnd) {
         int min = chunking.minBytes();
         int limit = Math.min(available, chunking.maxBytes());
         if (available <= min) {
             return atEnd ? available : -1;
         }
         long value = 0;
-        int i = from + min - WINDOW;
+        int i = from + min - WINDOW_BYTES;
         int firstCut = from + min - 1;
         while (i < firstCut) {
             value = (value << 1) + GEAR[bytes[i++] & 0xff];
@@ -136,17 +136,17 @@ public final class Chunker {
 
     private void fill() throws IOException {
         if (offset > 0) {
-            System.arraycopy(buffer, offset, buffer, 0, filled - offset);
-            filled -= offset;
+            System.arraycopy(buffer, offset, buffer, 0, bufferedBytes - offset);
+            bufferedBytes -= offset;
             offset = 0;
         }
-        while (filled < buffer.length) {
-            int read = in.read(buffer, filled, buffer.length - filled);
+        while (bufferedBytes < buffer.length) {
+            int read = in.read(buffer, bufferedBytes, buffer.length - bufferedBytes);
             if (read < 0) {
-                ended = true;
+                endOfStream = true;
                 return;
             }
-            filled += read;
+            bufferedBytes += read;
         }
     }
 
@@ -155,7 +155,7 @@ public final class Chunker {
     }
 
     /** SplitMix64 (Steele, Lea, Flood 2014). */
-    private static long[] gear() {
+    private static long[] buildGearTable() {
         long[] table = new long[256];
         long state = GEAR_SEED;
         for (int i = 0; i < table.length; i++) {

@@ -48,26 +48,26 @@ public final class ClientKeys {
 
     private static final int MAGIC = 0x4846434b;
     private static final int VERSION = 2;
-    private static final int MAX_OWN = 1000;
+    private static final int MAX_CLIENT_SECRETS = 1000;
     private static final int FIXED_BYTES = 76;
 
     private final UUID domain;
     private final UUID client;
-    private final byte[] shared;
-    private final SortedMap<Integer, byte[]> own;
-    private final byte[] recovery;
+    private final byte[] domainSecret;
+    private final SortedMap<Integer, byte[]> clientSecrets;
+    private final byte[] recoverySlot;
 
     private ClientKeys(
             UUID domain,
             UUID client,
-            byte[] shared,
-            SortedMap<Integer, byte[]> own,
-            byte[] recovery) {
+            byte[] domainSecret,
+            SortedMap<Integer, byte[]> clientSecrets,
+            byte[] recoverySlot) {
         this.domain = domain;
         this.client = client;
-        this.shared = shared;
-        this.own = own;
-        this.recovery = recovery;
+        this.domainSecret = domainSecret;
+        this.clientSecrets = clientSecrets;
+        this.recoverySlot = recoverySlot;
     }
 
     /**
@@ -82,34 +82,34 @@ public final class ClientKeys {
             byte[] domainSecret,
             PublicKey recoveryKey,
             SecureRandom random) {
-        requireSecret(domainSecret.length);
-        TreeMap<Integer, byte[]> own = new TreeMap<>();
-        own.put(1, newSecret(random));
+        requireSecretLength(domainSecret.length);
+        TreeMap<Integer, byte[]> clientSecrets = new TreeMap<>();
+        clientSecrets.put(1, newSecret(random));
         return new ClientKeys(
                 domain,
                 client,
                 domainSecret.clone(),
-                own,
-                recoverySlot(client, own.get(1), recoveryKey, random));
+                clientSecrets,
+                recoverySlot(client, clientSecrets.get(1), recoveryKey, random));
     }
 
     /** Returns a copy with a new client secret for future backups. Older secrets are kept to read older backups. */
     public ClientKeys rotated(PublicKey recoveryKey, SecureRandom random) {
         TreeMap<Integer, byte[]> next = new TreeMap<>();
-        own.forEach((epoch, secret) -> next.put(epoch, secret.clone()));
+        clientSecrets.forEach((epoch, secret) -> next.put(epoch, secret.clone()));
         byte[] secret = newSecret(random);
         next.put(epoch() + 1, secret);
         return new ClientKeys(
                 domain,
                 client,
-                shared.clone(),
+                domainSecret.clone(),
                 next,
                 recoverySlot(client, secret, recoveryKey, random));
     }
 
     /** Returns the client secrets plus one derived per salt. Deriving a secret requires both its salt and the previous secret. */
-    private SortedMap<Integer, byte[]> advanced(List<byte[]> salts) {
-        TreeMap<Integer, byte[]> next = new TreeMap<>(own);
+    private SortedMap<Integer, byte[]> withDerivedSecrets(List<byte[]> salts) {
+        TreeMap<Integer, byte[]> next = new TreeMap<>(clientSecrets);
         for (byte[] salt : salts) {
             Mac mac = mac(next.lastEntry().getValue());
             mac.update(
@@ -137,8 +137,8 @@ public final class ClientKeys {
             PublicKey recoveryKey,
             List<byte[]> salts,
             SecureRandom random) {
-        requireSecret(domainSecret.length);
-        SortedMap<Integer, byte[]> next = advanced(salts);
+        requireSecretLength(domainSecret.length);
+        SortedMap<Integer, byte[]> next = withDerivedSecrets(salts);
         return new ClientKeys(
                 newDomain,
                 client,
@@ -162,16 +162,16 @@ public final class ClientKeys {
             RecoveryKey recoveryKey,
             SecureRandom random)
             throws WrongKey {
-        requireSecret(domainSecret.length);
-        SortedMap<Integer, byte[]> own = open(client, older, recoveryKey);
-        int next = own.isEmpty() ? 1 : own.lastKey() + 1;
+        requireSecretLength(domainSecret.length);
+        SortedMap<Integer, byte[]> clientSecrets = openSlots(client, older, recoveryKey);
+        int next = clientSecrets.isEmpty() ? 1 : clientSecrets.lastKey() + 1;
         byte[] secret = newSecret(random);
-        own.put(next, secret);
+        clientSecrets.put(next, secret);
         return new ClientKeys(
                 domain,
                 client,
                 domainSecret.clone(),
-                own,
+                clientSecrets,
                 recoverySlot(client, secret, recoveryKey.publicKey(), random));
     }
 
@@ -188,21 +188,21 @@ public final class ClientKeys {
             SortedMap<Integer, byte[]> slots,
             RecoveryKey recoveryKey)
             throws WrongKey {
-        requireSecret(domainSecret.length);
+        requireSecretLength(domainSecret.length);
         return new ClientKeys(
                 domain,
                 client,
                 domainSecret.clone(),
-                open(client, slots, recoveryKey),
+                openSlots(client, slots, recoveryKey),
                 slots.lastEntry().getValue().clone());
     }
 
-    private static SortedMap<Integer, byte[]> open(
+    private static SortedMap<Integer, byte[]> openSlots(
             UUID client, SortedMap<Integer, byte[]> slots, RecoveryKey recoveryKey)
             throws WrongKey {
-        TreeMap<Integer, byte[]> own = new TreeMap<>();
+        TreeMap<Integer, byte[]> clientSecrets = new TreeMap<>();
         for (var slot : slots.entrySet()) {
-            own.put(
+            clientSecrets.put(
                     slot.getKey(),
                     KeySlot.open(
                             slot.getValue(),
@@ -210,7 +210,7 @@ public final class ClientKeys {
                             KeySlot.Content.CLIENT_SECRET,
                             KeySlot.subject(client)));
         }
-        return own;
+        return clientSecrets;
     }
 
     public static byte[] newSecret(SecureRandom random) {
@@ -248,30 +248,30 @@ public final class ClientKeys {
         }
         UUID domain = new UUID(in.getLong(), in.getLong());
         UUID client = new UUID(in.getLong(), in.getLong());
-        byte[] shared = take(in);
+        byte[] domainSecret = readSecret(in);
         int count = in.getInt();
         if (count < 1
-                || count > MAX_OWN
+                || count > MAX_CLIENT_SECRETS
                 || bytes.length < FIXED_BYTES + (4 + SECRET_BYTES) * count + 6) {
-            throw damaged(bytes, "1 to " + MAX_OWN + " secrets");
+            throw damaged(bytes, "1 to " + MAX_CLIENT_SECRETS + " secrets");
         }
-        TreeMap<Integer, byte[]> own = new TreeMap<>();
+        TreeMap<Integer, byte[]> clientSecrets = new TreeMap<>();
         for (int i = 0; i < count; i++) {
             int epoch = in.getInt();
-            if (epoch < 1 || !own.isEmpty() && epoch <= own.lastKey()) {
+            if (epoch < 1 || !clientSecrets.isEmpty() && epoch <= clientSecrets.lastKey()) {
                 throw damaged(bytes, "rising epochs");
             }
-            own.put(epoch, take(in));
+            clientSecrets.put(epoch, readSecret(in));
         }
-        byte[] recovery = new byte[in.getShort() & 0xffff];
-        if (in.remaining() != recovery.length + 4) {
-            throw damaged(bytes, "a recovery slot of " + recovery.length + " bytes");
+        byte[] recoverySlot = new byte[in.getShort() & 0xffff];
+        if (in.remaining() != recoverySlot.length + 4) {
+            throw damaged(bytes, "a recovery slot of " + recoverySlot.length + " bytes");
         }
-        in.get(recovery);
-        return new ClientKeys(domain, client, shared, own, recovery);
+        in.get(recoverySlot);
+        return new ClientKeys(domain, client, domainSecret, clientSecrets, recoverySlot);
     }
 
-    private static byte[] take(ByteBuffer in) {
+    private static byte[] readSecret(ByteBuffer in) {
         byte[] secret = new byte[SECRET_BYTES];
         in.get(secret);
         return secret;
@@ -284,14 +284,19 @@ public final class ClientKeys {
     /** Serializes the keys, for a file that only the agent may read. The caller wipes the result. */
     public byte[] encoded() {
         byte[] bytes =
-                new byte[FIXED_BYTES + (4 + SECRET_BYTES) * own.size() + 2 + recovery.length + 4];
+                new byte
+                        [FIXED_BYTES
+                                + (4 + SECRET_BYTES) * clientSecrets.size()
+                                + 2
+                                + recoverySlot.length
+                                + 4];
         ByteBuffer out = ByteBuffer.wrap(bytes);
         out.putInt(MAGIC).putInt(VERSION);
         out.putLong(domain.getMostSignificantBits()).putLong(domain.getLeastSignificantBits());
         out.putLong(client.getMostSignificantBits()).putLong(client.getLeastSignificantBits());
-        out.put(shared).putInt(own.size());
-        own.forEach((epoch, secret) -> out.putInt(epoch).put(secret));
-        out.putShort((short) recovery.length).put(recovery);
+        out.put(domainSecret).putInt(clientSecrets.size());
+        clientSecrets.forEach((epoch, secret) -> out.putInt(epoch).put(secret));
+        out.putShort((short) recoverySlot.length).put(recoverySlot);
         out.putInt(crc(bytes, out.position()));
         return bytes;
     }
@@ -312,17 +317,17 @@ public final class ClientKeys {
 
     /** Returns the number of the current client secret, starting at 1. */
     public int epoch() {
-        return own.lastKey();
+        return clientSecrets.lastKey();
     }
 
     /** A copy of the domain's secret: what a new client of the domain needs. The caller wipes it. */
     public byte[] domainSecret() {
-        return shared.clone();
+        return domainSecret.clone();
     }
 
     /** Returns a copy of the current client secret, sealed for the recovery key. It is stored in every PIECE frame. */
     public byte[] recoverySlot() {
-        return recovery.clone();
+        return recoverySlot.clone();
     }
 
     /**
@@ -330,31 +335,31 @@ public final class ClientKeys {
      *
      * @throws FormatException if the epoch is unknown
      */
-    byte[] ownSecret(int epoch) {
-        byte[] secret = own.get(epoch);
+    byte[] clientSecret(int epoch) {
+        byte[] secret = clientSecrets.get(epoch);
         if (secret == null) {
             throw new FormatException(
-                    "key epoch", Integer.toString(epoch), 0, "one of " + own.keySet());
+                    "key epoch", Integer.toString(epoch), 0, "one of " + clientSecrets.keySet());
         }
         return secret.clone();
     }
 
     List<Integer> epochs() {
-        return List.copyOf(own.keySet());
+        return List.copyOf(clientSecrets.keySet());
     }
 
     /** Returns the MAC that derives the keys of file chunks. */
     Mac dataMac() {
-        return mac(shared);
+        return mac(domainSecret);
     }
 
     /** Returns the MAC that derives the keys of manifest nodes. */
     Mac nodeMac() {
-        return mac(ownSecret(epoch()));
+        return mac(clientSecret(epoch()));
     }
 
     /** Derives a 32-byte key from the current client secret. */
-    byte[] derived(String purpose) {
+    byte[] deriveKey(String purpose) {
         return nodeMac().doFinal(purpose.getBytes(java.nio.charset.StandardCharsets.US_ASCII));
     }
 
@@ -368,7 +373,7 @@ public final class ClientKeys {
         }
     }
 
-    private static void requireSecret(int length) {
+    private static void requireSecretLength(int length) {
         if (length != SECRET_BYTES) {
             throw new FormatException("secret", length + " bytes", 0, SECRET_BYTES + " bytes");
         }

@@ -45,7 +45,7 @@ public final class ClientVisibleFrames {
         int find(ChunkId id);
 
         /** Like {@link #find}, but includes damaged frames, which keep their number when repaired. */
-        int place(ChunkId id);
+        int findIncludingDamaged(ChunkId id);
 
         @Override
         default List<ChunkId> children(ChunkId node) throws IOException {
@@ -53,7 +53,7 @@ public final class ClientVisibleFrames {
         }
 
         /** Hints that these frames will be read next, so that remote ones can be fetched in one request. */
-        default void ahead(List<ChunkId> ids) {}
+        default void prefetch(List<ChunkId> ids) {}
 
         /** Changes whenever a frame was found damaged or was removed. */
         long generation();
@@ -66,82 +66,82 @@ public final class ClientVisibleFrames {
 
     /** Forwards all calls to a delegate; a base class for decorators. */
     public static class ForwardingFrames implements Frames {
-        private final Frames lent;
+        private final Frames delegate;
 
-        public ForwardingFrames(Frames lent) {
-            this.lent = lent;
+        public ForwardingFrames(Frames delegate) {
+            this.delegate = delegate;
         }
 
         @Override
         public int append(byte[] frame, int offset, int length) throws IOException {
-            return lent.append(frame, offset, length);
+            return delegate.append(frame, offset, length);
         }
 
         @Override
         public void appendPiece(byte[] frame) throws IOException {
-            lent.appendPiece(frame);
+            delegate.appendPiece(frame);
         }
 
         @Override
         public byte[] read(ChunkId id) throws IOException {
-            return lent.read(id);
+            return delegate.read(id);
         }
 
         @Override
         public long generation() {
-            return lent.generation();
+            return delegate.generation();
         }
 
         @Override
         public long pinBytes() {
-            return lent.pinBytes();
+            return delegate.pinBytes();
         }
 
         @Override
-        public void ahead(List<ChunkId> ids) {
-            lent.ahead(ids);
+        public void prefetch(List<ChunkId> ids) {
+            delegate.prefetch(ids);
         }
 
         @Override
         public int find(ChunkId id) {
-            return lent.find(id);
+            return delegate.find(id);
         }
 
         @Override
-        public int place(ChunkId id) {
-            return lent.place(id);
+        public int findIncludingDamaged(ChunkId id) {
+            return delegate.findIncludingDamaged(id);
         }
 
         @Override
         public int number(ChunkId id) {
-            return lent.number(id);
+            return delegate.number(id);
         }
 
         @Override
         public ChunkId id(int number) {
-            return lent.id(number);
+            return delegate.id(number);
         }
 
         @Override
         public FrameKind kind(int number) {
-            return lent.kind(number);
+            return delegate.kind(number);
         }
     }
 
     private final Frames frames;
     private final Set<ChunkId> pieces = new LinkedHashSet<>();
-    private final List<ChunkId> unwalked = new ArrayList<>();
-    private final FrameSet sent = new FrameSet();
-    private final FrameSet below = new FrameSet();
+    private final List<ChunkId> unwalkedPieces = new ArrayList<>();
+    private final FrameSet uploaded = new FrameSet();
+    private final FrameSet reachable = new FrameSet();
     private final FrameSet readable = new FrameSet();
-    private final RequestableLostFrames gone = new RequestableLostFrames();
-    private final FrameSet complete = new FrameSet();
-    private long provenAt;
-    private boolean whole = true;
+    private final RequestableLostFrames lostFrames = new RequestableLostFrames();
+    private final FrameSet verifiedNodes = new FrameSet();
+    private long verifiedGeneration;
+    private boolean allPresent = true;
     private long generation;
     private final boolean pooled;
-    private final Lock reading;
-    private @Nullable AbsentFrameSet elsewhere;
+    private final Lock readCheckLock;
+    private @Nullable AbsentFrameSet absentFrames;
 
     /**
      * @param pieces ids of the PIECE frames that the session may see; those missing from the store are skipped
@@ -151,22 +151,22 @@ public final class ClientVisibleFrames {
      */
     public ClientVisibleFrames(Frames frames, List<ChunkId> pieces, Optional<Lock> poolLock) {
         this.pooled = poolLock.isPresent();
-        this.reading = poolLock.orElseGet(ReentrantLock::new);
+        this.readCheckLock = poolLock.orElseGet(ReentrantLock::new);
         this.frames = frames;
         this.generation = frames.generation();
-        this.provenAt = generation;
-        pieces.forEach(this::add);
+        this.verifiedGeneration = generation;
+        pieces.forEach(this::addPiece);
     }
 
     private static List<ChunkId> childrenOf(byte[] frame) throws StoreException.Corrupt {
         List<ChunkId> children = Frame.parse(frame, 0, frame.length).children();
-        MarkQueue.before(children.size());
+        MarkQueue.yieldIfWide(children.size());
         return children;
     }
 
-    private void add(ChunkId piece) {
+    private void addPiece(ChunkId piece) {
         if (pieces.add(piece)) {
-            unwalked.add(piece);
+            unwalkedPieces.add(piece);
         }
     }
 
@@ -177,15 +177,15 @@ public final class ClientVisibleFrames {
      * @param usable whether a piece belongs to the client and may serve as a base
      * @return the pieces that are stored here and usable; bit i stands for {@code pieceIds.get(i)}
      */
-    public synchronized BitSet add(List<ChunkId> named, Predicate<PieceHeader> usable)
+    public synchronized BitSet addPieces(List<ChunkId> pieceIds, Predicate<PieceHeader> usable)
             throws IOException {
-        BitSet added = new BitSet(named.size());
-        for (int i = 0; i < named.size(); i++) {
-            int number = frames.find(named.get(i));
+        BitSet added = new BitSet(pieceIds.size());
+        for (int i = 0; i < pieceIds.size(); i++) {
+            int number = frames.find(pieceIds.get(i));
             if (number >= 0
                     && frames.kind(number) == FrameKind.PIECE
-                    && isUsable(named.get(i), usable)) {
-                add(named.get(i));
+                    && isUsable(pieceIds.get(i), usable)) {
+                addPiece(pieceIds.get(i));
                 added.set(i);
             }
         }
@@ -201,25 +201,28 @@ public final class ClientVisibleFrames {
     }
 
     /** Estimates the heap usage, including the pins at the store. Does not block on a running walk. */
-    public long bytes() {
-        long known = sent.bytes() + below.bytes() + readable.bytes();
-        return known + Math.max(known, frames.pinBytes()) + complete.bytes() + gone.bytes();
+    public long heapBytes() {
+        long known = uploaded.heapBytes() + reachable.heapBytes() + readable.heapBytes();
+        return known
+                + Math.max(known, frames.pinBytes())
+                + verifiedNodes.heapBytes()
+                + lostFrames.heapBytes();
     }
 
     /** Which of these the view lacks; bit i stands for {@code ids.get(i)}. */
     public synchronized BitSet missing(List<ChunkId> ids) throws IOException {
-        walk();
+        walkPieces();
         BitSet missing = new BitSet(ids.size());
-        MissingFrameCollector lookups = new MissingFrameCollector(frames, this::knows);
+        MissingFrameCollector lookups = new MissingFrameCollector(frames, this::isVisible);
         for (int i = 0; i < ids.size(); i++) {
             missing.set(i, lookups.require(ids.get(i)) < 0);
         }
         return missing;
     }
 
-    private boolean knows(int number) {
-        synchronized (sent) {
-            return number >= 0 && (sent.contains(number) || below.contains(number));
+    private boolean isVisible(int number) {
+        synchronized (uploaded) {
+            return number >= 0 && (uploaded.contains(number) || reachable.contains(number));
         }
     }
 
@@ -231,8 +234,8 @@ public final class ClientVisibleFrames {
      */
     public void append(byte[] frame, int offset, int length) throws IOException {
         int number = frames.append(frame, offset, length);
-        synchronized (sent) {
-            sent.add(number);
+        synchronized (uploaded) {
+            uploaded.add(number);
         }
     }
 
@@ -247,7 +250,7 @@ public final class ClientVisibleFrames {
     public List<ChunkId> commit(byte[] pieceFrame) throws IOException {
         PieceHeader piece = PieceHeader.parse(pieceFrame);
         synchronized (this) {
-            List<ChunkId> missing = lacking(piece.root());
+            List<ChunkId> missing = findMissing(piece.root());
             if (!missing.isEmpty()) {
                 return missing;
             }
@@ -257,18 +260,18 @@ public final class ClientVisibleFrames {
     }
 
     /** Verifies that this pool member's share of the frames below {@code root} is visible and durable. */
-    public synchronized PoolShareVerifier.Answer prove(
-            ChunkId root, PoolShareVerifier.Request question) throws IOException {
-        walk();
+    public synchronized PoolShareVerifier.Answer verifyShare(
+            ChunkId root, PoolShareVerifier.Request request) throws IOException {
+        walkPieces();
         return PoolShareVerifier.walk(
-                root, frames, new MissingFrameCollector(frames, this::knows), question);
+                root, frames, new MissingFrameCollector(frames, this::isVisible), request);
     }
 
-    private List<ChunkId> lacking(ChunkId root) throws IOException {
-        walk();
-        MissingFrameCollector missing = new MissingFrameCollector(frames, this::knows);
+    private List<ChunkId> findMissing(ChunkId root) throws IOException {
+        walkPieces();
+        MissingFrameCollector missing = new MissingFrameCollector(frames, this::isVisible);
         // Subtrees of known pieces are skipped, unless a frame was lost since they were walked.
-        boolean proven = !pooled && whole && generation == frames.generation();
+        boolean proven = !pooled && allPresent && generation == frames.generation();
         int top = missing.require(root);
         if (top < 0) {
             return List.of(root);
@@ -283,7 +286,7 @@ public final class ClientVisibleFrames {
         seen.add(top);
         while (!waiting.isEmpty() && !missing.isFull()) {
             int node = waiting.next();
-            if (proven && below.contains(node) || isComplete(node)) {
+            if (proven && reachable.contains(node) || isComplete(node)) {
                 continue;
             }
             for (ChunkId child : frames.children(frames.id(node))) {
@@ -300,9 +303,9 @@ public final class ClientVisibleFrames {
                 }
             }
         }
-        List<ChunkId> lacking = missing.list();
-        if (lacking.isEmpty() && provenAt == frames.generation()) {
-            complete.addAll(seen);
+        List<ChunkId> lacking = missing.missingIds();
+        if (lacking.isEmpty() && verifiedGeneration == frames.generation()) {
+            verifiedNodes.addAll(seen);
         }
         return lacking;
     }
@@ -310,27 +313,27 @@ public final class ClientVisibleFrames {
     /** Whether an earlier commit of this session verified the node's subtree, and no frame was lost since. */
     private boolean isComplete(int node) {
         long now = frames.generation();
-        if (provenAt != now) {
-            complete.clear();
-            provenAt = now;
+        if (verifiedGeneration != now) {
+            verifiedNodes.clear();
+            verifiedGeneration = now;
         }
-        return complete.contains(node);
+        return verifiedNodes.contains(node);
     }
 
     /** Collects the frames reachable from newly added pieces, and records whether any is missing. */
-    private void walk() throws IOException {
-        if (unwalked.isEmpty()) {
+    private void walkPieces() throws IOException {
+        if (unwalkedPieces.isEmpty()) {
             return;
         }
-        List<ChunkId> roots = List.copyOf(unwalked);
-        unwalked.clear();
+        List<ChunkId> roots = List.copyOf(unwalkedPieces);
+        unwalkedPieces.clear();
         try {
-            ReachableFrames.from(
-                    held(roots, frames::number),
-                    frame -> held(children(frame), this::walkedTo),
-                    below);
+            ReachableFrames.mark(
+                    storedNumbers(roots, frames::number),
+                    frame -> storedNumbers(children(frame), this::lookUpChild),
+                    reachable);
         } catch (IOException | RuntimeException e) {
-            whole = false; // some reachable nodes have unchecked children
+            allPresent = false; // some reachable nodes have unchecked children
             throw e;
         }
     }
@@ -343,20 +346,20 @@ public final class ClientVisibleFrames {
             return frames.children(frames.id(frame));
         } catch (StoreException.Corrupt | StoreException.Missing e) {
             // It counts as missing from now on: the client sends it again.
-            whole = false;
+            allPresent = false;
             return List.of();
         }
     }
 
     /** Returns the numbers of the frames that are stored, and clears {@code allPresent} if any is not. */
-    private int[] held(List<ChunkId> ids, ToIntFunction<ChunkId> number) {
+    private int[] storedNumbers(List<ChunkId> ids, ToIntFunction<ChunkId> number) {
         int[] numbers = ids.stream().mapToInt(number).toArray();
         int[] held = Arrays.stream(numbers).filter(n -> n >= 0).toArray();
-        whole &= held.length == numbers.length;
+        allPresent &= held.length == numbers.length;
         return held;
     }
 
-    private int walkedTo(ChunkId id) {
+    private int lookUpChild(ChunkId id) {
         if (!pooled) {
             return frames.number(id);
         }
@@ -380,15 +383,15 @@ public final class ClientVisibleFrames {
         return read(id, false);
     }
 
-    private byte[] read(ChunkId id, boolean content) throws IOException {
-        int place = frames.place(id);
-        boolean reached = inTurn(() -> requireReadable(id, place, content));
+    private byte[] read(ChunkId id, boolean allowData) throws IOException {
+        int number = frames.findIncludingDamaged(id);
+        boolean reached = withReadCheckLock(() -> requireReadable(id, number, allowData));
         byte[] frame = frames.read(id);
         var _ = frames.number(id); // pins it, even if it was just repaired
         List<ChunkId> children = childrenOf(frame);
         // An uploaded frame may reference anything, so reading it grants no access to its children.
-        if (reached && (content || !pooled) && !children.isEmpty()) {
-            var _ = inTurn(() -> mayReadBelow(place, children, content));
+        if (reached && (allowData || !pooled) && !children.isEmpty()) {
+            var _ = withReadCheckLock(() -> allowChildren(number, children, allowData));
         }
         return frame;
     }
@@ -397,99 +400,100 @@ public final class ClientVisibleFrames {
         boolean run() throws IOException;
     }
 
-    private boolean inTurn(Check check) throws IOException {
-        reading.lock();
+    private boolean withReadCheckLock(Check check) throws IOException {
+        readCheckLock.lock();
         try {
             synchronized (this) {
                 return check.run();
             }
         } finally {
-            reading.unlock();
+            readCheckLock.unlock();
         }
     }
 
     /** @return true if the frame is reachable from a piece, false if it was only uploaded */
-    private boolean requireReadable(ChunkId id, int place, boolean content) throws IOException {
-        boolean reached = isReached(id, place, content);
-        boolean hidden = !content && (place < 0 || frames.kind(place) == FrameKind.DATA);
-        if (hidden || !reached && !knows(place)) {
+    private boolean requireReadable(ChunkId id, int number, boolean allowData) throws IOException {
+        boolean reached = isReachable(id, number, allowData);
+        boolean hidden = !allowData && (number < 0 || frames.kind(number) == FrameKind.DATA);
+        if (hidden || !reached && !isVisible(number)) {
             throw new StoreException.Missing(
                     "Chunk "
                             + id
-                            + (content ? "" : " is content, which only a restore reads, or")
+                            + (allowData ? "" : " is content, which only a restore reads, or")
                             + " is not in this store");
         }
         return reached;
     }
 
     /** @return false if the walk has already covered the children */
-    private boolean mayReadBelow(int place, List<ChunkId> children, boolean content)
+    private boolean allowChildren(int number, List<ChunkId> children, boolean allowData)
             throws IOException {
-        boolean news = !pooled || !isWalked(place);
-        if (news) {
-            children.forEach(child -> mayRead(child, content));
+        boolean unwalked = !pooled || !isWalked(number);
+        if (unwalked) {
+            children.forEach(child -> allowRead(child, allowData));
         }
-        return news;
+        return unwalked;
     }
 
     /**
      * False for a node that this member lacked during the walk: its children are unknown until it is fetched from another
      * member.
      */
-    private boolean isWalked(int place) throws IOException {
-        walk();
-        return place >= 0 && below.contains(place);
+    private boolean isWalked(int number) throws IOException {
+        walkPieces();
+        return number >= 0 && reachable.contains(number);
     }
 
     /** In a pool the client reads most nodes from other members, so this member walks the pieces itself. */
-    private boolean isReached(ChunkId id, int place, boolean content) throws IOException {
+    private boolean isReachable(ChunkId id, int number, boolean allowData) throws IOException {
         if (pieces.contains(id)
-                || place >= 0 && (readable.contains(place) || below.contains(place))
-                || gone.contains(id)) {
+                || number >= 0 && (readable.contains(number) || reachable.contains(number))
+                || lostFrames.contains(id)) {
             return true;
         }
         if (!pooled) {
             return false;
         }
-        if (isWalked(place)) {
+        if (isWalked(number)) {
             return true;
         }
-        if (!content) {
+        if (!allowData) {
             return false;
         }
-        if (elsewhere == null) {
-            elsewhere = new AbsentFrameSet(frames, below);
+        if (absentFrames == null) {
+            absentFrames = new AbsentFrameSet(frames, reachable);
         }
-        return elsewhere.contains(id);
+        return absentFrames.contains(id);
     }
 
     /** Hints what a restore will read next. If the first frame is not stored here, fetches all missing ones in a batch. */
-    public void ahead(List<ChunkId> ids) throws IOException {
-        if (ids.isEmpty() || !isToFetch(ids.getFirst())) {
+    public void prefetch(List<ChunkId> ids) throws IOException {
+        if (ids.isEmpty() || !needsFetch(ids.getFirst())) {
             return;
         }
         List<ChunkId> lacking = new ArrayList<>();
         for (ChunkId id : ids) {
-            if (isToFetch(id)) {
+            if (needsFetch(id)) {
                 lacking.add(id);
             }
         }
-        frames.ahead(lacking);
+        frames.prefetch(lacking);
     }
 
     /** Whether the client may read a frame, and this store lacks it. */
-    private boolean isToFetch(ChunkId id) throws IOException {
-        return inTurn(() -> !pieces.contains(id) && isReached(id, frames.place(id), true))
+    private boolean needsFetch(ChunkId id) throws IOException {
+        return withReadCheckLock(() ->
+                !pieces.contains(id) && isReachable(id, frames.findIncludingDamaged(id), true))
                 && frames.find(id) < 0;
     }
 
-    private void mayRead(ChunkId child, boolean content) {
+    private void allowRead(ChunkId child, boolean allowData) {
         int held = frames.number(child);
-        int place = held >= 0 ? held : frames.place(child);
-        if (place >= 0) {
-            readable.add(place);
-        } else if (content) {
-            gone.add(child);
+        int number = held >= 0 ? held : frames.findIncludingDamaged(child);
+        if (number >= 0) {
+            readable.add(number);
+        } else if (allowData) {
+            lostFrames.add(child);
         }
     }
 }

@@ -38,12 +38,12 @@ public record EndedJobPieces(
         this(pieces, Map.of());
     }
 
-    public boolean disownPart(PieceHeader part) {
+    public boolean isOrphanedPart(PieceHeader part) {
         return part.record().backupTimeMicros() / 1_000_000
                 <= revoked.getOrDefault(part.record().client(), Long.MIN_VALUE);
     }
 
-    public boolean disown(UUID job, ChunkId header) {
+    public boolean isOrphaned(UUID job, ChunkId header) {
         return pieces.containsKey(job) && !reported.contains(header);
     }
 }

@@ -77,8 +77,8 @@ public record FileAttributes(
         });
     }
 
-    private static void require(String what, Object value, boolean holds, String expected) {
-        if (!holds) {
+    private static void require(String what, Object value, boolean valid, String expected) {
+        if (!valid) {
             throw new FormatException(what, value.toString(), 0, expected);
         }
     }

@@ -12,7 +12,7 @@ import java.util.Optional;
  * its nodes. Never stored. References are encoded by id, which determines the key. Starts with eight 0xFF bytes.
  */
 public final class FolderEntryEncoding {
-    private static final int MOST_BYTES = 1 << 20;
+    private static final int MAX_BYTES = 1 << 20;
 
     private long[] numbers = new long[64];
     private int count = 2;
@@ -23,14 +23,14 @@ public final class FolderEntryEncoding {
 
     /** Returns empty if the encoding would be much larger than 1 MiB. */
     public static Optional<byte[]> of(List<ManifestEntry> entries) {
-        FolderEntryEncoding all = new FolderEntryEncoding();
+        FolderEntryEncoding encoding = new FolderEntryEncoding();
         for (ManifestEntry entry : entries) {
-            if (all.size() + (long) ChunkId.BYTES * entry.content().size() > MOST_BYTES) {
+            if (encoding.size() + (long) ChunkId.BYTES * entry.content().size() > MAX_BYTES) {
                 return Optional.empty();
             }
-            all.add(entry);
+            encoding.add(entry);
         }
-        return Optional.of(all.joined());
+        return Optional.of(encoding.toByteArray());
     }
 
     private void add(ManifestEntry entry) {
@@ -99,7 +99,7 @@ public final class FolderEntryEncoding {
         return Long.BYTES * count + length;
     }
 
-    private byte[] joined() {
+    private byte[] toByteArray() {
         numbers[0] = -1;
         numbers[1] = count;
         ByteBuffer all = ByteBuffer.allocate(size());

@@ -106,13 +106,13 @@ public final class Frame {
         UUID domain = new UUID(in.getLong(), in.getLong());
         int bodyBytes = in.getInt();
         int count = in.getInt();
-        int most =
+        int maxChildren =
                 switch (kind) {
                     case DATA -> 0;
                     case NODE -> MAX_CHILDREN;
                     case PIECE -> 1;
                 };
-        if (count < 0 || count > most || kind == FrameKind.PIECE && count != 1) {
+        if (count < 0 || count > maxChildren || kind == FrameKind.PIECE && count != 1) {
             throw corrupt("a " + kind + " with " + count + " children");
         }
         int headerBytes = headerBytes(count);

@@ -24,7 +24,7 @@ public final class FrameDecoder implements AutoCloseable {
     private static final byte[] NONCE = new byte[Frame.NONCE_BYTES];
 
     private final MessageDigest sha256 = Frame.sha256();
-    private final Cipher cipher = ChunkSealer.cipher();
+    private final Cipher cipher = ChunkSealer.newCipher();
     private final Decompressor decompressor = new Decompressor();
     private final Cleaner.Cleanable cleanable = CLEANER.register(this, decompressor);
     private byte[] scratch = new byte[0];
@@ -59,7 +59,7 @@ public final class FrameDecoder implements AutoCloseable {
             throw new StoreException.Corrupt(
                     "Cannot open " + id + ": a PIECE is not sealed; expected DATA, NODE");
         }
-        byte[] plain = unpack(id, unseal(reference, frame, header));
+        byte[] plain = decompress(id, decrypt(reference, frame, header));
         return new Opened(header.kind(), plain, header.children());
     }
 
@@ -74,7 +74,7 @@ public final class FrameDecoder implements AutoCloseable {
     }
 
     /** Decrypts into the scratch buffer and returns the byte count. */
-    private int unseal(Reference reference, byte[] frame, Frame.Header header)
+    private int decrypt(Reference reference, byte[] frame, Frame.Header header)
             throws StoreException.Corrupt {
         int headerBytes = header.headerBytes();
         int bodyBytes = header.totalBytes() - headerBytes;
@@ -96,21 +96,21 @@ public final class FrameDecoder implements AutoCloseable {
         }
     }
 
-    private byte[] unpack(ChunkId id, int bytes) throws StoreException.Corrupt {
+    private byte[] decompress(ChunkId id, int bytes) throws StoreException.Corrupt {
         ByteBuffer in = ByteBuffer.wrap(scratch, 0, bytes);
         byte codec = in.get();
         int length = in.getInt();
         int contentBytes = bytes - Frame.SEAL_PREFIX_BYTES;
         if (length < 0
                 || length > Frame.MAX_PLAIN_BYTES
-                || codec != ChunkSealer.RAW && codec != ChunkSealer.ZSTD
-                || codec == ChunkSealer.RAW && length != contentBytes) {
+                || codec != ChunkSealer.CODEC_RAW && codec != ChunkSealer.CODEC_ZSTD
+                || codec == ChunkSealer.CODEC_RAW && length != contentBytes) {
             throw new StoreException.Corrupt(
                     "Chunk %s has codec %d and %d plain bytes in %d; expected 0 or 1, at most %d"
                             .formatted(id, codec, length, contentBytes, Frame.MAX_PLAIN_BYTES));
         }
         byte[] plain = new byte[length];
-        if (codec == ChunkSealer.RAW) {
+        if (codec == ChunkSealer.CODEC_RAW) {
             System.arraycopy(scratch, Frame.SEAL_PREFIX_BYTES, plain, 0, length);
             return plain;
         }

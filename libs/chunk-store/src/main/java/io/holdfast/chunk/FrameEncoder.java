@@ -1,9 +1,9 @@
 package io.holdfast.chunk;
 
-import static io.holdfast.chunk.ChunkSealer.RAW;
-import static io.holdfast.chunk.ChunkSealer.STEP_BYTES;
+import static io.holdfast.chunk.ChunkSealer.CIPHER_STEP_BYTES;
+import static io.holdfast.chunk.ChunkSealer.CODEC_RAW;
+import static io.holdfast.chunk.ChunkSealer.CODEC_ZSTD;
 import static io.holdfast.chunk.ChunkSealer.TAG_BITS;
-import static io.holdfast.chunk.ChunkSealer.ZSTD;
 
 import com.github.luben.zstd.Zstd;
 import com.github.luben.zstd.ZstdCompressCtx;
@@ -27,7 +27,7 @@ public final class FrameEncoder implements AutoCloseable {
     private static final Cleaner CLEANER = Cleaner.create();
 
     /** Chunks of at least this size use zstd level 2, which saves a twelfth of the store. For smaller ones, level 1 is as good. */
-    private static final int LARGE_BYTES = 16 << 10;
+    private static final int LARGE_CHUNK_BYTES = 16 << 10;
 
     private static final byte[] NONCE = new byte[Frame.NONCE_BYTES];
 
@@ -36,7 +36,7 @@ public final class FrameEncoder implements AutoCloseable {
     private final MessageDigest sha256 = Frame.sha256();
     private final Compressor compressor = new Compressor();
     private final Cleaner.Cleanable cleanable;
-    private Cipher cipher = ChunkSealer.cipher();
+    private Cipher cipher = ChunkSealer.newCipher();
     private byte[] scratch = new byte[0];
     private byte[] lastKey = new byte[0];
 
@@ -85,7 +85,7 @@ public final class FrameEncoder implements AutoCloseable {
                         ByteBuffer.wrap(scratch, 0, sealedBytes));
         if (Arrays.equals(key, lastKey)) {
             // Java's cipher refuses the same key and nonce twice in a row.
-            cipher = ChunkSealer.cipher();
+            cipher = ChunkSealer.newCipher();
         }
         encrypt(frame, headerBytes, sealedBytes, key);
         sha256.update(frame);
@@ -101,8 +101,8 @@ public final class FrameEncoder implements AutoCloseable {
                     new GCMParameterSpec(TAG_BITS, NONCE));
             cipher.updateAAD(frame, 0, headerBytes);
             int at = headerBytes;
-            for (int from = 0; from < sealedBytes; from += STEP_BYTES) {
-                int bytes = Math.min(STEP_BYTES, sealedBytes - from);
+            for (int from = 0; from < sealedBytes; from += CIPHER_STEP_BYTES) {
+                int bytes = Math.min(CIPHER_STEP_BYTES, sealedBytes - from);
                 at += cipher.update(scratch, from, bytes, frame, at);
             }
             cipher.doFinal(frame, at);
@@ -117,13 +117,13 @@ public final class FrameEncoder implements AutoCloseable {
         if (scratch.length < needed) {
             scratch = new byte[Math.max(needed, Math.min(2 * scratch.length, 5 << 20))];
         }
-        byte codec = RAW;
+        byte codec = CODEC_RAW;
         int contentBytes = length;
         if (compresses && length > 0) {
             int compressed =
                     compressor
                             .context()
-                            .setLevel(length < LARGE_BYTES ? 1 : 2)
+                            .setLevel(length < LARGE_CHUNK_BYTES ? 1 : 2)
                             .compressByteArray(
                                     scratch,
                                     Frame.SEAL_PREFIX_BYTES,
@@ -132,11 +132,11 @@ public final class FrameEncoder implements AutoCloseable {
                                     offset,
                                     length);
             if (compressed < length) {
-                codec = ZSTD;
+                codec = CODEC_ZSTD;
                 contentBytes = compressed;
             }
         }
-        if (codec == RAW) {
+        if (codec == CODEC_RAW) {
             System.arraycopy(plain, offset, scratch, Frame.SEAL_PREFIX_BYTES, length);
         }
         ByteBuffer.wrap(scratch).put(codec).putInt(length);

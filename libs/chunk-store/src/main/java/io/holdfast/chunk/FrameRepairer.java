@@ -15,7 +15,7 @@ import java.util.function.Function;
  * bytes, so forgeries are detected.
  *
  * <p>A locally damaged frame is replaced even when clients are out of space, as long as the node's reserve remains
- * ({@link ChunkStore.Usage#roomBytes}). Any other frame is charged to a client ({@link Budget}), since the other site may hold more
+ * ({@link ChunkStore.Usage#freeForReplication}). Any other frame is charged to a client ({@link Budget}), since the other site may hold more
  * than this disk can.
  *
  * <p>Thread-safe. Cost: one request to the other store for up to {@value #BATCH} frames.
@@ -24,7 +24,7 @@ public final class FrameRepairer {
     private static final int BATCH = 256;
 
     /** The manifest depth at which repair stops fetching level by level and fetches all missing nodes. */
-    private static final int MOST_LEVELS = 64;
+    private static final int MAX_SEQUENTIAL_LEVELS = 64;
 
     /** The other site's store. It omits its own damaged frames instead of trying to repair them from this site. */
     public interface RemoteStore {
@@ -44,13 +44,13 @@ public final class FrameRepairer {
     /** The space that one client may take of a store. */
     public interface Budget {
         /** Reserves space, or returns false if there is not enough. With 0 frames and 0 bytes, tests whether any is left. */
-        boolean tryStore(int frames, long bytes);
+        boolean tryReserve(int frames, long bytes);
 
         /** Returns a budget limited only by the node's reserve, for when no client is known. */
         static Budget unlimited(ChunkStore store) {
             return (frames, bytes) -> {
                 ChunkStore.Usage usage = store.usage();
-                return usage.clientBytes() > bytes && usage.freeFrames() >= frames;
+                return usage.freeForClients() > bytes && usage.freeFrames() >= frames;
             };
         }
     }
@@ -61,13 +61,13 @@ public final class FrameRepairer {
     }
 
     private final ChunkStore store;
-    private final RemoteStore other;
+    private final RemoteStore remote;
     private final Function<PieceHeader, Budget> budgets;
 
     /** Used only for lookups that do not pin. */
     private final ClientVisibleFrames.Frames frames;
 
-    private final AtomicLong mended = new AtomicLong();
+    private final AtomicLong repairedCount = new AtomicLong();
 
     /**
      * The caller closes {@code store}.
@@ -75,15 +75,15 @@ public final class FrameRepairer {
      * @param budgets returns the budget that pays for a piece's repair
      */
     public FrameRepairer(
-            ChunkStore store, RemoteStore other, Function<PieceHeader, Budget> budgets) {
+            ChunkStore store, RemoteStore remote, Function<PieceHeader, Budget> budgets) {
         this.store = store;
-        this.other = other;
+        this.remote = remote;
         this.budgets = budgets;
         this.frames = store.frames(UUID.randomUUID());
     }
 
-    public long mended() {
-        return mended.get();
+    public long repairedCount() {
+        return repairedCount.get();
     }
 
     /**
@@ -94,82 +94,84 @@ public final class FrameRepairer {
      * @throws StoreException.Full if a frame does not fit
      * @throws IOException if either store fails; completed repairs are kept
      */
-    public List<ChunkId> mend(List<ChunkId> ids) throws IOException {
-        return mend(ids, Budget.unlimited(store));
+    public List<ChunkId> repair(List<ChunkId> ids) throws IOException {
+        return repair(ids, Budget.unlimited(store));
     }
 
-    public List<ChunkId> mend(List<ChunkId> ids, Budget budget) throws IOException {
+    public List<ChunkId> repair(List<ChunkId> ids, Budget budget) throws IOException {
         UUID session = UUID.randomUUID();
         store.begin(session);
         try {
-            return mend(session, ids, budget);
+            return repair(session, ids, budget);
         } finally {
             store.release(session);
         }
     }
 
-    private List<ChunkId> mend(UUID session, List<ChunkId> ids, Budget budget) throws IOException {
-        List<ChunkId> left = new ArrayList<>();
+    private List<ChunkId> repair(UUID session, List<ChunkId> ids, Budget budget)
+            throws IOException {
+        List<ChunkId> unrepaired = new ArrayList<>();
         for (int from = 0; from < ids.size(); from += BATCH) {
             Set<ChunkId> batch =
                     new HashSet<>(ids.subList(from, Math.min(from + BATCH, ids.size())));
             List<ChunkId> pieces = new ArrayList<>();
-            takeRoom(ids.get(from), budget, 0, 0);
+            reserveSpace(ids.get(from), budget, 0, 0);
             try {
-                other.read(
+                remote.read(
                         List.copyOf(batch),
                         frame -> {
                             ChunkId id = Frame.id(frame);
-                            if (batch.contains(id) && isPiece(frame) && !comesAlone(id)) {
+                            if (batch.contains(id) && isPiece(frame) && !isHeaderOnlyRepair(id)) {
                                 pieces.add(id);
                             } else if (batch.remove(id)) {
-                                putBack(session, id, frame, budget);
+                                storeRepaired(session, id, frame, budget);
                             }
                         });
             } finally {
                 store.sync();
             }
             for (ChunkId piece : pieces) {
-                if (complete(piece).isEmpty()) {
+                if (repairPiece(piece).isEmpty()) {
                     batch.remove(piece);
                 }
             }
-            left.addAll(batch);
+            unrepaired.addAll(batch);
         }
-        return left;
+        return unrepaired;
     }
 
     private static boolean isPiece(byte[] frame) throws StoreException.Corrupt {
         return Frame.parse(frame, 0, frame.length).kind() == FrameKind.PIECE;
     }
 
-    private boolean comesAlone(ChunkId piece) {
-        return store.pooling().isPooled() && wasHere(piece);
+    private boolean isHeaderOnlyRepair(ChunkId piece) {
+        return store.poolMembership().isPooled() && isIndexed(piece);
     }
 
-    private boolean wasHere(ChunkId id) {
-        return frames.place(id) >= 0;
+    private boolean isIndexed(ChunkId id) {
+        return frames.findIncludingDamaged(id) >= 0;
     }
 
-    private void takeRoom(ChunkId id, Budget budget, int frames, int bytes)
+    private void reserveSpace(ChunkId id, Budget budget, int frames, int bytes)
             throws StoreException.Full {
-        if (wasHere(id)) {
-            if (store.usage().roomBytes() == 0) {
+        if (isIndexed(id)) {
+            if (store.usage().freeForReplication() == 0) {
                 throw new StoreException.Full("its disk has only the node's reserve left");
             }
-        } else if (!budget.tryStore(frames, bytes)) {
+        } else if (!budget.tryReserve(frames, bytes)) {
             throw new StoreException.Full(
                     "the rest of its disk and index is kept for other clients");
         }
     }
 
-    private void putBack(UUID session, ChunkId id, byte[] frame, Budget budget) throws IOException {
-        takeRoom(id, budget, 1, frame.length);
+    private void storeRepaired(UUID session, ChunkId id, byte[] frame, Budget budget)
+            throws IOException {
+        reserveSpace(id, budget, 1, frame.length);
         if (isPiece(frame)) {
             store.frames(session).appendPiece(frame);
-            mended.incrementAndGet();
+            repairedCount.incrementAndGet();
         } else if (store.append(session, frame, 0, frame.length)) {
-            mended.incrementAndGet();
+            repairedCount.incrementAndGet();
         }
     }
 
@@ -181,7 +183,7 @@ public final class FrameRepairer {
      * @throws IOException if the remote store is unreachable
      */
     public Optional<byte[]> fetch(ChunkId id, Budget budget) throws IOException {
-        byte[] frame = read(id);
+        byte[] frame = readRemote(id);
         if (frame.length == 0) {
             return Optional.empty();
         }
@@ -189,7 +191,7 @@ public final class FrameRepairer {
             UUID session = UUID.randomUUID();
             store.begin(session);
             try {
-                putBack(session, id, frame, budget);
+                storeRepaired(session, id, frame, budget);
                 store.sync();
             } catch (StoreException.Full | StoreException.Failed e) {
                 // The reader still gets the frame; the scrub repairs it later.
@@ -200,9 +202,9 @@ public final class FrameRepairer {
         return Optional.of(frame);
     }
 
-    private byte[] read(ChunkId id) throws IOException {
+    private byte[] readRemote(ChunkId id) throws IOException {
         byte[][] found = {new byte[0]};
-        other.read(
+        remote.read(
                 List.of(id),
                 frame -> {
                     if (Frame.id(frame).equals(id)) {
@@ -219,17 +221,17 @@ public final class FrameRepairer {
      * @throws StoreException.Full if space runs out; the message names backup and client, and is meant to follow a store's name
      * @throws IOException if either store fails; completed repairs are kept
      */
-    public List<ChunkId> complete(ChunkId piece) throws IOException {
+    public List<ChunkId> repairPiece(ChunkId piece) throws IOException {
         UUID session = UUID.randomUUID();
         store.begin(session);
         try {
-            byte[] header = header(piece);
+            byte[] header = readPieceFrame(piece);
             if (header.length == 0) {
                 return List.of(piece);
             }
             PieceHeader parsed = PieceHeader.parse(header);
             try {
-                return complete(session, piece, header, budgets.apply(parsed));
+                return repairPiece(session, piece, header, budgets.apply(parsed));
             } catch (StoreException.Full e) {
                 throw new StoreException.Full(
                         "has no space to repair backup %s of client %s: %s"
@@ -243,25 +245,25 @@ public final class FrameRepairer {
         }
     }
 
-    private List<ChunkId> complete(UUID session, ChunkId piece, byte[] header, Budget budget)
+    private List<ChunkId> repairPiece(UUID session, ChunkId piece, byte[] header, Budget budget)
             throws IOException {
         boolean had = store.holds(piece);
         if (!had) {
-            takeRoom(piece, budget, 0, 0);
+            reserveSpace(piece, budget, 0, 0);
         }
-        List<ChunkId> missing = lacking(session, header);
+        List<ChunkId> missing = tryCommit(session, header);
         StoredFrameWalker walk = new StoredFrameWalker(store.frames(session));
         while (!missing.isEmpty()) {
-            List<ChunkId> left = mend(session, missing, budget);
-            if (left.size() == missing.size()) {
-                return left;
+            List<ChunkId> unrepaired = repair(session, missing, budget);
+            if (unrepaired.size() == missing.size()) {
+                return unrepaired;
             }
             missing.forEach(walk::add);
-            mendBelow(session, walk, budget);
-            missing = lacking(session, header);
+            repairDescendants(session, walk, budget);
+            missing = tryCommit(session, header);
         }
         if (!had) {
-            mended.incrementAndGet();
+            repairedCount.incrementAndGet();
         }
         return List.of();
     }
@@ -270,16 +272,17 @@ public final class FrameRepairer {
      * Continues below the repaired frames. Verifying the piece again after each level would be quadratic in the manifest's
      * depth.
      */
-    private void mendBelow(UUID session, StoredFrameWalker walk, Budget budget) throws IOException {
+    private void repairDescendants(UUID session, StoredFrameWalker walk, Budget budget)
+            throws IOException {
         Set<ChunkId> lacking = new HashSet<>();
         int levels = 0;
         while (walk.hasNext()) {
             var _ = walk.next(lacking::add);
-            if (!walk.hasNext() && ++levels == MOST_LEVELS) {
-                mendAllNodes(session, budget);
+            if (!walk.hasNext() && ++levels == MAX_SEQUENTIAL_LEVELS) {
+                fetchAllMissingNodes(session, budget);
             }
             if (lacking.size() >= BATCH || !walk.hasNext()) {
-                var _ = mend(session, List.copyOf(lacking), budget);
+                var _ = repair(session, List.copyOf(lacking), budget);
                 lacking.forEach(walk::add);
                 lacking.clear();
             }
@@ -290,8 +293,8 @@ public final class FrameRepairer {
      * Scans the remote log and fetches every NODE missing here, because a compromised client's manifest may have a million
      * levels and would block all other repairs. Unneeded nodes are garbage-collected later.
      */
-    private void mendAllNodes(UUID session, Budget budget) throws IOException {
-        List<ChunkStore.TailEntry> page = other.tail(LogPosition.START);
+    private void fetchAllMissingNodes(UUID session, Budget budget) throws IOException {
+        List<ChunkStore.TailEntry> page = remote.tail(LogPosition.START);
         while (!page.isEmpty()) {
             List<ChunkId> nodes = new ArrayList<>();
             for (ChunkStore.TailEntry frame : page) {
@@ -299,13 +302,13 @@ public final class FrameRepairer {
                     nodes.add(frame.id());
                 }
             }
-            var _ = mend(session, nodes, budget);
-            page = other.tail(page.getLast().after());
+            var _ = repair(session, nodes, budget);
+            page = remote.tail(page.getLast().after());
         }
     }
 
     /** Returns the missing frames. Retries after a damaged node, which then counts as missing. */
-    private List<ChunkId> lacking(UUID session, byte[] header) throws IOException {
+    private List<ChunkId> tryCommit(UUID session, byte[] header) throws IOException {
         String before = "";
         while (true) {
             try {
@@ -321,7 +324,7 @@ public final class FrameRepairer {
     }
 
     /** Returns an empty array if neither store has the frame. */
-    private byte[] header(ChunkId piece) throws IOException {
+    private byte[] readPieceFrame(ChunkId piece) throws IOException {
         if (store.holds(piece)) {
             try {
                 return store.read(piece);
@@ -329,6 +332,6 @@ public final class FrameRepairer {
                 // Fall back to the remote store.
             }
         }
-        return read(piece);
+        return readRemote(piece);
     }
 }

@@ -12,58 +12,63 @@ import org.jspecify.annotations.Nullable;
  */
 public final class FrameSet {
     private static final int PAGE_BITS = 14;
-    private static final int PAGE = 1 << PAGE_BITS;
+    private static final int PAGE_SIZE = 1 << PAGE_BITS;
 
     /** The size at which a sorted list takes as much memory as a page's bitmap. */
-    private static final int MOST_LISTED = PAGE / Character.SIZE;
+    private static final int MAX_LIST_SIZE = PAGE_SIZE / Character.SIZE;
 
     private @Nullable Page[] pages = {};
 
-    private final BitSet used = new BitSet();
+    private final BitSet nonEmptyPages = new BitSet();
 
     private int pageBytes;
 
     /** A range of {@link #PAGE_SIZE} frame numbers: a sorted list while sparse, then a bitmap. */
     private static final class Page {
-        private char[] listed = new char[4];
+        private char[] sortedOffsets = new char[4];
         private int count;
         private @Nullable BitSet bits;
 
-        int bytes() {
-            return 64 + (bits != null ? PAGE / Byte.SIZE : Character.BYTES * listed.length);
+        int heapBytes() {
+            return 64
+                    + (bits != null
+                            ? PAGE_SIZE / Byte.SIZE
+                            : Character.BYTES * sortedOffsets.length);
         }
 
-        boolean contains(char at) {
-            return bits != null ? bits.get(at) : Arrays.binarySearch(listed, 0, count, at) >= 0;
+        boolean contains(char offset) {
+            return bits != null
+                    ? bits.get(offset)
+                    : Arrays.binarySearch(sortedOffsets, 0, count, offset) >= 0;
         }
 
-        boolean add(char at) {
-            if (bits == null && count == MOST_LISTED) {
-                BitSet all = new BitSet(PAGE);
+        boolean add(char offset) {
+            if (bits == null && count == MAX_LIST_SIZE) {
+                BitSet all = new BitSet(PAGE_SIZE);
                 forEach(0, all::set);
                 bits = all;
-                listed = new char[0];
+                sortedOffsets = new char[0];
             }
             if (bits != null) {
-                boolean isNew = !bits.get(at);
-                bits.set(at);
+                boolean isNew = !bits.get(offset);
+                bits.set(offset);
                 return isNew;
             }
-            int place = ~Arrays.binarySearch(listed, 0, count, at);
+            int place = ~Arrays.binarySearch(sortedOffsets, 0, count, offset);
             if (place < 0) {
                 return false;
             }
-            if (count == listed.length) {
-                listed = Arrays.copyOf(listed, 2 * count);
+            if (count == sortedOffsets.length) {
+                sortedOffsets = Arrays.copyOf(sortedOffsets, 2 * count);
             }
-            System.arraycopy(listed, place, listed, place + 1, count++ - place);
-            listed[place] = at;
+            System.arraycopy(sortedOffsets, place, sortedOffsets, place + 1, count++ - place);
+            sortedOffsets[place] = offset;
             return true;
         }
 
         int removeLast() {
             if (bits == null) {
-                return listed[--count];
+                return sortedOffsets[--count];
             }
             int last = bits.length() - 1;
             bits.clear(last);
@@ -76,11 +81,11 @@ public final class FrameSet {
 
         void forEach(int first, IntConsumer action) {
             if (bits != null) {
-                bits.stream().forEach(at -> action.accept(first + at));
+                bits.stream().forEach(offset -> action.accept(first + offset));
                 return;
             }
             for (int i = 0; i < count; i++) {
-                action.accept(first + listed[i]);
+                action.accept(first + sortedOffsets[i]);
             }
         }
     }
@@ -91,25 +96,25 @@ public final class FrameSet {
         if (number >= pages.length) {
             pages = Arrays.copyOf(pages, number + 1 + number / 8);
         }
-        used.set(number);
-        Page page = page(number);
-        int before = page.bytes();
-        boolean isNew = page.add((char) (frame & PAGE - 1));
-        pageBytes += page.bytes() - before;
+        nonEmptyPages.set(number);
+        Page page = getOrCreatePage(number);
+        int before = page.heapBytes();
+        boolean isNew = page.add((char) (frame & PAGE_SIZE - 1));
+        pageBytes += page.heapBytes() - before;
         return isNew;
     }
 
     /** An estimate. Any thread may call this, but may see a stale value. */
-    public long bytes() {
+    public long heapBytes() {
         return pageBytes + (long) Integer.BYTES * pages.length;
     }
 
-    private Page page(int number) {
+    private Page getOrCreatePage(int number) {
         Page page = pages[number];
         if (page == null) {
             page = new Page();
             pages[number] = page;
-            pageBytes += page.bytes();
+            pageBytes += page.heapBytes();
         }
         return page;
     }
@@ -120,34 +125,36 @@ public final class FrameSet {
 
     public boolean contains(int frame) {
         int number = frame >>> PAGE_BITS;
-        return used.get(number) && page(number).contains((char) (frame & PAGE - 1));
+        return nonEmptyPages.get(number)
+                && getOrCreatePage(number).contains((char) (frame & PAGE_SIZE - 1));
     }
 
     public boolean isEmpty() {
-        return used.isEmpty();
+        return nonEmptyPages.isEmpty();
     }
 
     /** Removes and returns the highest frame number. The set must not be empty. */
     int removeLast() {
-        int number = used.length() - 1;
-        Page page = page(number);
+        int number = nonEmptyPages.length() - 1;
+        Page page = getOrCreatePage(number);
         int last = number << PAGE_BITS | page.removeLast();
         if (page.isEmpty()) {
-            used.clear(number);
+            nonEmptyPages.clear(number);
             pages[number] = null;
-            pageBytes -= page.bytes();
+            pageBytes -= page.heapBytes();
         }
         return last;
     }
 
     public void clear() {
-        used.clear();
+        nonEmptyPages.clear();
         pages = new Page[0];
         pageBytes = 0;
     }
 
     /** Visits the frames in ascending order. */
     public void forEach(IntConsumer action) {
-        used.stream().forEach(number -> page(number).forEach(number << PAGE_BITS, action));
+        nonEmptyPages.stream()
+                .forEach(number -> getOrCreatePage(number).forEach(number << PAGE_BITS, action));
     }
 }

@@ -62,14 +62,14 @@ import javax.crypto.spec.SecretKeySpec;
 public final class KeySlot {
     private static final int MAGIC = 0x48464b53;
     private static final byte VERSION = 2;
-    private static final byte KEY = 1;
-    private static final byte PASSPHRASE = 2;
-    private static final int HEAD_BYTES = 40;
+    private static final byte HOLDER_KEY = 1;
+    private static final byte HOLDER_PASSPHRASE = 2;
+    private static final int HEADER_BYTES = 40;
     private static final int POINT_BYTES = 65;
     private static final int DIGEST_BYTES = 32;
-    private static final int KEY_HEAD_BYTES = HEAD_BYTES + POINT_BYTES + DIGEST_BYTES;
+    private static final int KEY_HEADER_BYTES = HEADER_BYTES + POINT_BYTES + DIGEST_BYTES;
     private static final int SALT_BYTES = 16;
-    private static final int PASSPHRASE_HEAD_BYTES = HEAD_BYTES + SALT_BYTES + 12;
+    private static final int PASSPHRASE_HEADER_BYTES = HEADER_BYTES + SALT_BYTES + 12;
     private static final int TAG_BYTES = 16;
 
     public static final int MAX_SECRET_BYTES = 1024;
@@ -128,17 +128,17 @@ public final class KeySlot {
      */
     public static byte[] sealFor(
             PublicKey holder, Content content, byte[] subject, byte[] secret, SecureRandom random) {
-        byte[] point = point(holder);
+        byte[] point = encodePoint(holder);
         try {
             KeyPairGenerator generator = KeyPairGenerator.getInstance("EC");
             generator.initialize(new ECGenParameterSpec("secp256r1"), random);
             KeyPair ephemeral = generator.generateKeyPair();
-            byte[] slot = new byte[KEY_HEAD_BYTES + secret.length + TAG_BYTES];
-            head(slot, KEY, content, subject)
-                    .put(point(ephemeral.getPublic()))
+            byte[] slot = new byte[KEY_HEADER_BYTES + secret.length + TAG_BYTES];
+            writeHeader(slot, HOLDER_KEY, content, subject)
+                    .put(encodePoint(ephemeral.getPublic()))
                     .put(Frame.sha256().digest(point));
-            SecretKey sealing = agreed(ephemeral.getPrivate(), point, slot);
-            return seal(slot, KEY_HEAD_BYTES, secret, sealing);
+            SecretKey sealingKey = deriveSharedKey(ephemeral.getPrivate(), point, slot);
+            return seal(slot, KEY_HEADER_BYTES, secret, sealingKey);
         } catch (GeneralSecurityException e) {
             throw new IllegalStateException("This JDK lacks P-256, HKDF or AES-GCM", e);
         }
@@ -154,17 +154,17 @@ public final class KeySlot {
      */
     public static byte[] open(byte[] slot, PrivateKey holder, Content content, byte[] subject)
             throws WrongKey {
-        checkHead(slot, KEY, KEY_HEAD_BYTES, content, subject);
-        byte[] ephemeral = Arrays.copyOfRange(slot, HEAD_BYTES, HEAD_BYTES + POINT_BYTES);
+        checkHeader(slot, HOLDER_KEY, KEY_HEADER_BYTES, content, subject);
+        byte[] ephemeral = Arrays.copyOfRange(slot, HEADER_BYTES, HEADER_BYTES + POINT_BYTES);
         try {
-            return open(slot, KEY_HEAD_BYTES, agreed(holder, ephemeral, slot));
+            return open(slot, KEY_HEADER_BYTES, deriveSharedKey(holder, ephemeral, slot));
         } catch (AEADBadTagException | java.security.InvalidKeyException e) {
             throw new WrongKey(
                     "Key slot with "
-                            + words(content)
+                            + describe(content)
                             + " is not for this key, or was changed; it was made for the key "
                             + HexFormat.of()
-                                    .formatHex(slot, HEAD_BYTES + POINT_BYTES, KEY_HEAD_BYTES));
+                                    .formatHex(slot, HEADER_BYTES + POINT_BYTES, KEY_HEADER_BYTES));
         } catch (GeneralSecurityException e) {
             throw new IllegalStateException("This JDK lacks P-256, HKDF or AES-GCM", e);
         }
@@ -193,8 +193,8 @@ public final class KeySlot {
 
     /** Whether {@link #sealWithMasterSecret} made this slot, judging by its memory cost. */
     public static boolean isUnderMasterSecret(byte[] slot) {
-        return slot.length > PASSPHRASE_HEAD_BYTES
-                && ByteBuffer.wrap(slot).getInt(HEAD_BYTES + SALT_BYTES)
+        return slot.length > PASSPHRASE_HEADER_BYTES
+                && ByteBuffer.wrap(slot).getInt(HEADER_BYTES + SALT_BYTES)
                         == Argon2id.Cost.MINIMAL.memoryKib();
     }
 
@@ -207,14 +207,15 @@ public final class KeySlot {
             SecureRandom random) {
         byte[] salt = new byte[SALT_BYTES];
         random.nextBytes(salt);
-        byte[] slot = new byte[PASSPHRASE_HEAD_BYTES + secret.length + TAG_BYTES];
-        head(slot, PASSPHRASE, content, subject)
+        byte[] slot = new byte[PASSPHRASE_HEADER_BYTES + secret.length + TAG_BYTES];
+        writeHeader(slot, HOLDER_PASSPHRASE, content, subject)
                 .put(salt)
                 .putInt(cost.memoryKib())
                 .putInt(cost.iterations())
                 .putInt(cost.lanes());
         try {
-            return seal(slot, PASSPHRASE_HEAD_BYTES, secret, passphraseKey(passphrase, salt, cost));
+            return seal(
+                    slot, PASSPHRASE_HEADER_BYTES, secret, passphraseKey(passphrase, salt, cost));
         } catch (GeneralSecurityException e) {
             throw new IllegalStateException("This JDK lacks AES-GCM", e);
         }
@@ -237,21 +238,24 @@ public final class KeySlot {
     private static byte[] openWithSpelling(
             byte[] slot, char[] passphrase, Content content, byte[] subject)
             throws WrongPassphrase {
-        ByteBuffer in = checkHead(slot, PASSPHRASE, PASSPHRASE_HEAD_BYTES, content, subject);
+        ByteBuffer in =
+                checkHeader(slot, HOLDER_PASSPHRASE, PASSPHRASE_HEADER_BYTES, content, subject);
         byte[] salt = new byte[SALT_BYTES];
         in.get(salt);
         Argon2id.Cost cost = new Argon2id.Cost(in.getInt(), in.getInt(), in.getInt());
         try {
-            return open(slot, PASSPHRASE_HEAD_BYTES, passphraseKey(passphrase, salt, cost));
+            return open(slot, PASSPHRASE_HEADER_BYTES, passphraseKey(passphrase, salt, cost));
         } catch (AEADBadTagException e) {
             throw new WrongPassphrase(
-                    "Wrong passphrase for the " + words(content) + ", or its key slot was changed");
+                    "Wrong passphrase for the "
+                            + describe(content)
+                            + ", or its key slot was changed");
         } catch (GeneralSecurityException e) {
             throw new IllegalStateException("This JDK lacks AES-GCM", e);
         }
     }
 
-    private static String words(Content content) {
+    private static String describe(Content content) {
         return switch (content) {
             case DOMAIN_SECRET -> "secret of a dedup domain";
             case CLIENT_SECRET -> "secret of a client";
@@ -266,7 +270,7 @@ public final class KeySlot {
     }
 
     /** The uncompressed point of a P-256 key. @throws FormatException for another kind of key */
-    private static byte[] point(PublicKey key) {
+    private static byte[] encodePoint(PublicKey key) {
         byte[] encoded = key.getEncoded();
         int prefix = P256_PREFIX.length;
         if (encoded == null
@@ -278,7 +282,7 @@ public final class KeySlot {
     }
 
     /** Derives the sealing key by ECDH and HKDF. The slot's header must already be written. */
-    private static SecretKey agreed(PrivateKey own, byte[] point, byte[] slot)
+    private static SecretKey deriveSharedKey(PrivateKey own, byte[] point, byte[] slot)
             throws GeneralSecurityException {
         byte[] encoded = Arrays.copyOf(P256_PREFIX, P256_PREFIX.length + POINT_BYTES);
         System.arraycopy(point, 0, encoded, P256_PREFIX.length, POINT_BYTES);
@@ -299,7 +303,7 @@ public final class KeySlot {
                             HKDFParameterSpec.ofExtract()
                                     .addSalt(HKDF_SALT)
                                     .addIKM(shared)
-                                    .thenExpand(Arrays.copyOf(slot, KEY_HEAD_BYTES), 32));
+                                    .thenExpand(Arrays.copyOf(slot, KEY_HEADER_BYTES), 32));
         } finally {
             Arrays.fill(shared, (byte) 0);
         }
@@ -314,7 +318,8 @@ public final class KeySlot {
         }
     }
 
-    private static ByteBuffer head(byte[] slot, byte holder, Content content, byte[] subject) {
+    private static ByteBuffer writeHeader(
+            byte[] slot, byte holder, Content content, byte[] subject) {
         requireSubject(subject);
         return ByteBuffer.wrap(slot)
                 .putInt(MAGIC)
@@ -326,16 +331,16 @@ public final class KeySlot {
     }
 
     private static void requireSubject(byte[] subject) {
-        if (subject.length != HEAD_BYTES - 8) {
+        if (subject.length != HEADER_BYTES - 8) {
             throw new IllegalArgumentException("A subject has 32 bytes, not " + subject.length);
         }
     }
 
-    private static ByteBuffer checkHead(
-            byte[] slot, byte holder, int headBytes, Content content, byte[] subject) {
+    private static ByteBuffer checkHeader(
+            byte[] slot, byte holder, int headerBytes, Content content, byte[] subject) {
         requireSubject(subject);
         ByteBuffer in = ByteBuffer.wrap(slot);
-        if (slot.length < HEAD_BYTES || in.getInt() != MAGIC) {
+        if (slot.length < HEADER_BYTES || in.getInt() != MAGIC) {
             throw new FormatException("key slot", slot.length + " bytes", 0, "magic HFKS");
         }
         byte version = in.get();
@@ -345,40 +350,43 @@ public final class KeySlot {
         byte kind = in.get();
         if (kind != holder) {
             throw new FormatException(
-                    "key slot", "holder " + kind, 5, holder == KEY ? "a key" : "a passphrase");
+                    "key slot",
+                    "holder " + kind,
+                    5,
+                    holder == HOLDER_KEY ? "a key" : "a passphrase");
         }
         byte found = in.get();
         if (found != content.code || in.get() != 0) {
-            throw new FormatException("key slot", "content " + found, 6, words(content));
+            throw new FormatException("key slot", "content " + found, 6, describe(content));
         }
-        if (!Arrays.equals(slot, 8, HEAD_BYTES, subject, 0, subject.length)) {
+        if (!Arrays.equals(slot, 8, HEADER_BYTES, subject, 0, subject.length)) {
             throw new FormatException(
                     "key slot",
-                    HexFormat.of().formatHex(slot, 8, HEAD_BYTES),
+                    HexFormat.of().formatHex(slot, 8, HEADER_BYTES),
                     8,
-                    "the " + words(content) + " " + HexFormat.of().formatHex(subject));
+                    "the " + describe(content) + " " + HexFormat.of().formatHex(subject));
         }
-        int secretBytes = slot.length - headBytes - TAG_BYTES;
+        int secretBytes = slot.length - headerBytes - TAG_BYTES;
         if (secretBytes < 1 || secretBytes > MAX_SECRET_BYTES) {
             throw new FormatException("key slot", slot.length + " bytes", 8, "a sealed secret");
         }
-        return in.position(HEAD_BYTES);
+        return in.position(HEADER_BYTES);
     }
 
-    private static byte[] seal(byte[] slot, int headBytes, byte[] secret, SecretKey sealing)
+    private static byte[] seal(byte[] slot, int headerBytes, byte[] secret, SecretKey sealingKey)
             throws GeneralSecurityException {
         Cipher cipher = Cipher.getInstance("AES/GCM/NoPadding");
-        cipher.init(Cipher.ENCRYPT_MODE, sealing, new GCMParameterSpec(8 * TAG_BYTES, NONCE));
-        cipher.updateAAD(slot, 0, headBytes);
-        cipher.doFinal(secret, 0, secret.length, slot, headBytes);
+        cipher.init(Cipher.ENCRYPT_MODE, sealingKey, new GCMParameterSpec(8 * TAG_BYTES, NONCE));
+        cipher.updateAAD(slot, 0, headerBytes);
+        cipher.doFinal(secret, 0, secret.length, slot, headerBytes);
         return slot;
     }
 
-    private static byte[] open(byte[] slot, int headBytes, SecretKey sealing)
+    private static byte[] open(byte[] slot, int headerBytes, SecretKey sealingKey)
             throws GeneralSecurityException {
         Cipher cipher = Cipher.getInstance("AES/GCM/NoPadding");
-        cipher.init(Cipher.DECRYPT_MODE, sealing, new GCMParameterSpec(8 * TAG_BYTES, NONCE));
-        cipher.updateAAD(slot, 0, headBytes);
-        return cipher.doFinal(slot, headBytes, slot.length - headBytes);
+        cipher.init(Cipher.DECRYPT_MODE, sealingKey, new GCMParameterSpec(8 * TAG_BYTES, NONCE));
+        cipher.updateAAD(slot, 0, headerBytes);
+        return cipher.doFinal(slot, headerBytes, slot.length - headerBytes);
     }
 }

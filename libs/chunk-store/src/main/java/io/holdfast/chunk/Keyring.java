@@ -40,12 +40,12 @@ public record Keyring(
         List<Secret> secrets,
         String issuerKey) {
     /** The name of the passphrase that a cluster was created with. */
-    public static final String FIRST = "init";
+    public static final String INITIAL_PASSPHRASE_NAME = "init";
 
     /** Limited because unlocking may run one key derivation per passphrase. */
     public static final int MAX_PASSPHRASES = 16;
 
-    public static final Pattern NAME = Pattern.compile("[A-Za-z0-9][A-Za-z0-9._@-]{0,63}");
+    public static final Pattern NAME_PATTERN = Pattern.compile("[A-Za-z0-9][A-Za-z0-9._@-]{0,63}");
 
     private static final int VERSION = 1;
     private static final int MAX_CHARS = 1 << 16;
@@ -66,7 +66,7 @@ public record Keyring(
         if (passphrases.isEmpty()
                 || passphrases.size() > MAX_PASSPHRASES
                 || secrets.isEmpty()
-                || !passphrases.keySet().stream().allMatch(NAME.asMatchPredicate())) {
+                || !passphrases.keySet().stream().allMatch(NAME_PATTERN.asMatchPredicate())) {
             throw new FormatException(
                     "keyring",
                     passphrases.size() + " passphrases",
@@ -93,7 +93,8 @@ public record Keyring(
             IssuerSealer issuer,
             Author author,
             SecureRandom random) {
-        return withNewSecret(cluster, 1, FIRST, passphrase, List.of(), issuer, author, random);
+        return withNewSecret(
+                cluster, 1, INITIAL_PASSPHRASE_NAME, passphrase, List.of(), issuer, author, random);
     }
 
     private static Unlocked withNewSecret(
@@ -128,7 +129,7 @@ public record Keyring(
                         revision,
                         author.epoch(),
                         new TreeMap<>(
-                                Map.of(name, all.getFirst().under(passphrase, author, random))),
+                                Map.of(name, all.getFirst().sealWith(passphrase, author, random))),
                         secrets,
                         base64(issuer.seal(current)));
         Arrays.fill(current, '\0');
@@ -177,8 +178,8 @@ public record Keyring(
      *
      * @param stateEpoch the epoch of the cluster state
      */
-    public boolean supersedes(Keyring copy, Epoch of) {
-        int later = of.compareTo(copy.epoch);
+    public boolean supersedes(Keyring copy, Epoch stateEpoch) {
+        int later = stateEpoch.compareTo(copy.epoch);
         return !equals(copy) && (later > 0 || (later == 0 && revision > copy.revision));
     }
 
@@ -297,7 +298,7 @@ public record Keyring(
             return chars;
         }
 
-        Passphrase under(char[] passphrase, Author author, SecureRandom random) {
+        Passphrase sealWith(char[] passphrase, Author author, SecureRandom random) {
             byte[] slot =
                     KeySlot.sealWithPassphrase(
                             passphrase,
@@ -353,19 +354,20 @@ public record Keyring(
         }
 
         /** Replaces any passphrase of the same name. */
-        public Unlocked with(String named, char[] passphrase, Author author, SecureRandom random) {
+        public Unlocked withPassphrase(
+                String passphraseName, char[] passphrase, Author author, SecureRandom random) {
             SortedMap<String, Passphrase> next = new TreeMap<>(keyring.passphrases);
-            next.put(named, secrets.getFirst().under(passphrase, author, random));
-            return revised(next, author);
+            next.put(passphraseName, secrets.getFirst().sealWith(passphrase, author, random));
+            return nextRevision(next, author);
         }
 
-        public Unlocked without(String named, Author author) {
+        public Unlocked withoutPassphrase(String passphraseName, Author author) {
             SortedMap<String, Passphrase> next = new TreeMap<>(keyring.passphrases);
-            next.remove(named);
-            return revised(next, author);
+            next.remove(passphraseName);
+            return nextRevision(next, author);
         }
 
-        private Unlocked revised(SortedMap<String, Passphrase> passphrases, Author author) {
+        private Unlocked nextRevision(SortedMap<String, Passphrase> passphrases, Author author) {
             return new Unlocked(
                     new Keyring(
                             keyring.cluster,

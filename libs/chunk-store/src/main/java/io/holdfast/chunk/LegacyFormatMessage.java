@@ -2,7 +2,7 @@ package io.holdfast.chunk;
 
 /** The error text for format 1, in which backups were stored before release 0.1. */
 public final class LegacyFormatMessage {
-    public static final String ADVICE =
+    public static final String MIGRATION_ADVICE =
             "Keep that cluster's files, make a new cluster in another folder, and bring them over:"
                     + " holdfast import holdfast-1 --help";
 
@@ -12,6 +12,6 @@ public final class LegacyFormatMessage {
     public static String refusal(String subject) {
         return subject
                 + " is of format 1, which this version of Holdfast can only import. Nothing was changed. "
-                + ADVICE;
+                + MIGRATION_ADVICE;
     }
 }

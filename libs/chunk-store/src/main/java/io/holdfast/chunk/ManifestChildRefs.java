@@ -30,7 +30,7 @@ final class ManifestChildRefs {
     }
 
     /** @throws StoreException.Corrupt when there is no child of this number */
-    int check(int number) throws StoreException.Corrupt {
+    int checkIndex(int number) throws StoreException.Corrupt {
         if (number < 0 || number >= ids.size()) {
             throw new StoreException.Corrupt(
                     "child " + (number & 0xffffffffL) + " of " + ids.size());
@@ -38,9 +38,9 @@ final class ManifestChildRefs {
         return number;
     }
 
-    void check(List<Integer> numbers) throws StoreException.Corrupt {
+    void checkIndexes(List<Integer> numbers) throws StoreException.Corrupt {
         for (int number : numbers) {
-            check(number);
+            checkIndex(number);
         }
     }
 }

@@ -49,7 +49,7 @@ public record ManifestEntry(
     /** If a file has more holes, the smaller ones are stored as content. */
     public static final int MAX_HOLES = 1 << 16;
 
-    private static final byte[] NOTHING = {};
+    private static final byte[] NO_BYTES = {};
 
     public enum Type {
         FILE,
@@ -186,7 +186,7 @@ public record ManifestEntry(
                 Type.FILE,
                 attributes,
                 size,
-                NOTHING,
+                NO_BYTES,
                 hardlink,
                 0,
                 holes,
@@ -203,7 +203,7 @@ public record ManifestEntry(
                 Type.DIRECTORY,
                 attributes,
                 0,
-                NOTHING,
+                NO_BYTES,
                 0,
                 0,
                 List.of(),
@@ -241,7 +241,7 @@ public record ManifestEntry(
     public Optional<ChunkPosition> locate(long dataOffset) throws IOException {
         return content instanceof ReferenceList list
                 ? list.locate(dataOffset)
-                : ChunkPosition.FIRST.advanceTo(dataOffset, ManifestWriter.lengths(content));
+                : ChunkPosition.FIRST.advanceTo(dataOffset, ManifestWriter.chunkLengths(content));
     }
 
     /** How many bytes of the file its chunks hold: the size without the holes. */
@@ -290,8 +290,8 @@ public record ManifestEntry(
         require(name, !dots, "a name other than . and ..");
     }
 
-    private static void require(byte[] name, boolean holds, String expected) {
-        if (!holds) {
+    private static void require(byte[] name, boolean valid, String expected) {
+        if (!valid) {
             throw new FormatException("manifest entry", printable(name), 0, expected);
         }
     }

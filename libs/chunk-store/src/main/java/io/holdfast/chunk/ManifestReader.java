@@ -56,7 +56,7 @@ public final class ManifestReader {
      * Limits the parsed size of a node. A writer emits at most 8,000 entries or chunk numbers, but a crafted node can encode an
      * entry in two bytes and a number in one.
      */
-    static final long MAX_MEMORY = 25_000_000;
+    static final long MAX_NODE_HEAP_BYTES = 25_000_000;
 
     /** The estimated heap size of a parsed entry, attribute or part. */
     static final int MESSAGE_BYTES = 250;
@@ -73,15 +73,15 @@ public final class ManifestReader {
     private static final Parser<Node> PARSER = DiscardUnknownFieldsParser.wrap(Node.parser());
 
     /** A crafted node can exceed its estimate by this factor, through short strings or lists that grow during parsing. */
-    private static final int WORST_CASE = 3;
+    private static final int WORST_CASE_FACTOR = 3;
 
     /** Nodes with a larger estimate are parsed one at a time per process, so that two do not count on the same free memory. */
-    private static final long LARGE_BYTES = 1 << 19;
+    private static final long LARGE_NODE_BYTES = 1 << 19;
 
-    private static final Object LARGE = new Object();
+    private static final Object LARGE_NODE_LOCK = new Object();
 
     private final NodeSource source;
-    private final Room room;
+    private final Room memoryGuard;
 
     /** Creates a reader without memory checks, for callers that retain little of what they read. */
     public ManifestReader(NodeSource source) {
@@ -89,13 +89,13 @@ public final class ManifestReader {
     }
 
     /** @param memoryGuard called before each node is parsed and each entry is returned */
-    public ManifestReader(NodeSource source, Room room) {
+    public ManifestReader(NodeSource source, Room memoryGuard) {
         this.source = source;
-        this.room = room;
+        this.memoryGuard = memoryGuard;
     }
 
     /** A parsed and validated node, with the child references that its body indexes. */
-    private record Read(Reference id, Node body, ManifestChildRefs children, long memory) {}
+    private record Read(Reference id, Node body, ManifestChildRefs children, long heapBytes) {}
 
     /** The entries of a directory, in order of names. */
     public interface EntryIterator extends Iterator<ManifestEntry> {
@@ -116,7 +116,7 @@ public final class ManifestReader {
      * @throws StoreException.Corrupt when the node is no directory
      */
     public Iterable<ManifestEntry> entries(Reference node) throws IOException {
-        Read first = node(node);
+        Read first = readNode(node);
         if (!first.body().hasDirectory() && !first.body().hasDirectoryIndex()) {
             throw corrupt(node, "it is " + first.body().getBodyCase() + ", not a directory");
         }
@@ -131,21 +131,21 @@ public final class ManifestReader {
     /** Looks up a directory entry by name, reading one node per index level. */
     public Optional<ManifestEntry> find(Reference directory, byte[] name) throws IOException {
         ByteString wanted = ByteString.copyFrom(name);
-        Read at = node(directory);
+        Read at = readNode(directory);
         for (int level = 0; at.body().hasDirectoryIndex() && level <= MAX_INDEX_LEVELS; level++) {
             List<Part> parts = at.body().getDirectoryIndex().getPartsList();
             Part within = parts.getFirst();
             for (Part part : parts) {
                 within = compare(part.getFirstName(), wanted) <= 0 ? part : within;
             }
-            at = node(at.children().get(within.getNode()));
+            at = readNode(at.children().get(within.getNode()));
         }
         if (!at.body().hasDirectory()) {
             throw corrupt(at.id(), "it is " + at.body().getBodyCase() + ", not a directory");
         }
         for (Entry entry : at.body().getDirectory().getEntriesList()) {
             if (name.length > 0 && entry.getName().equals(wanted)) {
-                return Optional.of(entry(at, entry));
+                return Optional.of(decodeEntry(at, entry));
             }
         }
         return Optional.empty();
@@ -158,11 +158,11 @@ public final class ManifestReader {
      * @throws StoreException.Corrupt when the node is no root
      */
     public ManifestEntry root(Reference node) throws IOException {
-        Read root = node(node);
+        Read root = readNode(node);
         if (root.body().getDirectory().getEntriesCount() != 1) {
             throw corrupt(node, "it is no root: expected one entry with an empty name");
         }
-        ManifestEntry top = entry(root, root.body().getDirectory().getEntries(0));
+        ManifestEntry top = decodeEntry(root, root.body().getDirectory().getEntries(0));
         if (top.name().length != 0) {
             throw corrupt(node, "it is no root: expected an empty name, not " + top);
         }
@@ -170,7 +170,7 @@ public final class ManifestReader {
     }
 
     public RootNotes notes(Reference root) throws IOException {
-        Node node = node(root).body();
+        Node node = readNode(root).body();
         return new RootNotes(
                 node.getOmissionsList().stream()
                         .map(stored ->
@@ -181,10 +181,10 @@ public final class ManifestReader {
 
     /** Validates a node of any kind, including its entries, and returns its children. Reads no other node. */
     public List<Reference> children(Reference node) throws IOException {
-        Read read = node(node);
+        Read read = readNode(node);
         List<Entry> entries = read.body().getDirectory().getEntriesList();
         for (int i = 0; i < entries.size(); i++) {
-            ManifestEntry entry = entry(read, entries.get(i));
+            ManifestEntry entry = decodeEntry(read, entries.get(i));
             if (i > 0 && compare(entries.get(i - 1).getName(), entries.get(i).getName()) >= 0) {
                 throw corrupt(node, "entries are not sorted: " + entry);
             }
@@ -194,14 +194,14 @@ public final class ManifestReader {
 
     /** Returns the subfolder or part nodes directly below a directory node. Reads no other node. */
     public List<Reference> folders(Reference directory) throws IOException {
-        Read read = node(directory);
+        Read read = readNode(directory);
         List<Reference> below = new ArrayList<>();
         for (Part part : read.body().getDirectoryIndex().getPartsList()) {
             below.add(read.children().get(part.getNode()));
         }
         for (Entry entry : read.body().getDirectory().getEntriesList()) {
             if (entry.getType() == Entry.Type.DIRECTORY) {
-                entry(read, entry).subtree().ifPresent(below::add);
+                decodeEntry(read, entry).subtree().ifPresent(below::add);
             }
         }
         return below;
@@ -212,23 +212,25 @@ public final class ManifestReader {
      *
      * @throws StoreException.Corrupt if it is not a valid NODE
      */
-    private Read node(Reference id) throws IOException {
+    private Read readNode(Reference id) throws IOException {
         FrameDecoder.Opened opened = source.open(id);
         if (opened.kind() != FrameKind.NODE) {
             throw corrupt(id, "it is a " + opened.kind());
         }
         long memory;
         try {
-            memory = memory(CodedInputStream.newInstance(opened.plain()), Node.getDescriptor());
+            memory =
+                    estimateHeapBytes(
+                            CodedInputStream.newInstance(opened.plain()), Node.getDescriptor());
         } catch (IOException e) {
             throw corrupt(id, e.getMessage());
         }
-        if (memory > MAX_MEMORY) {
+        if (memory > MAX_NODE_HEAP_BYTES) {
             throw corrupt(id, "what it lists would take " + memory + " bytes of memory");
         }
         Node node;
-        if (opened.plain().length + memory > LARGE_BYTES) {
-            synchronized (LARGE) {
+        if (opened.plain().length + memory > LARGE_NODE_BYTES) {
+            synchronized (LARGE_NODE_LOCK) {
                 node = parse(id, opened.plain(), memory);
             }
         } else {
@@ -246,7 +248,7 @@ public final class ManifestReader {
             ManifestChildRefs children = new ManifestChildRefs(opened.children(), node.getKeys());
             switch (node.getBodyCase()) {
                 case DIRECTORY -> {}
-                case CONTENT -> children.check(node.getContent().getChunksList());
+                case CONTENT -> children.checkIndexes(node.getContent().getChunksList());
                 case DIRECTORY_INDEX -> checkIndex(children, node.getDirectoryIndex());
                 case CONTENT_INDEX -> checkIndex(children, node.getContentIndex());
                 case SENT ->
@@ -260,7 +262,7 @@ public final class ManifestReader {
     }
 
     private Node parse(Reference id, byte[] plain, long memory) throws IOException {
-        room.require(2L * plain.length + WORST_CASE * memory);
+        memoryGuard.require(2L * plain.length + WORST_CASE_FACTOR * memory);
         try {
             return PARSER.parseFrom(plain);
         } catch (InvalidProtocolBufferException e) {
@@ -269,7 +271,7 @@ public final class ManifestReader {
     }
 
     /** Estimates the parsed size of a protobuf message without parsing it. */
-    private static long memory(CodedInputStream in, Descriptors.Descriptor type)
+    private static long estimateHeapBytes(CodedInputStream in, Descriptors.Descriptor type)
             throws IOException {
         long memory = 0;
         for (int tag = in.readTag(); tag != 0; tag = in.readTag()) {
@@ -281,7 +283,7 @@ public final class ManifestReader {
                     && inBytes
                     && field.getJavaType() == Descriptors.FieldDescriptor.JavaType.MESSAGE) {
                 int outer = in.pushLimit(in.readRawVarint32());
-                memory += MESSAGE_BYTES + memory(in, field.getMessageType());
+                memory += MESSAGE_BYTES + estimateHeapBytes(in, field.getMessageType());
                 in.popLimit(outer);
             } else if (field != null && field.isPackable()) {
                 int before = in.getTotalBytesRead();
@@ -300,16 +302,16 @@ public final class ManifestReader {
             throw new StoreException.Corrupt("an index without parts");
         }
         for (Part part : index.getPartsList()) {
-            children.check(part.getNode());
+            children.checkIndex(part.getNode());
             if (part.getCount() <= 0) {
                 throw new StoreException.Corrupt("an index with an empty part");
             }
         }
     }
 
-    private ManifestEntry entry(Read in, Entry entry) throws StoreException.Corrupt {
+    private ManifestEntry decodeEntry(Read in, Entry entry) throws StoreException.Corrupt {
         Reference node = in.id();
-        ManifestEntry.Type type = type(node, entry.getType());
+        ManifestEntry.Type type = decodeType(node, entry.getType());
         if (Math.max(entry.getName().size(), entry.getLinkTarget().size()) > MAX_NAME_BYTES) {
             throw corrupt(node, "a name or a link of more than " + MAX_NAME_BYTES + " bytes");
         }
@@ -317,19 +319,21 @@ public final class ManifestReader {
             Optional<Reference> subtree =
                     entry.hasSubtree()
                             ? Optional.of(
-                                    in.children().get(in.children().check(entry.getSubtree())))
+                                    in.children().get(in.children().checkIndex(entry.getSubtree())))
                             : Optional.empty();
             boolean split = type == ManifestEntry.Type.FILE && subtree.isPresent();
             return new ManifestEntry(
                     entry.getName().toByteArray(),
                     type,
-                    attributes(entry),
+                    decodeAttributes(entry),
                     entry.getSize(),
                     entry.getLinkTarget().toByteArray(),
                     entry.getHardlink(),
                     entry.getDevice(),
-                    holes(entry),
-                    split ? split(subtree.get(), entry) : inline(in.children(), entry),
+                    decodeHoles(entry),
+                    split
+                            ? splitContent(subtree.get(), entry)
+                            : inlineContent(in.children(), entry),
                     entry.getOffset(),
                     split ? Optional.empty() : subtree,
                     entry.getDigest());
@@ -338,7 +342,7 @@ public final class ManifestReader {
         }
     }
 
-    private static FileAttributes attributes(Entry entry) {
+    private static FileAttributes decodeAttributes(Entry entry) {
         SortedMap<String, byte[]> xattrs = new TreeMap<>();
         for (Xattr xattr : entry.getXattrsList()) {
             xattrs.put(
@@ -356,7 +360,7 @@ public final class ManifestReader {
                 xattrs);
     }
 
-    private static List<ManifestEntry.Hole> holes(Entry entry) throws StoreException.Corrupt {
+    private static List<ManifestEntry.Hole> decodeHoles(Entry entry) throws StoreException.Corrupt {
         int count = entry.getHolesCount();
         if (count == 0) {
             return List.of();
@@ -380,7 +384,7 @@ public final class ManifestReader {
     }
 
     /** Returns a copy, so that a long-lived entry does not keep its node in memory. */
-    private static List<Reference> inline(ManifestChildRefs children, Entry entry)
+    private static List<Reference> inlineContent(ManifestChildRefs children, Entry entry)
             throws StoreException.Corrupt {
         Reference[] chunks = new Reference[entry.getContentCount()];
         if (chunks.length > ManifestWriter.Limits.DEFAULT.inlineChunks()) {
@@ -389,7 +393,7 @@ public final class ManifestReader {
         for (int i = 0; i < chunks.length; i++) {
             chunks[i] =
                     withLength(
-                            children.get(children.check(entry.getContent(i))),
+                            children.get(children.checkIndex(entry.getContent(i))),
                             entry.getLengthsList(),
                             i);
         }
@@ -400,14 +404,15 @@ public final class ManifestReader {
         return index < lengths.size() ? chunk.withLength(Math.max(0, lengths.get(index))) : chunk;
     }
 
-    private ReferenceList split(Reference content, Entry entry) throws StoreException.Corrupt {
+    private ReferenceList splitContent(Reference content, Entry entry)
+            throws StoreException.Corrupt {
         if (entry.getChunks() <= 0 || entry.getChunks() > Integer.MAX_VALUE) {
             throw new StoreException.Corrupt("a file of " + entry.getChunks() + " chunks");
         }
         return new SplitContent(content, (int) entry.getChunks());
     }
 
-    private static ManifestEntry.Type type(Reference node, Entry.Type type)
+    private static ManifestEntry.Type decodeType(Reference node, Entry.Type type)
             throws StoreException.Corrupt {
         return switch (type) {
             case FILE -> ManifestEntry.Type.FILE;
@@ -447,9 +452,9 @@ public final class ManifestReader {
 
         @Override
         public long memory() {
-            long memory = leaf.memory();
+            long memory = leaf.heapBytes();
             for (Level level : indexes) {
-                memory += level.index().memory();
+                memory += level.index().heapBytes();
             }
             return memory;
         }
@@ -498,7 +503,7 @@ public final class ManifestReader {
 
         private void descend(Reference part) {
             try {
-                Read node = node(part);
+                Read node = readNode(part);
                 if (indexes.size() > MAX_INDEX_LEVELS
                         || !node.body().hasDirectory() && !node.body().hasDirectoryIndex()) {
                     throw corrupt(part, "part of a directory is " + node.body().getBodyCase());
@@ -509,8 +514,8 @@ public final class ManifestReader {
                     throw corrupt(part, "part of a directory has no entries");
                 }
                 enter(node);
-                long held = memory() - leaf.memory();
-                if (held > MAX_MEMORY) {
+                long held = memory() - leaf.heapBytes();
+                if (held > MAX_NODE_HEAP_BYTES) {
                     throw corrupt(part, "its folder's index takes " + held + " bytes of memory");
                 }
             } catch (IOException e) {
@@ -525,8 +530,8 @@ public final class ManifestReader {
             }
             try {
                 Entry next = entries.next();
-                room.require((long) MESSAGE_BYTES * next.getXattrsCount());
-                ManifestEntry entry = entry(leaf, next);
+                memoryGuard.require((long) MESSAGE_BYTES * next.getXattrsCount());
+                ManifestEntry entry = decodeEntry(leaf, next);
                 if (previous != null && Arrays.compareUnsigned(previous, entry.name()) >= 0) {
                     throw corrupt(leaf.id(), "entries are not sorted: " + entry);
                 }
@@ -664,7 +669,7 @@ public final class ManifestReader {
         private Read load(int level, Reference id, long from) throws IOException {
             Loaded loaded = level < path.size() ? path.get(level).get() : null;
             if (loaded == null || loaded.from != from || !loaded.id.equals(id)) {
-                loaded = new Loaded(id, from, node(id));
+                loaded = new Loaded(id, from, readNode(id));
                 leafTo = 0;
                 path.subList(level, path.size()).clear();
                 path.add(new SoftReference<>(loaded));

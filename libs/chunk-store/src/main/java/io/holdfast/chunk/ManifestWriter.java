@@ -91,7 +91,7 @@ public final class ManifestWriter {
             }
             previous = entry.name();
         }
-        return entries(sortedEntries, Node.getDefaultInstance());
+        return writeEntries(sortedEntries, Node.getDefaultInstance());
     }
 
     /**
@@ -111,7 +111,7 @@ public final class ManifestWriter {
         if (slices.isEmpty()) {
             return directory(List.of());
         }
-        return index(
+        return writeIndex(
                 slices.stream()
                         .map(s ->
                                 new Written(s.node, s.entries, 0, ByteString.copyFrom(s.firstName)))
@@ -140,7 +140,7 @@ public final class ManifestWriter {
                     .setPath(ByteString.copyFrom(omission.pathBytes()))
                     .setReason(omission.reason());
         }
-        return entries(List.of(top), root.build());
+        return writeEntries(List.of(top), root.build());
     }
 
     /**
@@ -148,8 +148,8 @@ public final class ManifestWriter {
      *
      * @param sent chunks and nodes, each once; everything below a node is kept with it
      */
-    public Reference sent(List<Reference> sent) throws IOException {
-        SentList list = sentList();
+    public Reference writeSent(List<Reference> sent) throws IOException {
+        SentList list = newSentList();
         for (Reference reference : sent) {
             list.add(reference);
         }
@@ -157,7 +157,7 @@ public final class ManifestWriter {
     }
 
     /** Starts a streaming form of {@link #writeSent}, for more references than fit in memory. */
-    public SentList sentList() {
+    public SentList newSentList() {
         return new SentList();
     }
 
@@ -172,7 +172,7 @@ public final class ManifestWriter {
             if (children.size() == limits.partMax) {
                 endNode();
             }
-            children.number(reference);
+            children.indexOf(reference);
         }
 
         private void endNode() throws IOException {
@@ -183,7 +183,7 @@ public final class ManifestWriter {
         /** Writes the remaining nodes and returns the root. */
         public Reference finish() throws IOException {
             endNode();
-            return nodes.size() == 1 ? nodes.getFirst() : sent(nodes);
+            return nodes.size() == 1 ? nodes.getFirst() : writeSent(nodes);
         }
     }
 
@@ -191,7 +191,7 @@ public final class ManifestWriter {
     private static final class Children {
         private final Map<Reference, Integer> numbers = new LinkedHashMap<>();
 
-        int number(Reference child) {
+        int indexOf(Reference child) {
             return numbers.computeIfAbsent(child, c -> numbers.size());
         }
 
@@ -204,47 +204,47 @@ public final class ManifestWriter {
     private record Written(Reference node, long count, long bytes, ByteString firstName) {}
 
     /** Returns an empty list unless all lengths are known. */
-    static List<Integer> lengths(List<Reference> chunks) {
+    static List<Integer> chunkLengths(List<Reference> chunks) {
         List<Integer> lengths = chunks.stream().map(Reference::length).toList();
         return lengths.contains(0) ? List.of() : lengths;
     }
 
     /** @param template the other fields of each directory node */
-    private Reference entries(List<ManifestEntry> entries, Node template) throws IOException {
+    private Reference writeEntries(List<ManifestEntry> entries, Node template) throws IOException {
         List<Written> parts = new ArrayList<>();
         Directory.Builder part = Directory.newBuilder();
         Children children = new Children();
         long bytes = 0;
         for (ManifestEntry entry : entries) {
-            Entry.Builder stored = stored(entry);
+            Entry.Builder stored = encodeMetadata(entry);
             Optional<Reference> split =
                     entry.content().size() > limits.inlineChunks
-                            ? Optional.of(content(entry.content()))
+                            ? Optional.of(writeContent(entry.content()))
                             : Optional.empty();
             Optional<Reference> subtree = split.or(entry::subtree);
             List<Reference> content = split.isPresent() ? List.of() : entry.content();
-            int named = content.size() + (subtree.isPresent() ? 1 : 0);
+            int childCount = content.size() + (subtree.isPresent() ? 1 : 0);
             int storedBytes = stored.build().getSerializedSize();
             if (storedBytes > MAX_ENTRY_BYTES) {
                 throw new FormatException(
                         "manifest entry", entry.toString(), 0, "at most 2 MiB of attributes");
             }
-            long entryBytes = storedBytes + 16L + named * (3L + Reference.KEY_BYTES);
+            long entryBytes = storedBytes + 16L + childCount * (3L + Reference.KEY_BYTES);
             if (part.getEntriesCount() > 0
                     && (bytes + entryBytes > limits.nodeBytes
-                            || children.size() + named > limits.partMax)) {
+                            || children.size() + childCount > limits.partMax)) {
                 parts.add(flush(template, part, children));
                 children = new Children();
                 bytes = 0;
             }
             for (Reference chunk : content) {
-                stored.addContent(children.number(chunk));
+                stored.addContent(children.indexOf(chunk));
             }
             if (content.size() > 1) {
-                stored.addAllLengths(lengths(content));
+                stored.addAllLengths(chunkLengths(content));
             }
             if (subtree.isPresent()) {
-                stored.setSubtree(children.number(subtree.get()));
+                stored.setSubtree(children.indexOf(subtree.get()));
             }
             if (split.isPresent()) {
                 stored.setChunks(entry.content().size());
@@ -261,7 +261,7 @@ public final class ManifestWriter {
         if (parts.isEmpty() || part.getEntriesCount() > 0) {
             parts.add(flush(template, part, children));
         }
-        return index(parts, true);
+        return writeIndex(parts, true);
     }
 
     /** Puts a part of a directory and empties the builder. */
@@ -279,7 +279,7 @@ public final class ManifestWriter {
         return written;
     }
 
-    private Reference content(List<Reference> chunks) throws IOException {
+    private Reference writeContent(List<Reference> chunks) throws IOException {
         List<Written> parts = new ArrayList<>();
         List<Reference> part = new ArrayList<>();
         for (Reference chunk : chunks) {
@@ -293,14 +293,14 @@ public final class ManifestWriter {
         if (!part.isEmpty()) {
             parts.add(flushContent(part));
         }
-        return index(parts, false);
+        return writeIndex(parts, false);
     }
 
     private Written flushContent(List<Reference> part) throws IOException {
         Children children = new Children();
-        List<Integer> lengths = lengths(part);
+        List<Integer> lengths = chunkLengths(part);
         Content.Builder content = Content.newBuilder().addAllLengths(lengths);
-        part.forEach(chunk -> content.addChunks(children.number(chunk)));
+        part.forEach(chunk -> content.addChunks(children.indexOf(chunk)));
         Written written =
                 new Written(
                         put(Node.newBuilder().setContent(content), children),
@@ -312,28 +312,28 @@ public final class ManifestWriter {
     }
 
     /** Writes levels of index nodes until one node covers all parts, and returns its reference. */
-    private Reference index(List<Written> parts, boolean ofDirectory) throws IOException {
+    private Reference writeIndex(List<Written> parts, boolean ofDirectory) throws IOException {
         List<Written> level = parts;
         while (level.size() > 1) {
             List<Written> above = new ArrayList<>();
             for (int from = 0; from < level.size(); from += limits.indexParts) {
                 List<Written> group =
                         level.subList(from, Math.min(level.size(), from + limits.indexParts));
-                above.add(indexNode(group, ofDirectory));
+                above.add(writeIndexNode(group, ofDirectory));
             }
             level = above;
         }
         return level.getFirst().node();
     }
 
-    private Written indexNode(List<Written> group, boolean ofDirectory) throws IOException {
+    private Written writeIndexNode(List<Written> group, boolean ofDirectory) throws IOException {
         Children children = new Children();
         NodeIndex.Builder index = NodeIndex.newBuilder();
         long count = 0;
         for (Written part : group) {
             index.addParts(
                     Part.newBuilder()
-                            .setNode(children.number(part.node()))
+                            .setNode(children.indexOf(part.node()))
                             .setCount(part.count())
                             .setBytes(part.bytes())
                             .setFirstName(part.firstName()));
@@ -367,7 +367,7 @@ public final class ManifestWriter {
     }
 
     /** Encodes an entry without its content and subtree references. */
-    private static Entry.Builder stored(ManifestEntry entry) {
+    private static Entry.Builder encodeMetadata(ManifestEntry entry) {
         FileAttributes attributes = entry.attributes();
         Entry.Builder stored =
                 Entry.newBuilder()

@@ -7,7 +7,7 @@ package io.holdfast.chunk;
  * <p>Memory: that of a {@link FrameSet}. Not thread-safe.
  */
 public final class MarkQueue {
-    private static final int TURN = 64;
+    private static final int STEPS_PER_YIELD = 64;
 
     private final FrameSet frames = new FrameSet();
     private int steps;
@@ -18,8 +18,8 @@ public final class MarkQueue {
     }
 
     /** Call before looking up a node's children, since a wide node is as much work as many steps. */
-    public static void before(int children) {
-        if (children > TURN) {
+    public static void yieldIfWide(int children) {
+        if (children > STEPS_PER_YIELD) {
             yieldIfVirtual();
         }
     }
@@ -37,7 +37,7 @@ public final class MarkQueue {
         if (isEmpty()) {
             throw new IllegalStateException("The queue is empty");
         }
-        if (++steps % TURN == 0) {
+        if (++steps % STEPS_PER_YIELD == 0) {
             yieldIfVirtual();
         }
         return frames.removeLast();

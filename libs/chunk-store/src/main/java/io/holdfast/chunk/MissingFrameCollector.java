@@ -45,10 +45,10 @@ final class MissingFrameCollector {
 
     /** Whether the maximum number of ids per response is reached. */
     boolean isFull() {
-        return missing.size() >= PieceCompletenessVerifier.MAX_MISSING;
+        return missing.size() >= PieceCompletenessVerifier.MAX_REPORTED_MISSING;
     }
 
-    List<ChunkId> list() {
-        return missing.stream().limit(PieceCompletenessVerifier.MAX_MISSING).toList();
+    List<ChunkId> missingIds() {
+        return missing.stream().limit(PieceCompletenessVerifier.MAX_REPORTED_MISSING).toList();
     }
 }

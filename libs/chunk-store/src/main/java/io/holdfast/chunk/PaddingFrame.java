@@ -12,7 +12,7 @@ public final class PaddingFrame {
 
     private PaddingFrame() {}
 
-    public static boolean is(Frame.Header frame) {
+    public static boolean isPadding(Frame.Header frame) {
         return frame.domain().equals(DOMAIN);
     }
 }

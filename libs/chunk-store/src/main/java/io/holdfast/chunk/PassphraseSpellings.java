@@ -20,7 +20,7 @@ public final class PassphraseSpellings {
 
     /** {@link Argon2id#derive} of the first spelling. */
     public static byte[] deriveKey(char[] passphrase, byte[] salt, Argon2id.Cost cost, int bytes) {
-        char[] spelling = first(passphrase);
+        char[] spelling = firstSpelling(passphrase);
         try {
             return Argon2id.derive(spelling, salt, cost, bytes);
         } finally {
@@ -28,7 +28,7 @@ public final class PassphraseSpellings {
         }
     }
 
-    private static char[] first(char[] passphrase) {
+    private static char[] firstSpelling(char[] passphrase) {
         int end = 0;
         while (end < passphrase.length && passphrase[end] != SEPARATOR) {
             end++;
@@ -44,7 +44,7 @@ public final class PassphraseSpellings {
             throws WrongPassphrase, E {
         long others = CharBuffer.wrap(passphrase).chars().filter(c -> c == SEPARATOR).count();
         while (true) {
-            char[] spelling = first(passphrase);
+            char[] spelling = firstSpelling(passphrase);
             try {
                 return opener.open(spelling);
             } catch (WrongPassphrase e) {

@@ -8,11 +8,11 @@ import java.util.Set;
 
 /**
  * Verifies from the cleartext NODE headers, without a key, that all frames below a root are stored. Iterative; uses one
- * {@link FrameSet} of nodes. Results are cached across pieces and sessions until {@link #forget}, so the next backup of a mostly
+ * {@link FrameSet} of nodes. Results are cached across pieces and sessions until {@link #invalidate}, so the next backup of a mostly
  * unchanged tree reads only its new nodes. Thread-safe.
  */
 public final class PieceCompletenessVerifier {
-    public static final int MAX_MISSING = 10_000;
+    public static final int MAX_REPORTED_MISSING = 10_000;
 
     /** The durable, undamaged frames of a store, addressed by number. */
     public interface StoredFrames {
@@ -27,55 +27,60 @@ public final class PieceCompletenessVerifier {
         List<ChunkId> children(ChunkId node) throws IOException;
     }
 
-    private final FrameSet proven = new FrameSet();
+    private final FrameSet verifiedNodes = new FrameSet();
     private long generation;
 
     /**
-     * Returns the missing ids at or below {@code root}, at most {@link #MAX_MISSING}.
+     * Returns the missing ids at or below {@code root}, at most {@link #MAX_REPORTED_MISSING}.
      *
      * @throws StoreException.Corrupt when a PIECE is below it, the root is no NODE, or a NODE's bytes
      *     are damaged
      */
-    public List<ChunkId> missing(ChunkId root, StoredFrames held) throws IOException {
+    public List<ChunkId> findMissing(ChunkId root, StoredFrames stored) throws IOException {
         long began = generation();
         Set<ChunkId> missing = new LinkedHashSet<>();
         FrameSet seen = new FrameSet();
         MarkQueue waiting = new MarkQueue();
-        int rootNumber = held.number(root);
+        int rootNumber = stored.number(root);
         if (rootNumber < 0) {
             return List.of(root);
         }
-        if (held.kind(rootNumber) != FrameKind.NODE) {
+        if (stored.kind(rootNumber) != FrameKind.NODE) {
             throw new StoreException.Corrupt(
-                    "Root " + root + " of a piece is a " + held.kind(rootNumber) + ", not a NODE");
+                    "Root "
+                            + root
+                            + " of a piece is a "
+                            + stored.kind(rootNumber)
+                            + ", not a NODE");
         }
-        visit(rootNumber, root, held, seen, waiting);
-        while (!waiting.isEmpty() && missing.size() < MAX_MISSING) {
-            for (ChunkId child : held.children(held.id(waiting.next()))) {
-                int number = held.number(child);
+        visit(rootNumber, root, stored, seen, waiting);
+        while (!waiting.isEmpty() && missing.size() < MAX_REPORTED_MISSING) {
+            for (ChunkId child : stored.children(stored.id(waiting.next()))) {
+                int number = stored.number(child);
                 if (number < 0) {
                     missing.add(child);
                 } else {
-                    visit(number, child, held, seen, waiting);
+                    visit(number, child, stored, seen, waiting);
                 }
             }
         }
         if (missing.isEmpty()) {
-            synchronized (proven) {
+            synchronized (verifiedNodes) {
                 if (generation == began) {
-                    proven.addAll(seen);
+                    verifiedNodes.addAll(seen);
                 }
             }
         }
-        return new ArrayList<>(missing).subList(0, Math.min(missing.size(), MAX_MISSING));
+        return new ArrayList<>(missing).subList(0, Math.min(missing.size(), MAX_REPORTED_MISSING));
     }
 
-    private void visit(int number, ChunkId id, StoredFrames held, FrameSet seen, MarkQueue waiting)
+    private void visit(
+            int number, ChunkId id, StoredFrames stored, FrameSet seen, MarkQueue waiting)
             throws StoreException.Corrupt {
-        switch (held.kind(number)) {
+        switch (stored.kind(number)) {
             case DATA -> {}
             case NODE -> {
-                if (!isProven(number) && seen.add(number)) {
+                if (!isVerified(number) && seen.add(number)) {
                     waiting.add(number);
                 }
             }
@@ -83,23 +88,23 @@ public final class PieceCompletenessVerifier {
         }
     }
 
-    private boolean isProven(int node) {
-        synchronized (proven) {
-            return proven.contains(node);
+    private boolean isVerified(int node) {
+        synchronized (verifiedNodes) {
+            return verifiedNodes.contains(node);
         }
     }
 
     /** Returns how often the cache has been invalidated. */
     public long generation() {
-        synchronized (proven) {
+        synchronized (verifiedNodes) {
             return generation;
         }
     }
 
     /** Clears the cached results, after a frame was found damaged or frames were removed. */
-    public void forget() {
-        synchronized (proven) {
-            proven.clear();
+    public void invalidate() {
+        synchronized (verifiedNodes) {
+            verifiedNodes.clear();
             generation++;
         }
     }

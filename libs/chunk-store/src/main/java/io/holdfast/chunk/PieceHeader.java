@@ -57,7 +57,7 @@ public record PieceHeader(
     private static final int VERSION = 2;
     private static final int MAX_BODY_BYTES = 1 << 20;
     private static final byte[] NONCE = new byte[Frame.NONCE_BYTES];
-    private static final String OTHER_SECRET =
+    private static final String WRONG_SECRET_MESSAGE =
             "the client's secret is another one, or a field was changed";
 
     /** Creates the header of a new piece, encrypting the key of {@code root} with the client's current secret. */
@@ -79,11 +79,13 @@ public record PieceHeader(
                         keys.epoch(),
                         ByteString.copyFrom(keys.recoverySlot()),
                         ByteString.EMPTY);
-        byte[] sealed = clear.cipher(Cipher.ENCRYPT_MODE, keys.ownSecret(keys.epoch()), root.key());
-        return clear.with(ByteString.copyFrom(java.util.Objects.requireNonNull(sealed)));
+        byte[] sealed =
+                clear.cryptRootKey(
+                        Cipher.ENCRYPT_MODE, keys.clientSecret(keys.epoch()), root.key());
+        return clear.withRootKey(ByteString.copyFrom(java.util.Objects.requireNonNull(sealed)));
     }
 
-    private PieceHeader with(ByteString sealedRootKey) {
+    private PieceHeader withRootKey(ByteString sealedRootKey) {
         return new PieceHeader(
                 record, job, part, domain, chunking, root, keyEpoch, recovery, sealedRootKey);
     }
@@ -97,14 +99,16 @@ public record PieceHeader(
         // Try every secret: partitioned sites may both have used an epoch, and one secret was then
         // renumbered.
         for (int epoch : keys.epochs().reversed()) {
-            byte[] key = cipher(Cipher.DECRYPT_MODE, keys.ownSecret(epoch), rootKey.toByteArray());
+            byte[] key =
+                    cryptRootKey(
+                            Cipher.DECRYPT_MODE, keys.clientSecret(epoch), rootKey.toByteArray());
             if (key != null && key.length == Reference.KEY_BYTES) {
                 return Reference.of(root, key);
             }
         }
         throw wrongKey(
                 keys.epochs().contains(keyEpoch)
-                        ? OTHER_SECRET
+                        ? WRONG_SECRET_MESSAGE
                         : "it is sealed with secret " + keyEpoch + ", which " + keys + " lacks");
     }
 
@@ -124,9 +128,9 @@ public record PieceHeader(
     }
 
     private Reference open(byte[] secret) throws WrongKey {
-        byte[] key = cipher(Cipher.DECRYPT_MODE, secret, rootKey.toByteArray());
+        byte[] key = cryptRootKey(Cipher.DECRYPT_MODE, secret, rootKey.toByteArray());
         if (key == null || key.length != Reference.KEY_BYTES) {
-            throw wrongKey(OTHER_SECRET);
+            throw wrongKey(WRONG_SECRET_MESSAGE);
         }
         return Reference.of(root, key);
     }
@@ -137,14 +141,14 @@ public record PieceHeader(
     }
 
     /** Encrypts or decrypts the root key; null if decryption fails. Wipes {@code secret}. */
-    private byte @Nullable [] cipher(int mode, byte[] secret, byte[] in) {
+    private byte @Nullable [] cryptRootKey(int mode, byte[] secret, byte[] in) {
         Mac mac = ClientKeys.mac(secret);
         mac.update("holdfast piece 2".getBytes(java.nio.charset.StandardCharsets.US_ASCII));
         mac.update(bytes(domain).toByteArray());
         mac.update(root.bytes());
-        mac.update(with(ByteString.EMPTY).body());
+        mac.update(withRootKey(ByteString.EMPTY).encodeBody());
         try {
-            Cipher cipher = ChunkSealer.cipher();
+            Cipher cipher = ChunkSealer.newCipher();
             cipher.init(
                     mode,
                     new SecretKeySpec(mac.doFinal(), "AES"),
@@ -165,7 +169,7 @@ public record PieceHeader(
      * @throws FormatException when the catalog fields are longer than 1 MiB
      */
     public byte[] frame() {
-        byte[] body = body();
+        byte[] body = encodeBody();
         if (body.length > MAX_BODY_BYTES) {
             throw new FormatException(
                     "piece header", body.length + " bytes", 0, "at most " + MAX_BODY_BYTES);
@@ -245,7 +249,7 @@ public record PieceHeader(
                 body.getRootKey());
     }
 
-    private byte[] body() {
+    private byte[] encodeBody() {
         PieceBody.Builder body =
                 PieceBody.newBuilder()
                         .setVersion(VERSION)

@@ -21,18 +21,18 @@ import javax.crypto.spec.SecretKeySpec;
  * stay secret, so the HMAC hides them; the ciphertext is thrown away. This is why one nonce can serve all chunks. Not thread-safe.
  */
 final class PlaintextFingerprinter {
-    private static final int LARGE_BYTES = 2048;
+    private static final int MIN_GCM_BYTES = 2048;
     private static final GCMParameterSpec NONCE = nonce(0);
     private static final GCMParameterSpec OTHER_NONCE = nonce(1);
 
     private final Mac mac;
     private final SecretKeySpec key;
-    private final Cipher cipher = ChunkSealer.cipher();
-    private final byte[] discarded = new byte[ChunkSealer.STEP_BYTES + 2 * Frame.TAG_BYTES];
+    private final Cipher cipher = ChunkSealer.newCipher();
+    private final byte[] scratch = new byte[ChunkSealer.CIPHER_STEP_BYTES + 2 * Frame.TAG_BYTES];
 
     PlaintextFingerprinter(ClientKeys keys) {
-        this.mac = ClientKeys.mac(keys.derived("holdfast fingerprint 3"));
-        this.key = new SecretKeySpec(keys.derived("holdfast fingerprint tag 3"), "AES");
+        this.mac = ClientKeys.mac(keys.deriveKey("holdfast fingerprint 3"));
+        this.key = new SecretKeySpec(keys.deriveKey("holdfast fingerprint tag 3"), "AES");
     }
 
     private static GCMParameterSpec nonce(int first) {
@@ -40,14 +40,14 @@ final class PlaintextFingerprinter {
                 ChunkSealer.TAG_BITS, Arrays.copyOf(new byte[] {(byte) first}, Frame.NONCE_BYTES));
     }
 
-    byte[] of(byte[] plain, int offset, int length) {
-        if (length < LARGE_BYTES) {
+    byte[] fingerprint(byte[] plain, int offset, int length) {
+        if (length < MIN_GCM_BYTES) {
             mac.update((byte) 0);
             mac.update(plain, offset, length);
         } else {
             mac.update((byte) 1);
             int end = encrypt(plain, offset, length);
-            mac.update(discarded, end - Frame.TAG_BYTES, Frame.TAG_BYTES);
+            mac.update(scratch, end - Frame.TAG_BYTES, Frame.TAG_BYTES);
         }
         return Arrays.copyOf(mac.doFinal(), ChunkSealer.FINGERPRINT_BYTES);
     }
@@ -58,11 +58,11 @@ final class PlaintextFingerprinter {
             // Java's cipher rejects the same key and nonce twice in a row.
             cipher.init(Cipher.ENCRYPT_MODE, key, OTHER_NONCE);
             cipher.init(Cipher.ENCRYPT_MODE, key, NONCE);
-            for (int from = 0; from < length; from += ChunkSealer.STEP_BYTES) {
-                int bytes = Math.min(ChunkSealer.STEP_BYTES, length - from);
-                cipher.update(plain, offset + from, bytes, discarded, 0);
+            for (int from = 0; from < length; from += ChunkSealer.CIPHER_STEP_BYTES) {
+                int bytes = Math.min(ChunkSealer.CIPHER_STEP_BYTES, length - from);
+                cipher.update(plain, offset + from, bytes, scratch, 0);
             }
-            return cipher.doFinal(discarded, 0);
+            return cipher.doFinal(scratch, 0);
         } catch (GeneralSecurityException e) {
             throw new IllegalStateException("AES-GCM refused to hash a chunk", e);
         }

@@ -21,12 +21,12 @@ public interface PoolMembership {
     }
 
     /** Fetches an intact copy of a frame from another member, without storing it. */
-    default Optional<byte[]> fromOthers(ChunkId id) throws IOException {
+    default Optional<byte[]> fetchFromPeers(ChunkId id) throws IOException {
         return Optional.empty();
     }
 
     /** Whether another member owns a frame, so that this store may lack it. */
-    default boolean isElsewhere(ChunkId id) {
+    default boolean isOwnedByPeer(ChunkId id) {
         return false;
     }
 
@@ -36,7 +36,7 @@ public interface PoolMembership {
     }
 
     /** False until this member knows that it has its share, and while another is unreachable or damaged. */
-    default boolean isSound() {
+    default boolean isHealthy() {
         return true;
     }
 
@@ -55,7 +55,8 @@ public interface PoolMembership {
      *     block; called only for clients with missing frames
      * @param kinds how a broken piece can be expired; called for the same pieces
      */
-    record Alone(Predicate<PieceHeader> mayLack, Function<PieceHeader, BrokenBackups.Kind> kinds)
+    record Alone(
+            Predicate<PieceHeader> mayBePartial, Function<PieceHeader, BrokenBackups.Kind> kinds)
             implements Marking {}
 
     /** Marking is postponed, because this member may not know all roots. */

@@ -27,7 +27,7 @@ public final class PoolShareVerifier {
     /** Nodes are digested in buckets by the first byte of their id, so that locating a difference lists only a few nodes. */
     public static final int BUCKETS = 256;
 
-    public static final int MAX_TOLD = 100_000;
+    public static final int MAX_LISTED_NODES = 100_000;
 
     private PoolShareVerifier() {}
 
@@ -38,7 +38,7 @@ public final class PoolShareVerifier {
      * @param salt for the digests; unknown to clients, so they cannot craft collisions
      * @param bucketsToList buckets whose node ids are to be returned
      */
-    public record Request(Predicate<ChunkId> owns, UUID salt, BitSet tell) {}
+    public record Request(Predicate<ChunkId> owns, UUID salt, BitSet bucketsToList) {}
 
     /**
      * A member's verification result.
@@ -49,7 +49,7 @@ public final class PoolShareVerifier {
      * @param listedNodes the walked nodes in the requested buckets
      */
     public record Answer(
-            List<ChunkId> missing, List<Long> digests, long nodes, List<ChunkId> told) {}
+            List<ChunkId> missing, List<Long> digests, long nodes, List<ChunkId> listedNodes) {}
 
     /**
      * Walks a manifest, pinning its nodes and this member's chunks. Only for callers that may see the whole store.
@@ -57,47 +57,47 @@ public final class PoolShareVerifier {
      * @throws StoreException.Corrupt if the root is not a NODE or a PIECE is below it; thrown on the member that owns that
      *     frame
      */
-    public static Answer walk(ChunkId root, ClientVisibleFrames.Frames frames, Request question)
+    public static Answer walk(ChunkId root, ClientVisibleFrames.Frames frames, Request request)
             throws IOException {
-        return walk(root, frames, new MissingFrameCollector(frames, _ -> true), question);
+        return walk(root, frames, new MissingFrameCollector(frames, _ -> true), request);
     }
 
     static Answer walk(
             ChunkId root,
             ClientVisibleFrames.Frames frames,
             MissingFrameCollector missing,
-            Request question)
+            Request request)
             throws IOException {
-        Walk walk = new Walk(frames, missing, question);
-        int top = walk.meet(root, question.owns().test(root));
+        Walk walk = new Walk(frames, missing, request);
+        int top = walk.visit(root, request.owns().test(root));
         if (top >= 0 && frames.kind(top) != FrameKind.NODE) {
             throw new StoreException.Corrupt(
                     "Root " + root + " of a piece is a " + frames.kind(top) + ", not a NODE");
         }
-        return walk.all();
+        return walk.run();
     }
 
     private static final class Walk {
         private final ClientVisibleFrames.Frames frames;
         private final MissingFrameCollector missing;
-        private final Request question;
+        private final Request request;
         private final MessageDigest sha256 = Frame.sha256();
         private final byte[] salt;
-        private final List<ChunkId> told = new ArrayList<>();
+        private final List<ChunkId> listedNodes = new ArrayList<>();
         private final long[] digests = new long[BUCKETS];
         private final FrameSet seen = new FrameSet();
-        private final MarkQueue waiting = new MarkQueue();
+        private final MarkQueue queue = new MarkQueue();
         private long nodes;
 
-        Walk(ClientVisibleFrames.Frames frames, MissingFrameCollector missing, Request question) {
+        Walk(ClientVisibleFrames.Frames frames, MissingFrameCollector missing, Request request) {
             this.frames = frames;
             this.missing = missing;
-            this.question = question;
-            this.salt = question.salt().toString().getBytes(StandardCharsets.US_ASCII);
+            this.request = request;
+            this.salt = request.salt().toString().getBytes(StandardCharsets.US_ASCII);
         }
 
         /** @return the frame's number, or -1 */
-        int meet(ChunkId id, boolean owned) throws StoreException.Corrupt {
+        int visit(ChunkId id, boolean owned) throws StoreException.Corrupt {
             int number = owned ? missing.require(id) : missing.requireIfNode(id);
             if (number < 0) {
                 return -1;
@@ -107,14 +107,14 @@ public final class PoolShareVerifier {
                 throw new StoreException.Corrupt("A manifest refers to PIECE " + id);
             }
             if (kind == FrameKind.NODE && seen.add(number)) {
-                waiting.add(number);
+                queue.add(number);
             }
             return number;
         }
 
-        Answer all() throws IOException {
-            while (!waiting.isEmpty() && !missing.isFull()) {
-                ChunkId node = frames.id(waiting.next());
+        Answer run() throws IOException {
+            while (!queue.isEmpty() && !missing.isFull()) {
+                ChunkId node = frames.id(queue.next());
                 List<ChunkId> children;
                 try {
                     children = frames.children(node);
@@ -122,21 +122,25 @@ public final class PoolShareVerifier {
                     missing.add(node);
                     continue;
                 }
-                count(node);
+                addToDigest(node);
                 for (ChunkId child : children) {
-                    var _ = meet(child, question.owns().test(child));
+                    var _ = visit(child, request.owns().test(child));
                 }
             }
-            return new Answer(missing.list(), Arrays.stream(digests).boxed().toList(), nodes, told);
+            return new Answer(
+                    missing.missingIds(),
+                    Arrays.stream(digests).boxed().toList(),
+                    nodes,
+                    listedNodes);
         }
 
-        private void count(ChunkId node) {
+        private void addToDigest(ChunkId node) {
             int bucket = (int) (node.prefix() >>> Long.SIZE - Byte.SIZE);
             sha256.update(salt);
             digests[bucket] += ByteBuffer.wrap(sha256.digest(node.bytes())).getLong();
             nodes++;
-            if (question.tell().get(bucket) && told.size() < MAX_TOLD) {
-                told.add(node);
+            if (request.bucketsToList().get(bucket) && listedNodes.size() < MAX_LISTED_NODES) {
+                listedNodes.add(node);
             }
         }
     }
@@ -146,12 +150,12 @@ public final class PoolShareVerifier {
         return answers.stream()
                 .flatMap(answer -> answer.missing().stream())
                 .distinct()
-                .limit(PieceCompletenessVerifier.MAX_MISSING)
+                .limit(PieceCompletenessVerifier.MAX_REPORTED_MISSING)
                 .toList();
     }
 
     /** Buckets in which the members have walked different nodes, as many as fit into an answer; empty when there is none. */
-    public static BitSet differing(Collection<Answer> answers) {
+    public static BitSet differingBuckets(Collection<Answer> answers) {
         long each = 1 + answers.stream().mapToLong(Answer::nodes).max().orElse(0) / BUCKETS;
         BitSet buckets = new BitSet();
         IntStream.range(0, BUCKETS)
@@ -161,16 +165,19 @@ public final class PoolShareVerifier {
                                         .distinct()
                                         .count()
                                 > 1)
-                .limit(Math.max(1, MAX_TOLD / 2 / each))
+                .limit(Math.max(1, MAX_LISTED_NODES / 2 / each))
                 .forEach(buckets::set);
         return buckets;
     }
 
     /** Returns the nodes that some members listed, but not all. */
-    public static List<ChunkId> unshared(Collection<Answer> answers) {
+    public static List<ChunkId> unsharedNodes(Collection<Answer> answers) {
         Map<ChunkId, Integer> named = new LinkedHashMap<>();
-        answers.forEach(answer -> answer.told().forEach(id -> named.merge(id, 1, Integer::sum)));
+        answers.forEach(
+                answer -> answer.listedNodes().forEach(id -> named.merge(id, 1, Integer::sum)));
         named.values().removeIf(count -> count >= answers.size());
-        return named.keySet().stream().limit(PieceCompletenessVerifier.MAX_MISSING).toList();
+        return named.keySet().stream()
+                .limit(PieceCompletenessVerifier.MAX_REPORTED_MISSING)
+                .toList();
     }
 }

@@ -14,7 +14,7 @@ import java.util.stream.IntStream;
  */
 public final class ReachableFrames {
     /** Bounds the work that a client can cause with a long chain of nodes. */
-    private static final int MOST_PASSES = 32;
+    private static final int MAX_PASSES = 32;
 
     private ReachableFrames() {}
 
@@ -30,11 +30,11 @@ public final class ReachableFrames {
     }
 
     /** Adds to {@code reached} all that {@code roots} reach, themselves included. */
-    public static void from(BitSet roots, Graph graph, BitSet reached) throws IOException {
+    public static void mark(BitSet roots, Graph graph, BitSet reached) throws IOException {
         walk(roots.stream().iterator(), graph, frame -> add(frame, reached));
     }
 
-    public static void from(int root, Graph graph, BitSet reached) throws IOException {
+    public static void mark(int root, Graph graph, BitSet reached) throws IOException {
         walk(IntStream.of(root).iterator(), graph, frame -> add(frame, reached));
     }
 
@@ -45,7 +45,7 @@ public final class ReachableFrames {
     }
 
     /** Marks into a sparse set, for walks that cover a small part of the store. */
-    public static void from(int[] roots, Graph graph, FrameSet reached) throws IOException {
+    public static void mark(int[] roots, Graph graph, FrameSet reached) throws IOException {
         walk(Arrays.stream(roots).iterator(), graph, reached::add);
     }
 
@@ -53,7 +53,7 @@ public final class ReachableFrames {
     @FunctionalInterface
     public interface GraphWithGaps {
         /** Like {@link Graph#children}; runs {@code onMissing} if a child is not stored. */
-        int[] children(int frame, Runnable missing) throws IOException;
+        int[] children(int frame, Runnable onMissing) throws IOException;
     }
 
     /**
@@ -61,10 +61,10 @@ public final class ReachableFrames {
      * ascending passes, as children are normally stored first. May miss a root many levels above children that were stored
      * later.
      */
-    public static BitSet incomplete(BitSet roots, GraphWithGaps graph) throws IOException {
+    public static BitSet incompleteRoots(BitSet roots, GraphWithGaps graph) throws IOException {
         BitSet broken = new BitSet();
         BitSet parents = new BitSet();
-        from(
+        mark(
                 roots,
                 frame -> {
                     int[] children = graph.children(frame, () -> broken.set(frame));
@@ -72,7 +72,7 @@ public final class ReachableFrames {
                     return children;
                 },
                 new BitSet());
-        for (int pass = 0, known = 0; pass < MOST_PASSES && broken.cardinality() > known; pass++) {
+        for (int pass = 0, known = 0; pass < MAX_PASSES && broken.cardinality() > known; pass++) {
             known = broken.cardinality();
             parents.andNot(broken);
             for (int n = parents.nextSetBit(0); n >= 0; n = parents.nextSetBit(n + 1)) {
@@ -84,12 +84,12 @@ public final class ReachableFrames {
     }
 
     /** @param visit marks a frame and returns whether it was unmarked */
-    private static void walk(PrimitiveIterator.OfInt roots, Graph graph, IntPredicate reach)
+    private static void walk(PrimitiveIterator.OfInt roots, Graph graph, IntPredicate visit)
             throws IOException {
         MarkQueue waiting = new MarkQueue();
         IntConsumer add =
                 frame -> {
-                    if (reach.test(frame)) {
+                    if (visit.test(frame)) {
                         waiting.add(frame);
                     }
                 };

@@ -17,12 +17,12 @@ import java.util.UUID;
 public final class ReadOnlyStoreView implements ChunkStore {
     private final ChunkStore store;
     private final UUID session = UUID.randomUUID();
-    private final LogPosition end;
+    private final LogPosition durableEnd;
 
     /** Captures the store's current durable position. The caller closes {@code store}. */
     public ReadOnlyStoreView(ChunkStore store) {
         this.store = store;
-        this.end = store.durableEnd();
+        this.durableEnd = store.durableEnd();
     }
 
     /**
@@ -40,22 +40,23 @@ public final class ReadOnlyStoreView implements ChunkStore {
     }
 
     @Override
-    public BitSet missing(UUID other, List<ChunkId> ids) throws IOException {
+    public BitSet missing(UUID callerSession, List<ChunkId> ids) throws IOException {
         return pin(ids);
     }
 
     @Override
-    public boolean append(UUID other, byte[] frame, int offset, int length) throws IOException {
-        throw readOnly();
+    public boolean append(UUID callerSession, byte[] frame, int offset, int length)
+            throws IOException {
+        throw readOnlyError();
     }
 
     @Override
-    public ClientVisibleFrames.Frames frames(UUID other) {
-        ClientVisibleFrames.Frames lent = store.frames(session);
-        return new ClientVisibleFrames.ForwardingFrames(lent) {
+    public ClientVisibleFrames.Frames frames(UUID callerSession) {
+        ClientVisibleFrames.Frames delegate = store.frames(session);
+        return new ClientVisibleFrames.ForwardingFrames(delegate) {
             @Override
             public int append(byte[] frame, int offset, int length) throws IOException {
-                throw readOnly();
+                throw readOnlyError();
             }
 
             // Pins are shared by all sessions of this view.
@@ -66,15 +67,15 @@ public final class ReadOnlyStoreView implements ChunkStore {
 
             @Override
             public void appendPiece(byte[] frame) throws IOException {
-                throw readOnly();
+                throw readOnlyError();
             }
 
             @Override
             public byte[] read(ChunkId id) throws IOException {
                 try {
-                    return lent.read(id);
+                    return delegate.read(id);
                 } catch (StoreException.Missing e) {
-                    return fromOthers(id, e);
+                    return fetchFromPeers(id, e);
                 }
             }
         };
@@ -82,22 +83,22 @@ public final class ReadOnlyStoreView implements ChunkStore {
 
     @Override
     public LogPosition sync() throws IOException {
-        throw readOnly();
+        throw readOnlyError();
     }
 
     @Override
-    public List<ChunkId> commitPiece(UUID other, byte[] pieceFrame) throws IOException {
-        throw readOnly();
+    public List<ChunkId> commitPiece(UUID callerSession, byte[] pieceFrame) throws IOException {
+        throw readOnlyError();
     }
 
-    private static StoreException readOnly() {
+    private static StoreException readOnlyError() {
         return new StoreException.ReadOnly(
                 "Refused to write into the store: a rehearsal sees it read-only");
     }
 
     /** Does nothing: pins are released when the view is closed. */
     @Override
-    public void release(UUID other) {}
+    public void release(UUID callerSession) {}
 
     /** Falls back to other pool members, but never to the other site. */
     @Override
@@ -105,17 +106,18 @@ public final class ReadOnlyStoreView implements ChunkStore {
         try {
             return store.read(id);
         } catch (StoreException.Missing e) {
-            return fromOthers(id, e);
+            return fetchFromPeers(id, e);
         }
     }
 
-    private byte[] fromOthers(ChunkId id, StoreException.Missing here) throws IOException {
-        return store.pooling().fromOthers(id).orElseThrow(() -> here);
+    private byte[] fetchFromPeers(ChunkId id, StoreException.Missing localFailure)
+            throws IOException {
+        return store.poolMembership().fetchFromPeers(id).orElseThrow(() -> localFailure);
     }
 
     @Override
-    public PoolMembership pooling() {
-        return store.pooling();
+    public PoolMembership poolMembership() {
+        return store.poolMembership();
     }
 
     @Override
@@ -130,19 +132,21 @@ public final class ReadOnlyStoreView implements ChunkStore {
 
     @Override
     public LogPosition durableEnd() {
-        return end;
+        return durableEnd;
     }
 
     @Override
     public List<TailEntry> tail(LogPosition from, int maxFrames) throws IOException {
         return store.tail(from, maxFrames).stream()
-                .takeWhile(t -> t.after().compareTo(end) <= 0)
+                .takeWhile(t -> t.after().compareTo(durableEnd) <= 0)
                 .toList();
     }
 
     @Override
     public List<TailEntry> pieces() throws IOException {
-        return store.pieces().stream().takeWhile(t -> t.after().compareTo(end) <= 0).toList();
+        return store.pieces().stream()
+                .takeWhile(t -> t.after().compareTo(durableEnd) <= 0)
+                .toList();
     }
 
     @Override

@@ -13,8 +13,10 @@ public final class ReadRepairFrameSource extends ClientVisibleFrames.ForwardingF
 
     /** @param budget limits how many fetched frames are stored locally */
     public ReadRepairFrameSource(
-            ClientVisibleFrames.Frames lent, FrameRepairer repairer, FrameRepairer.Budget budget) {
-        super(lent);
+            ClientVisibleFrames.Frames delegate,
+            FrameRepairer repairer,
+            FrameRepairer.Budget budget) {
+        super(delegate);
         this.repairer = repairer;
         this.budget = budget;
     }
@@ -24,20 +26,20 @@ public final class ReadRepairFrameSource extends ClientVisibleFrames.ForwardingF
         try {
             return super.read(id);
         } catch (StoreException.Corrupt | StoreException.Missing damage) {
-            return other(id, damage).orElseThrow(() -> damage);
+            return fetchRemote(id, damage).orElseThrow(() -> damage);
         }
     }
 
     @Override
-    public void ahead(List<ChunkId> ids) {
+    public void prefetch(List<ChunkId> ids) {
         try {
-            var _ = repairer.mend(ids, budget);
+            var _ = repairer.repair(ids, budget);
         } catch (IOException e) {
             // Each frame is fetched again when it is read.
         }
     }
 
-    private Optional<byte[]> other(ChunkId id, StoreException damage) {
+    private Optional<byte[]> fetchRemote(ChunkId id, StoreException damage) {
         try {
             return repairer.fetch(id, budget);
         } catch (IOException e) {

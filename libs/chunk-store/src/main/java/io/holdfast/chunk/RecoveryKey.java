@@ -42,40 +42,40 @@ public final class RecoveryKey {
     }
 
     /** Encrypts this key with a passphrase, for the cluster state. The caller wipes the passphrase. */
-    public byte[] sealed(UUID domain, char[] passphrase, SecureRandom random) {
-        return sealed(both ->
+    public byte[] seal(UUID domain, char[] passphrase, SecureRandom random) {
+        return seal(keyPair ->
                 KeySlot.sealWithPassphrase(
                         passphrase,
                         KeySlot.Content.RECOVERY_KEY,
                         KeySlot.subject(domain),
-                        both,
+                        keyPair,
                         random));
     }
 
     /** Encrypts this key with the keyring's master secret, for the cluster state. */
-    public byte[] sealed(UUID domain, Keyring.Unlocked keyring, SecureRandom random) {
-        return sealed(both ->
+    public byte[] seal(UUID domain, Keyring.Unlocked keyring, SecureRandom random) {
+        return seal(keyPair ->
                 KeySlot.sealWithMasterSecret(
                         keyring.secret(),
                         KeySlot.Content.RECOVERY_KEY,
                         KeySlot.subject(domain),
-                        both,
+                        keyPair,
                         random));
     }
 
-    private byte[] sealed(UnaryOperator<byte[]> seal) {
+    private byte[] seal(UnaryOperator<byte[]> seal) {
         byte[] publicBytes = publicKey.getEncoded();
         byte[] privateBytes = privateKey.getEncoded();
-        byte[] both =
+        byte[] keyPair =
                 ByteBuffer.allocate(1 + publicBytes.length + privateBytes.length)
                         .put((byte) publicBytes.length)
                         .put(publicBytes)
                         .put(privateBytes)
                         .array();
         try {
-            return seal.apply(both);
+            return seal.apply(keyPair);
         } finally {
-            Arrays.fill(both, (byte) 0);
+            Arrays.fill(keyPair, (byte) 0);
             Arrays.fill(privateBytes, (byte) 0);
         }
     }
@@ -88,22 +88,24 @@ public final class RecoveryKey {
      */
     public static RecoveryKey open(UUID domain, byte[] slot, char[] passphrase)
             throws WrongPassphrase {
-        byte[] both =
+        byte[] keyPair =
                 KeySlot.openWithPassphrase(
                         slot, passphrase, KeySlot.Content.RECOVERY_KEY, KeySlot.subject(domain));
         try {
-            int publicBytes = both[0] & 0xff;
+            int publicBytes = keyPair[0] & 0xff;
             KeyFactory factory = KeyFactory.getInstance("EC");
             return new RecoveryKey(
                     factory.generatePublic(
-                            new X509EncodedKeySpec(Arrays.copyOfRange(both, 1, 1 + publicBytes))),
+                            new X509EncodedKeySpec(
+                                    Arrays.copyOfRange(keyPair, 1, 1 + publicBytes))),
                     factory.generatePrivate(
                             new PKCS8EncodedKeySpec(
-                                    Arrays.copyOfRange(both, 1 + publicBytes, both.length))));
+                                    Arrays.copyOfRange(keyPair, 1 + publicBytes, keyPair.length))));
         } catch (GeneralSecurityException | RuntimeException e) {
-            throw new FormatException("recovery key", both.length + " bytes", 0, "an EC key pair");
+            throw new FormatException(
+                    "recovery key", keyPair.length + " bytes", 0, "an EC key pair");
         } finally {
-            Arrays.fill(both, (byte) 0);
+            Arrays.fill(keyPair, (byte) 0);
         }
     }
 

@@ -16,6 +16,6 @@ public abstract class ReferenceList extends AbstractList<Reference> {
 
     /** See {@link ManifestEntry#locate}. */
     Optional<ChunkPosition> locate(long dataOffset) throws IOException {
-        return ChunkPosition.FIRST.advanceTo(dataOffset, ManifestWriter.lengths(this));
+        return ChunkPosition.FIRST.advanceTo(dataOffset, ManifestWriter.chunkLengths(this));
     }
 }

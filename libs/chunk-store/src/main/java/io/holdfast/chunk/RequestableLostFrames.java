@@ -7,14 +7,14 @@ import java.util.UUID;
 
 /**
  * The frames missing from a store that a restore may request, because nodes that it has read refer to them. Each is an eight-byte
- * hash that clients cannot predict; entries beyond 8 MiB are dropped. Not thread-safe, except for {@link #bytes}.
+ * hash that clients cannot predict; entries beyond 8 MiB are dropped. Not thread-safe, except for {@link #heapBytes}.
  */
 final class RequestableLostFrames {
-    private static final int MOST = 1 << 19;
+    private static final int MAX_ENTRIES = 1 << 19;
 
     private final MessageDigest sha256 = Frame.sha256();
     private final byte[] salt = UUID.randomUUID().toString().getBytes(StandardCharsets.US_ASCII);
-    private final int most;
+    private final int maxEntries;
 
     /** An open-addressing hash table, at most half full; 0 marks a free slot. */
     private long[] table = new long[16];
@@ -22,15 +22,15 @@ final class RequestableLostFrames {
     private int count;
 
     RequestableLostFrames() {
-        this(MOST);
+        this(MAX_ENTRIES);
     }
 
-    RequestableLostFrames(int most) {
-        this.most = most;
+    RequestableLostFrames(int maxEntries) {
+        this.maxEntries = maxEntries;
     }
 
     void add(ChunkId id) {
-        if (count == most) {
+        if (count == maxEntries) {
             return;
         }
         if (2 * count == table.length) {
@@ -38,32 +38,32 @@ final class RequestableLostFrames {
             table = new long[2 * old.length];
             for (long hash : old) {
                 if (hash != 0) {
-                    table[place(hash)] = hash;
+                    table[findSlot(hash)] = hash;
                 }
             }
         }
         long hash = hash(id);
-        int place = place(hash);
-        count += table[place] == 0 ? 1 : 0;
-        table[place] = hash;
+        int slot = findSlot(hash);
+        count += table[slot] == 0 ? 1 : 0;
+        table[slot] = hash;
     }
 
     boolean contains(ChunkId id) {
-        return count > 0 && table[place(hash(id))] != 0;
+        return count > 0 && table[findSlot(hash(id))] != 0;
     }
 
-    long bytes() {
+    long heapBytes() {
         return (long) Long.BYTES * table.length;
     }
 
     /** Returns the slot that holds the hash, or the free slot where it belongs. */
-    private int place(long hash) {
+    private int findSlot(long hash) {
         int mask = table.length - 1;
-        int place = (int) hash & mask;
-        while (table[place] != 0 && table[place] != hash) {
-            place = (place + 1) & mask;
+        int slot = (int) hash & mask;
+        while (table[slot] != 0 && table[slot] != hash) {
+            slot = (slot + 1) & mask;
         }
-        return place;
+        return slot;
     }
 
     private long hash(ChunkId id) {

@@ -33,9 +33,9 @@ public final class SealedStream {
     private static final int SALT_BYTES = 32;
     private static final int BLOCK_BYTES = 64 << 10;
 
-    private final Cipher cipher = ChunkSealer.cipher();
+    private final Cipher cipher = ChunkSealer.newCipher();
     private final SecretKeySpec key;
-    private long blocks;
+    private long nextBlockNumber;
 
     private SealedStream(ClientKeys keys, byte[] salt) {
         Mac mac = keys.nodeMac();
@@ -61,8 +61,9 @@ public final class SealedStream {
         .new Opening(new DataInputStream(source));
     }
 
-    private byte[] nextBlock(int mode, byte[] bytes) throws GeneralSecurityException {
-        byte[] nonce = ByteBuffer.allocate(Frame.NONCE_BYTES).putInt(0).putLong(blocks++).array();
+    private byte[] cryptNextBlock(int mode, byte[] bytes) throws GeneralSecurityException {
+        byte[] nonce =
+                ByteBuffer.allocate(Frame.NONCE_BYTES).putInt(0).putLong(nextBlockNumber++).array();
         cipher.init(mode, key, new GCMParameterSpec(ChunkSealer.TAG_BITS, nonce));
         return cipher.doFinal(bytes);
     }
@@ -95,7 +96,7 @@ public final class SealedStream {
         private void writeBlock() throws IOException {
             try {
                 byte[] sealed =
-                        nextBlock(
+                        cryptNextBlock(
                                 Cipher.ENCRYPT_MODE,
                                 Zstd.compress(Arrays.copyOf(plain.array(), plain.position()), 1));
                 target.writeInt(sealed.length);
@@ -157,7 +158,8 @@ public final class SealedStream {
                 }
                 byte[] sealed = new byte[length];
                 source.readFully(sealed);
-                return (int) Zstd.decompress(plain.array(), nextBlock(Cipher.DECRYPT_MODE, sealed));
+                return (int)
+                        Zstd.decompress(plain.array(), cryptNextBlock(Cipher.DECRYPT_MODE, sealed));
             } catch (EOFException | GeneralSecurityException | ZstdException e) {
                 throw new StoreException.Corrupt(
                         "A sealed stream is cut, damaged, or of another secret: "

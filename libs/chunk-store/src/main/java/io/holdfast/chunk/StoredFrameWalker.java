@@ -10,7 +10,7 @@ import java.util.function.Consumer;
 public final class StoredFrameWalker {
     private final PieceCompletenessVerifier.StoredFrames store;
     private final FrameSet seen = new FrameSet();
-    private final MarkQueue waiting = new MarkQueue();
+    private final MarkQueue queue = new MarkQueue();
 
     public StoredFrameWalker(PieceCompletenessVerifier.StoredFrames store) {
         this.store = store;
@@ -20,22 +20,22 @@ public final class StoredFrameWalker {
     public boolean add(ChunkId id) {
         int number = store.number(id);
         if (number >= 0 && seen.add(number)) {
-            waiting.add(number);
+            queue.add(number);
         }
         return number >= 0;
     }
 
     public boolean hasNext() {
-        return !waiting.isEmpty();
+        return !queue.isEmpty();
     }
 
     /**
      * Visits a frame, and adds its children.
      *
-     * @param lacking notified of each child that is not held, or of the frame itself when it turns out damaged
+     * @param onMissing notified of each child that is not held, or of the frame itself when it turns out damaged
      */
-    public ChunkId next(Consumer<ChunkId> lacking) throws IOException {
-        int number = waiting.next();
+    public ChunkId next(Consumer<ChunkId> onMissing) throws IOException {
+        int number = queue.next();
         ChunkId id = store.id(number);
         if (store.kind(number) == FrameKind.DATA) {
             return id;
@@ -43,11 +43,11 @@ public final class StoredFrameWalker {
         try {
             for (ChunkId child : store.children(id)) {
                 if (!add(child)) {
-                    lacking.accept(child);
+                    onMissing.accept(child);
                 }
             }
         } catch (StoreException.Corrupt | StoreException.Missing e) {
-            lacking.accept(id);
+            onMissing.accept(id);
         }
         return id;
     }

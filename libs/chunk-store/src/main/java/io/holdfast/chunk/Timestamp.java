@@ -10,10 +10,10 @@ import io.holdfast.standard.FormatException;
  * @param nanos of the second, 0 to 999,999,999
  */
 public record Timestamp(long seconds, int nanos) implements Comparable<Timestamp> {
-    private static final int SECOND = 1_000_000_000;
+    private static final int NANOS_PER_SECOND = 1_000_000_000;
 
     public Timestamp {
-        if (nanos < 0 || nanos >= SECOND) {
+        if (nanos < 0 || nanos >= NANOS_PER_SECOND) {
             throw new FormatException(
                     "time of a file", seconds + " s " + nanos + " ns", 0, "0 to 999,999,999 ns");
         }
@@ -21,7 +21,8 @@ public record Timestamp(long seconds, int nanos) implements Comparable<Timestamp
 
     /** Converts nanoseconds since 1970, which may be negative. */
     public static Timestamp ofNanos(long nanos) {
-        return new Timestamp(Math.floorDiv(nanos, SECOND), Math.floorMod(nanos, SECOND));
+        return new Timestamp(
+                Math.floorDiv(nanos, NANOS_PER_SECOND), Math.floorMod(nanos, NANOS_PER_SECOND));
     }
 
     @Override

@@ -163,7 +163,7 @@ public abstract class ChunkStoreContractTest {
         for (int i = 0; i < 50; i++) {
             List<TailEntry> rest = store.tail(all.get(i).after(), 7);
             assertThat(rest).isEqualTo(all.subList(i + 1, Math.min(50, i + 8)));
-            assertThat(store.stretch(all.get(i).after(), all.get(44).after()))
+            assertThat(store.measureRange(all.get(i).after(), all.get(44).after()))
                     .isEqualTo(
                             new ChunkStore.LogRange(
                                     Math.max(0, 44 - i),
@@ -401,7 +401,7 @@ public abstract class ChunkStoreContractTest {
                     }
                 };
         ClientVisibleFrames view = new ClientVisibleFrames(frames, List.of(), Optional.empty());
-        assertThat(view.add(foreign, of(OTHER)).isEmpty()).isTrue();
+        assertThat(view.addPieces(foreign, of(OTHER)).isEmpty()).isTrue();
         assertThat(view.missing(foreign).cardinality()).isEqualTo(foreign.size());
         assertThatThrownBy(() -> view.read(foreign.getFirst()))
                 .isInstanceOf(StoreException.Missing.class);
@@ -475,9 +475,9 @@ public abstract class ChunkStoreContractTest {
         ClientVisibleFrames view =
                 new ClientVisibleFrames(store.frames(OTHER), List.of(), Optional.empty());
         List<ChunkId> named = List.of(data, piece, ChunkId.of(new byte[32]));
-        assertThat(view.add(named, of(OTHER)).isEmpty()).isTrue();
+        assertThat(view.addPieces(named, of(OTHER)).isEmpty()).isTrue();
         assertThat(view.missing(List.of(data)).isEmpty()).isFalse();
-        assertThat(view.add(named, of(Samples.CLIENT)).stream()).containsExactly(1);
+        assertThat(view.addPieces(named, of(Samples.CLIENT)).stream()).containsExactly(1);
         assertThat(view.missing(List.of(data)).isEmpty()).isTrue();
     }
 

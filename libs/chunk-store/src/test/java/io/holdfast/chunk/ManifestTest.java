@@ -88,7 +88,9 @@ class ManifestTest {
     @Test
     void aNodeOfVeryManyEmptyEntriesIsRefusedBeforeItIsRead() throws Exception {
         ByteArrayOutputStream many = new ByteArrayOutputStream();
-        for (long i = 0; i <= ManifestReader.MAX_MEMORY; i += ManifestReader.MESSAGE_BYTES) {
+        for (long i = 0;
+                i <= ManifestReader.MAX_NODE_HEAP_BYTES;
+                i += ManifestReader.MESSAGE_BYTES) {
             many.write(1 << 3 | 2);
             many.write(0);
         }
@@ -149,7 +151,8 @@ class ManifestTest {
     void theIndexNodesOfAFolderShareTheMemoryOfOne() throws Exception {
         Reference below =
                 new ManifestWriter(nodes).directory(List.of(Samples.file("f", List.of(), 0)));
-        int parts = (int) (ManifestReader.MAX_MEMORY / ManifestReader.MESSAGE_BYTES * 2 / 3);
+        int parts =
+                (int) (ManifestReader.MAX_NODE_HEAP_BYTES / ManifestReader.MESSAGE_BYTES * 2 / 3);
         NodeIndex.Builder index =
                 NodeIndex.newBuilder()
                         .addAllParts(
@@ -460,7 +463,7 @@ class ManifestTest {
         for (int i = 0; i < 500; i++) {
             sent.add(nodes.chunk(i));
         }
-        Reference root = writer.sent(sent);
+        Reference root = writer.writeSent(sent);
         Set<ChunkId> reached = new HashSet<>();
         List<ChunkId> waiting = new ArrayList<>(List.of(root.id()));
         while (!waiting.isEmpty()) {
@@ -476,7 +479,7 @@ class ManifestTest {
         assertThatThrownBy(() -> read(root))
                 .isInstanceOf(StoreException.Corrupt.class)
                 .hasMessageContaining("part piece");
-        assertThat(writer.sent(List.of())).isNotNull();
+        assertThat(writer.writeSent(List.of())).isNotNull();
     }
 
     @Test

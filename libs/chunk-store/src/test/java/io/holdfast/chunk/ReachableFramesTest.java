@@ -17,7 +17,7 @@ class ReachableFramesTest {
         BitSet roots = new BitSet();
         roots.set(4, 7);
         BitSet incomplete =
-                ReachableFrames.incomplete(
+                ReachableFrames.incompleteRoots(
                         roots,
                         (frame, missing) -> {
                             if (frame == 7) {
@@ -39,7 +39,7 @@ class ReachableFramesTest {
         BitSet roots = new BitSet();
         roots.set(0);
         BitSet reached = new BitSet();
-        ReachableFrames.from(
+        ReachableFrames.mark(
                 roots,
                 frame -> {
                     int next = frame + each;

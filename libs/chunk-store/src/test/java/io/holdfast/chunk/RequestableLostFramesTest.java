@@ -20,6 +20,6 @@ class RequestableLostFramesTest {
         ids.forEach(gone::add);
 
         assertThat(ids).filteredOn(gone::contains).isEqualTo(ids.subList(0, 512));
-        assertThat(gone.bytes()).isEqualTo(8_192);
+        assertThat(gone.heapBytes()).isEqualTo(8_192);
     }
 }

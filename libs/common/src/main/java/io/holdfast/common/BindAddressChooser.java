@@ -8,7 +8,7 @@ import java.net.NetworkInterface;
 /** Chooses the bind address of a process that others reach by host name. */
 public final class BindAddressChooser {
     /** Debian's {@code /etc/hosts} maps the machine's own name to this address, which other machines cannot reach. */
-    private static final String OWN_NAME = "127.0.1.1";
+    private static final String DEBIAN_HOSTNAME_ADDRESS = "127.0.1.1";
 
     private BindAddressChooser() {}
 
@@ -16,20 +16,20 @@ public final class BindAddressChooser {
      * Returns the host to bind: the advertised one if it is an IP address or resolves to a local address, and otherwise (behind
      * NAT, or for {@code 127.0.1.1}) the wildcard address. May query DNS.
      */
-    public static String host(String reachedAt) {
-        if (Endpoint.ofAddress(reachedAt).isPresent()) {
-            return reachedAt;
+    public static String bindHost(String advertisedHost) {
+        if (Endpoint.ofAddress(advertisedHost).isPresent()) {
+            return advertisedHost;
         }
         try {
-            return isOwn(InetAddress.getByName(reachedAt)) ? reachedAt : "0.0.0.0";
+            return isLocal(InetAddress.getByName(advertisedHost)) ? advertisedHost : "0.0.0.0";
         } catch (IOException e) {
-            return reachedAt; // binding will report the unknown host
+            return advertisedHost; // binding will report the unknown host
         }
     }
 
-    static boolean isOwn(InetAddress address) throws IOException {
+    static boolean isLocal(InetAddress address) throws IOException {
         return address.isLoopbackAddress()
-                ? !address.getHostAddress().equals(OWN_NAME)
+                ? !address.getHostAddress().equals(DEBIAN_HOSTNAME_ADDRESS)
                 : NetworkInterface.getByInetAddress(address) != null;
     }
 }

@@ -16,24 +16,24 @@ import java.util.Set;
 /** Writes small files atomically and durably: after a power loss, a file has either its old or its new content. */
 public final class DurableFile {
     /** Bounds native memory: the JDK copies each write into a direct buffer, and each thread keeps its largest. */
-    private static final int AT_ONCE = 256 << 10;
+    private static final int MAX_WRITE_BYTES = 256 << 10;
 
     private DurableFile() {}
 
     /** Replaces a file atomically: writes and fsyncs a temporary file, renames it, and fsyncs the folder. */
     public static void write(Path file, byte[] bytes) throws IOException {
-        writeAs(file, bytes);
+        writeAtomically(file, bytes);
     }
 
     /** Like {@link #write}, but the file is readable only by its owner from the moment it is created. */
     public static void writePrivate(Path file, byte[] bytes) throws IOException {
-        writeAs(
+        writeAtomically(
                 file,
                 bytes,
                 PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------")));
     }
 
-    private static void writeAs(Path file, byte[] bytes, FileAttribute<?>... attributes)
+    private static void writeAtomically(Path file, byte[] bytes, FileAttribute<?>... attributes)
             throws IOException {
         Path temporary = file.resolveSibling(file.getFileName() + ".tmp");
         Files.deleteIfExists(temporary); // left by a crashed process
@@ -46,7 +46,9 @@ public final class DurableFile {
                 done +=
                         channel.write(
                                 ByteBuffer.wrap(
-                                        bytes, done, Math.min(AT_ONCE, bytes.length - done)));
+                                        bytes,
+                                        done,
+                                        Math.min(MAX_WRITE_BYTES, bytes.length - done)));
             }
             channel.force(true);
         }

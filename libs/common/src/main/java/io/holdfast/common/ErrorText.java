@@ -10,7 +10,7 @@ import java.util.regex.Pattern;
 
 /** Turns an exception into a message for users, without Java class names or Netty's system calls. */
 public final class ErrorText {
-    private static final Pattern NETTY_CALL =
+    private static final Pattern NETTY_SYSCALL_PATTERN =
             Pattern.compile("\\b\\w+\\(\\.\\.\\) failed(?: with error\\(-?\\d+\\))?: ");
 
     private ErrorText() {}
@@ -23,18 +23,18 @@ public final class ErrorText {
             return of(cause);
         }
         if (message == null || message.isBlank()) {
-            return kind(thrown);
+            return describeType(thrown);
         }
         boolean onlyAName =
                 thrown instanceof FileSystemException file
                         ? file.getReason() == null
                         : thrown instanceof UnknownHostException && !message.contains(" ");
         return onlyAName
-                ? message + ": " + kind(thrown)
-                : NETTY_CALL.matcher(message).replaceAll("");
+                ? message + ": " + describeType(thrown)
+                : NETTY_SYSCALL_PATTERN.matcher(message).replaceAll("");
     }
 
-    private static String kind(Throwable thrown) {
+    private static String describeType(Throwable thrown) {
         return switch (thrown) {
             case NoSuchFileException _ -> "no such file or directory";
             case AccessDeniedException _ -> "permission denied";

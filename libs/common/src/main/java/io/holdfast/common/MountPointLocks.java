@@ -19,8 +19,8 @@ import java.util.concurrent.Semaphore;
  * copy of every class in there, and {@code snap} uses the one that is built in. Thread-safe.
  */
 public final class MountPointLocks {
-    private static final Duration POLL = Duration.ofMillis(200);
-    private static final Map<Path, Semaphore> TURNS = new ConcurrentHashMap<>();
+    private static final Duration POLL_INTERVAL = Duration.ofMillis(200);
+    private static final Map<Path, Semaphore> PERMITS_BY_FILE = new ConcurrentHashMap<>();
 
     private MountPointLocks() {}
 
@@ -30,23 +30,23 @@ public final class MountPointLocks {
      * @param lockFile represents the mount point for the agent and its child processes; created if missing
      * @param checkCancelled throws to abort the wait
      */
-    public static Closeable take(Path lock, Runnable checkCancelled) throws IOException {
+    public static Closeable take(Path lockFile, Runnable checkCancelled) throws IOException {
         // File locks are per process, so first exclude this process's other threads.
-        Semaphore free = TURNS.computeIfAbsent(lock, _ -> new Semaphore(1, true));
-        while (!Uninterruptibles.tryAcquireUninterruptibly(free, POLL)) {
+        Semaphore permit = PERMITS_BY_FILE.computeIfAbsent(lockFile, _ -> new Semaphore(1, true));
+        while (!Uninterruptibles.tryAcquireUninterruptibly(permit, POLL_INTERVAL)) {
             checkCancelled.run();
         }
-        Closer turn = Closer.create();
-        turn.register(free::release);
+        Closer closer = Closer.create();
+        closer.register(permit::release);
         try {
-            FileChannel file = turn.register(FileChannel.open(lock, CREATE, WRITE));
+            FileChannel file = closer.register(FileChannel.open(lockFile, CREATE, WRITE));
             while (file.tryLock() == null) {
                 checkCancelled.run();
-                Uninterruptibles.sleepUninterruptibly(POLL);
+                Uninterruptibles.sleepUninterruptibly(POLL_INTERVAL);
             }
-            return turn;
+            return closer;
         } catch (IOException | RuntimeException e) {
-            turn.close();
+            closer.close();
             throw e;
         }
     }

@@ -10,12 +10,12 @@ import java.util.concurrent.RejectedExecutionException;
 public final class OwnedThreads implements AutoCloseable {
     private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(2);
 
-    private final ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor();
+    private final ExecutorService executor = Executors.newVirtualThreadPerTaskExecutor();
 
     /** Runs the work in a new thread; does nothing once this is closed. */
     public void start(String name, Runnable work) {
         try {
-            threads.execute(() -> {
+            executor.execute(() -> {
                 Thread.currentThread().setName(name);
                 work.run();
             });
@@ -27,7 +27,7 @@ public final class OwnedThreads implements AutoCloseable {
     /** Interrupts the threads, and waits briefly for their end. */
     @Override
     public void close() {
-        threads.shutdownNow();
-        var _ = Uninterruptibles.awaitTerminationUninterruptibly(threads, CLOSE_TIMEOUT);
+        executor.shutdownNow();
+        var _ = Uninterruptibles.awaitTerminationUninterruptibly(executor, CLOSE_TIMEOUT);
     }
 }

@@ -18,16 +18,16 @@ public final class PathEscaper {
     public static String of(byte[] bytes) {
         StringBuilder text = new StringBuilder(bytes.length);
         for (int i = 0; i < bytes.length; ) {
-            int length = length(bytes[i]);
-            String sign =
+            int length = utf8SequenceLength(bytes[i]);
+            String character =
                     new String(
                             bytes, i, Math.min(length, bytes.length - i), StandardCharsets.UTF_8);
-            byte[] again = sign.getBytes(StandardCharsets.UTF_8);
+            byte[] again = character.getBytes(StandardCharsets.UTF_8);
             if (Arrays.equals(again, 0, again.length, bytes, i, Math.min(i + length, bytes.length))
-                    && !Character.isISOControl(sign.codePointAt(0))
-                    && !LogSanitizer.turns(sign.codePointAt(0))
-                    && spelled(bytes, i) < 0) {
-                text.append(sign);
+                    && !Character.isISOControl(character.codePointAt(0))
+                    && !LogSanitizer.isLayoutControl(character.codePointAt(0))
+                    && escapedByteAt(bytes, i) < 0) {
+                text.append(character);
                 i += length;
             } else {
                 text.append("\\x").append(HexFormat.of().toHexDigits(bytes[i]));
@@ -42,27 +42,27 @@ public final class PathEscaper {
         byte[] exact = typed.getBytes(StandardCharsets.UTF_8);
         ByteArrayOutputStream read = new ByteArrayOutputStream(exact.length);
         for (int i = 0; i < exact.length; i++) {
-            int spelled = spelled(exact, i);
-            read.write(spelled < 0 ? exact[i] : spelled);
-            i += spelled < 0 ? 0 : 3;
+            int escaped = escapedByteAt(exact, i);
+            read.write(escaped < 0 ? exact[i] : escaped);
+            i += escaped < 0 ? 0 : 3;
         }
         return read.size() == exact.length ? List.of(exact) : List.of(read.toByteArray(), exact);
     }
 
     /** Returns the byte escaped at this offset, or -1 if there is no escape or its byte would not need one. */
-    private static int spelled(byte[] text, int at) {
-        if (text[at] != '\\' || at + 3 >= text.length || text[at + 1] != 'x') {
+    private static int escapedByteAt(byte[] text, int offset) {
+        if (text[offset] != '\\' || offset + 3 >= text.length || text[offset + 1] != 'x') {
             return -1;
         }
-        int high = Character.digit(text[at + 2], 16);
-        int low = Character.digit(text[at + 3], 16);
+        int high = Character.digit(text[offset + 2], 16);
+        int low = Character.digit(text[offset + 3], 16);
         int value = high << 4 | low;
         return high >= 0 && low >= 0 && (value < ' ' || value == '\\' || value >= 0x7f)
                 ? value
                 : -1;
     }
 
-    private static int length(byte first) {
+    private static int utf8SequenceLength(byte first) {
         return first >= 0 ? 1 : (first & 0xe0) == 0xc0 ? 2 : (first & 0xf0) == 0xe0 ? 3 : 4;
     }
 }

@@ -23,12 +23,12 @@ public final class SecurityAlarmLog implements SecurityAlarmSink {
     public static final int MAX_ALARMS = 256;
 
     private static final Logger log = LoggerFactory.getLogger(SecurityAlarmLog.class);
-    private static final Duration QUIET = Duration.ofMinutes(1);
-    private static final int MAX_TEXT = 500;
+    private static final Duration REPEAT_LOG_INTERVAL = Duration.ofMinutes(1);
+    private static final int MAX_TEXT_CHARS = 500;
 
     private final InstantSource clock;
-    private final UnaryOperator<String> names;
-    private final Map<Key, Kept> kept = new HashMap<>();
+    private final UnaryOperator<String> displayNames;
+    private final Map<Key, Kept> alarmsByKey = new HashMap<>();
 
     /**
      * All occurrences of one kind of alarm about one subject.
@@ -48,12 +48,12 @@ public final class SecurityAlarmLog implements SecurityAlarmSink {
 
     private static final class Kept {
         private Alarm alarm;
-        private Instant logged;
-        private long unlogged;
+        private Instant lastLoggedAt;
+        private long unloggedCount;
 
         private Kept(Alarm alarm) {
             this.alarm = alarm;
-            this.logged = alarm.last();
+            this.lastLoggedAt = alarm.last();
         }
     }
 
@@ -62,58 +62,58 @@ public final class SecurityAlarmLog implements SecurityAlarmSink {
     }
 
     /** @param displayNames maps a subject to its display name */
-    public SecurityAlarmLog(InstantSource clock, UnaryOperator<String> names) {
+    public SecurityAlarmLog(InstantSource clock, UnaryOperator<String> displayNames) {
         this.clock = clock;
-        this.names = names;
+        this.displayNames = displayNames;
     }
 
     @Override
     public void raise(String subject, String kind, String message) {
-        Key key = new Key(plain(names.apply(subject)), plain(kind));
-        String text = plain(message);
-        long told = count(key, text);
-        if (told > 0) {
+        Key key = new Key(sanitize(displayNames.apply(subject)), sanitize(kind));
+        String text = sanitize(message);
+        long toLog = recordOccurrence(key, text);
+        if (toLog > 0) {
             log.warn(
                     "ALARM {}, {}{}: {}",
                     key.subject(),
                     key.kind(),
-                    told == 1 ? "" : ", " + told + " times since it was last reported",
+                    toLog == 1 ? "" : ", " + toLog + " times since it was last reported",
                     text);
         }
     }
 
     /** Records an occurrence, and returns how many occurrences to log now; 0 while logging is suppressed. */
-    private synchronized long count(Key key, String message) {
+    private synchronized long recordOccurrence(Key key, String message) {
         Instant now = clock.instant();
-        @Nullable Kept known = kept.get(key);
+        @Nullable Kept known = alarmsByKey.get(key);
         if (known == null) {
-            if (kept.size() >= MAX_ALARMS) {
-                kept.entrySet().stream()
+            if (alarmsByKey.size() >= MAX_ALARMS) {
+                alarmsByKey.entrySet().stream()
                         .min(Comparator.comparing(e -> e.getValue().alarm.last()))
                         .map(Map.Entry::getKey)
-                        .ifPresent(kept::remove);
+                        .ifPresent(alarmsByKey::remove);
             }
-            kept.put(key, new Kept(new Alarm(key.subject(), key.kind(), 1, now, message)));
+            alarmsByKey.put(key, new Kept(new Alarm(key.subject(), key.kind(), 1, now, message)));
             return 1;
         }
         known.alarm = new Alarm(key.subject(), key.kind(), known.alarm.count() + 1, now, message);
-        known.unlogged++;
-        if (Duration.between(known.logged, now).abs().compareTo(QUIET) < 0) {
+        known.unloggedCount++;
+        if (Duration.between(known.lastLoggedAt, now).abs().compareTo(REPEAT_LOG_INTERVAL) < 0) {
             return 0;
         }
-        long told = known.unlogged;
-        known.unlogged = 0;
-        known.logged = now;
-        return told;
+        long toLog = known.unloggedCount;
+        known.unloggedCount = 0;
+        known.lastLoggedAt = now;
+        return toLog;
     }
 
     /** Returns the retained alarms, newest first. */
     public synchronized List<Alarm> alarms() {
-        return sum(kept.values().stream().map(k -> k.alarm));
+        return merge(alarmsByKey.values().stream().map(k -> k.alarm));
     }
 
     /** Merges the alarms of several processes by subject and kind, summing their counts. Returns the newest first. */
-    public static List<Alarm> sum(Stream<Alarm> alarms) {
+    public static List<Alarm> merge(Stream<Alarm> alarms) {
         return alarms
                 .collect(Collectors.toMap(a -> new Key(a.subject(), a.kind()), a -> a, Alarm::plus))
                 .values()
@@ -127,7 +127,7 @@ public final class SecurityAlarmLog implements SecurityAlarmSink {
     }
 
     /** Reduces text, which may come from a peer, to one line of bounded length. */
-    private static String plain(String text) {
-        return LogSanitizer.of(text, MAX_TEXT);
+    private static String sanitize(String text) {
+        return LogSanitizer.of(text, MAX_TEXT_CHARS);
     }
 }

@@ -10,7 +10,7 @@ public final class TokenBucketFactory {
     private TokenBucketFactory() {}
 
     /** Returns a full, thread-safe bucket that gains one token in each {@code interval}. */
-    public static Bucket full(long capacity, Duration interval, LongSupplier nanoClock) {
+    public static Bucket newFullBucket(long capacity, Duration interval, LongSupplier nanoClock) {
         return Bucket.builder()
                 .addLimit(limit -> limit.capacity(capacity).refillGreedy(1, interval))
                 .withCustomTimePrecision(new Meter(nanoClock))

@@ -24,8 +24,9 @@ public final class UnreadableFileExplainer {
      * Explains why a path is unreadable, naming the first component that denies access: {@code User holdfast may not read
      * /srv/holdfast/node.yml: /srv/holdfast is 0700 root.} Empty if the path is readable or does not exist.
      */
-    public static Optional<String> denied(Path path) {
-        return closed(path.toAbsolutePath(), MAX_LINKS).map(at -> sentence("read", path, at));
+    public static Optional<String> explainUnreadable(Path path) {
+        return findDeniedComponent(path.toAbsolutePath(), MAX_LINKS)
+                .map(component -> describeDenial("read", path, component));
     }
 
     /**
@@ -34,7 +35,7 @@ public final class UnreadableFileExplainer {
      * @throws AccessDeniedException otherwise; pass it to {@link #explain}
      */
     public static void requireReadable(Path path) throws AccessDeniedException {
-        if (denied(path).isPresent()) {
+        if (explainUnreadable(path).isPresent()) {
             throw new AccessDeniedException(path.toString());
         }
     }
@@ -56,17 +57,18 @@ public final class UnreadableFileExplainer {
     /** Describes which user was denied access by which file or folder, and how to run as its owner. */
     public static String explain(AccessDeniedException denied) {
         Path path = Path.of(denied.getFile());
-        Optional<Path> unread = closed(path.toAbsolutePath(), MAX_LINKS);
-        Path at =
+        Optional<Path> unread = findDeniedComponent(path.toAbsolutePath(), MAX_LINKS);
+        Path component =
                 unread.orElseGet(
                         () -> Files.exists(path) ? path : path.toAbsolutePath().resolveSibling(""));
-        return sentence(unread.isPresent() ? "read" : "write", path, at) + asOwner(at);
+        return describeDenial(unread.isPresent() ? "read" : "write", path, component)
+                + sudoHint(component);
     }
 
-    private static String asOwner(Path at) {
+    private static String sudoHint(Path component) {
         String owner;
         try {
-            owner = Files.getOwner(at).getName();
+            owner = Files.getOwner(component).getName();
         } catch (IOException | UnsupportedOperationException e) {
             return "";
         }
@@ -77,44 +79,44 @@ public final class UnreadableFileExplainer {
     }
 
     /** Returns the first component of a path that denies read access, following symlinks. */
-    private static Optional<Path> closed(Path path, int links) {
-        Path at = path.getRoot();
+    private static Optional<Path> findDeniedComponent(Path path, int linksLeft) {
+        Path component = path.getRoot();
         for (int i = 0; i < path.getNameCount(); i++) {
-            Path next = at.resolve(path.getName(i));
+            Path next = component.resolve(path.getName(i));
             try {
                 if (attributes(next).isSymbolicLink()) {
-                    Path target = at.resolve(Files.readSymbolicLink(next));
+                    Path target = component.resolve(Files.readSymbolicLink(next));
                     int rest = i + 1;
-                    return links == 0
+                    return linksLeft == 0
                             ? Optional.empty()
-                            : closed(
+                            : findDeniedComponent(
                                     rest < path.getNameCount()
                                             ? target.resolve(
                                                     path.subpath(rest, path.getNameCount()))
                                             : target,
-                                    links - 1);
+                                    linksLeft - 1);
                 }
             } catch (AccessDeniedException e) {
-                return Optional.of(at);
+                return Optional.of(component);
             } catch (IOException e) {
                 return Optional.empty();
             }
-            at = next;
+            component = next;
         }
-        return isClosed(at) ? Optional.of(at) : Optional.empty();
+        return isAccessDenied(component) ? Optional.of(component) : Optional.empty();
     }
 
-    private static boolean isClosed(Path end) {
+    private static boolean isAccessDenied(Path path) {
         try {
-            if (Files.isDirectory(end)) {
-                attributes(end.resolve("."));
-                try (DirectoryStream<Path> _ = Files.newDirectoryStream(end)) {
+            if (Files.isDirectory(path)) {
+                attributes(path.resolve("."));
+                try (DirectoryStream<Path> _ = Files.newDirectoryStream(path)) {
                     return false;
                 }
             }
             // Regular files only: opening a pipe would block.
-            if (Files.isRegularFile(end)) {
-                try (SeekableByteChannel _ = Files.newByteChannel(end)) {
+            if (Files.isRegularFile(path)) {
+                try (SeekableByteChannel _ = Files.newByteChannel(path)) {
                     return false;
                 }
             }
@@ -130,15 +132,18 @@ public final class UnreadableFileExplainer {
         return Files.readAttributes(path, BasicFileAttributes.class, LinkOption.NOFOLLOW_LINKS);
     }
 
-    private static String sentence(String doing, Path path, Path at) {
+    private static String describeDenial(String action, Path path, Path component) {
         String why;
         try {
-            int mode = (int) Files.getAttribute(at, "unix:mode") & 07777;
-            why = String.format(Locale.ROOT, "is %04o %s", mode, Files.getOwner(at).getName());
+            int mode = (int) Files.getAttribute(component, "unix:mode") & 07777;
+            why =
+                    String.format(
+                            Locale.ROOT, "is %04o %s", mode, Files.getOwner(component).getName());
         } catch (IOException | UnsupportedOperationException e) {
             why = "forbids it";
         }
         return "User %s may not %s %s: %s %s."
-                .formatted(System.getProperty("user.name"), doing, path, at.normalize(), why);
+                .formatted(
+                        System.getProperty("user.name"), action, path, component.normalize(), why);
     }
 }

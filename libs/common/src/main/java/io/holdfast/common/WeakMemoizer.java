@@ -14,19 +14,19 @@ import java.util.function.Predicate;
  * @param <V> the computed result
  */
 public final class WeakMemoizer<K, V> {
-    private final Map<K, V> known = new MapMaker().weakKeys().makeMap();
+    private final Map<K, V> cache = new MapMaker().weakKeys().makeMap();
 
     /** Returns the cached result for a key, computing it if absent. Exceptions are not cached. */
-    public V of(K key, Function<? super K, ? extends V> work) {
-        return of(key, _ -> true, work);
+    public V get(K key, Function<? super K, ? extends V> compute) {
+        return get(key, _ -> true, compute);
     }
 
     /** For results that depend on more than the key: also recomputes a cached result that fails {@code isValid}. */
-    public V of(K key, Predicate<? super V> holds, Function<? super K, ? extends V> work) {
-        V result = known.get(key);
-        if (result == null || !holds.test(result)) {
-            result = work.apply(key);
-            known.put(key, result);
+    public V get(K key, Predicate<? super V> isValid, Function<? super K, ? extends V> compute) {
+        V result = cache.get(key);
+        if (result == null || !isValid.test(result)) {
+            result = compute.apply(key);
+            cache.put(key, result);
         }
         return result;
     }

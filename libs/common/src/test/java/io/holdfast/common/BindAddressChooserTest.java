@@ -8,13 +8,13 @@ import org.junit.jupiter.api.Test;
 class BindAddressChooserTest {
     @Test
     void aNameThatOthersDoNotReachThisMachineByIsNotBound() throws Exception {
-        assertThat(BindAddressChooser.isOwn(InetAddress.ofLiteral("127.0.1.1")))
+        assertThat(BindAddressChooser.isLocal(InetAddress.ofLiteral("127.0.1.1")))
                 .as("Debian's own name")
                 .isFalse();
-        assertThat(BindAddressChooser.isOwn(InetAddress.ofLiteral("203.0.113.77")))
+        assertThat(BindAddressChooser.isLocal(InetAddress.ofLiteral("203.0.113.77")))
                 .as("behind NAT")
                 .isFalse();
-        assertThat(BindAddressChooser.host("localhost")).isEqualTo("localhost");
-        assertThat(BindAddressChooser.host("203.0.113.77")).isEqualTo("203.0.113.77");
+        assertThat(BindAddressChooser.bindHost("localhost")).isEqualTo("localhost");
+        assertThat(BindAddressChooser.bindHost("203.0.113.77")).isEqualTo("203.0.113.77");
     }
 }

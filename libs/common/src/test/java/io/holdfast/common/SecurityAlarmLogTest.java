@@ -50,7 +50,7 @@ final class SecurityAlarmLogTest {
                 new SecurityAlarmLog.Alarm(
                         "client evil", SecurityAlarmSink.REQUEST, 1, NOON, "other");
 
-        assertThat(SecurityAlarmLog.sum(Stream.of(other, there, here)))
+        assertThat(SecurityAlarmLog.merge(Stream.of(other, there, here)))
                 .containsExactly(
                         new SecurityAlarmLog.Alarm(
                                 "client evil", SecurityAlarmSink.TICKET, 5, later, "there"),

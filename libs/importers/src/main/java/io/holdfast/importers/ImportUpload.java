@@ -51,7 +51,7 @@ public final class ImportUpload implements PieceWriter.Source {
             JobMonitor monitor)
             throws IOException {
         UUID job = WireCodec.uuid(order.getJob(), "job id");
-        TicketBody ticket = JobTickets.read(order.getTicket());
+        TicketBody ticket = JobTickets.parseUnverified(order.getTicket());
         try (ChannelCache channels = new ChannelCache(tls);
                 RemoteStorage storage =
                         RemoteStorage.open(

@@ -26,12 +26,12 @@ import software.amazon.awssdk.auth.credentials.AwsSessionCredentials;
 record AccessKeyFile(Path file) implements AwsCredentialsProvider {
     private static final int MAX_BYTES = 16 << 10;
     private static final String QUOTED = "\"[^\"\\s]*\"|'[^'\\s]*'|[“‘]\\S*[”’]";
-    private static final Pattern LINE =
+    private static final Pattern ASSIGNMENT_PATTERN =
             Pattern.compile(
                     "(?im)^\\h*+(?:export\\h+|set\\h+|\\$env:)?([a-z][a-z_ ]*+)\\h*[=:]\\h*+(?:("
                             + QUOTED
                             + ");?|([!-~]+))(?:\\h+[#;].*|\\h*)$");
-    private static final Pattern JSON_FIELD =
+    private static final Pattern JSON_FIELD_PATTERN =
             Pattern.compile("\"(\\w+)\"\\s*:\\s*\"([^\"\\\\]*)\"");
 
     /** @param name normalized to lower-case letters only */
@@ -52,15 +52,15 @@ record AccessKeyFile(Path file) implements AwsCredentialsProvider {
     public AwsCredentials resolveCredentials() {
         List<Field> fields;
         try (InputStream in = Files.newInputStream(file)) {
-            fields = fields(TextFiles.decode(in.readNBytes(MAX_BYTES)).strip());
+            fields = parseFields(TextFiles.decode(in.readNBytes(MAX_BYTES)).strip());
         } catch (IOException e) {
-            throw new Unreadable(file, S3ErrorMessages.of(e));
+            throw new Unreadable(file, S3ErrorMessages.explainFileError(e));
         }
         // Field names of other tools are accepted only if the file has no AWS names.
-        boolean aws = value(fields, "awsaccesskeyid") != null;
-        String id = value(fields, aws ? "awsaccesskeyid" : "accesskeyid|accesskey|keyid");
-        String secret = value(fields, aws ? "awssecretaccesskey" : "secretaccesskey|secretkey");
-        String token = value(fields, aws ? "awssessiontoken" : "sessiontoken");
+        boolean aws = findValue(fields, "awsaccesskeyid") != null;
+        String id = findValue(fields, aws ? "awsaccesskeyid" : "accesskeyid|accesskey|keyid");
+        String secret = findValue(fields, aws ? "awssecretaccesskey" : "secretaccesskey|secretkey");
+        String token = findValue(fields, aws ? "awssessiontoken" : "sessiontoken");
         if (id == null || secret == null) {
             throw new Unreadable(
                     file,
@@ -72,10 +72,10 @@ record AccessKeyFile(Path file) implements AwsCredentialsProvider {
                 : AwsSessionCredentials.create(id, secret, token);
     }
 
-    private @Nullable String value(List<Field> fields, String names) {
+    private @Nullable String findValue(List<Field> fields, String namePattern) {
         List<String> values =
                 fields.stream()
-                        .filter(field -> field.name().matches(names))
+                        .filter(field -> field.name().matches(namePattern))
                         .map(Field::value)
                         .filter(value -> value.matches("[!-~]+"))
                         .toList();
@@ -85,16 +85,17 @@ record AccessKeyFile(Path file) implements AwsCredentialsProvider {
         return values.isEmpty() ? null : values.getFirst();
     }
 
-    private static List<Field> fields(String text) throws IOException {
+    private static List<Field> parseFields(String text) throws IOException {
         if (text.startsWith("{")) {
-            return JSON_FIELD
+            return JSON_FIELD_PATTERN
                     .matcher(text)
                     .results()
                     .map(one -> new Field(one.group(1), one.group(2)))
                     .toList();
         }
-        List<Field> lines = LINE.matcher(text).results().map(AccessKeyFile::field).toList();
-        return lines.isEmpty() ? columns(text) : lines;
+        List<Field> lines =
+                ASSIGNMENT_PATTERN.matcher(text).results().map(AccessKeyFile::field).toList();
+        return lines.isEmpty() ? parseCsv(text) : lines;
     }
 
     private static Field field(MatchResult line) {
@@ -104,7 +105,7 @@ record AccessKeyFile(Path file) implements AwsCredentialsProvider {
                 quoted == null ? line.group(3) : quoted.substring(1, quoted.length() - 1));
     }
 
-    private static List<Field> columns(String text) throws IOException {
+    private static List<Field> parseCsv(String text) throws IOException {
         char separator =
                 (char) text.chars().filter(c -> ",;\t".indexOf(c) >= 0).findFirst().orElse(',');
         try (var csv = CsvReader.builder().fieldSeparator(separator).ofNamedCsvRecord(text)) {

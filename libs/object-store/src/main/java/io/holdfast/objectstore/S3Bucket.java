@@ -38,14 +38,14 @@ import software.amazon.awssdk.utils.Md5Utils;
 
 /** A {@link Bucket} over the S3 protocol. Objects larger than {@link #PART_BYTES} are uploaded in parallel parts. */
 final class S3Bucket implements Bucket {
-    private static final int PARTS_SIDE_BY_SIDE = 4;
+    private static final int MAX_CONCURRENT_PARTS = 4;
     private static final int BAD_REQUEST = 400;
     private static final int PRECONDITION_FAILED = 412;
-    private static final int BEYOND_THE_END = 416;
+    private static final int RANGE_NOT_SATISFIABLE = 416;
     private static final int NOT_IMPLEMENTED = 501;
-    private static final Duration CLOCKS_DIFFER = Duration.ofSeconds(2);
-    private static final Set<String> ABSENT = Set.of("NoSuchKey", "NoSuchVersion");
-    private static final Set<String> NO_LOCK =
+    private static final Duration MAX_CLOCK_SKEW = Duration.ofSeconds(2);
+    private static final Set<String> NOT_FOUND_CODES = Set.of("NoSuchKey", "NoSuchVersion");
+    private static final Set<String> NO_LOCK_CODES =
             Set.of(
                     "ObjectLockConfigurationNotFoundError",
                     "ObjectLockConfigurationNotFound",
@@ -60,20 +60,20 @@ final class S3Bucket implements Bucket {
 
     private final S3Client s3;
     private final BucketSettings settings;
-    private final String name;
-    private final String route;
+    private final String bucketName;
+    private final String proxyNote;
     private final S3RequestMeter meter;
 
-    private volatile @Nullable Kind kind;
-    private volatile boolean conditional = true;
+    private volatile @Nullable Kind features;
+    private volatile boolean conditionalPuts = true;
     private volatile boolean listsWrittenIds = true;
 
-    /** @param route follows the location in messages; empty without a proxy */
-    S3Bucket(S3Client s3, BucketSettings settings, S3RequestMeter meter, String route) {
-        this.route = route;
+    /** @param proxyNote follows the location in messages; empty without a proxy */
+    S3Bucket(S3Client s3, BucketSettings settings, S3RequestMeter meter, String proxyNote) {
+        this.proxyNote = proxyNote;
         this.s3 = s3;
         this.settings = settings;
-        this.name = settings.location().bucket();
+        this.bucketName = settings.location().bucket();
         this.meter = meter;
     }
 
@@ -83,62 +83,63 @@ final class S3Bucket implements Bucket {
      * @param action completes the message "Could not ... LOCATION"
      * @param permission the IAM permission that the request needs
      */
-    private <T> T call(String what, String permission, Call<T> call) throws IOException {
+    private <T> T call(String action, String permission, Call<T> call) throws IOException {
         try {
             return call.run();
         } catch (RuntimeException e) {
-            if (e instanceof S3Exception answer && ABSENT.contains(S3ErrorMessages.code(answer))) {
+            if (e instanceof S3Exception answer
+                    && NOT_FOUND_CODES.contains(S3ErrorMessages.errorCode(answer))) {
                 throw new NoSuchFileException("is gone from " + settings.location());
             }
-            meter.failed();
+            meter.recordFailure();
             // Omit the cause, so that the server's full response is never logged.
             throw new IOException(
                     "Could not %s %s: %s"
                             .formatted(
-                                    what,
-                                    settings.location() + route,
-                                    S3ErrorMessages.why(e, settings, permission)));
+                                    action,
+                                    settings.location() + proxyNote,
+                                    S3ErrorMessages.explain(e, settings, permission)));
         }
     }
 
-    private String whole(String key) {
+    private String fullKey(String key) {
         return settings.location().key(key);
     }
 
     /** Returns the version id to send, or null. Maps from release 0.2 may have ids from an unversioned bucket. */
-    private @Nullable String id(String version) throws IOException {
-        return version.equals(NEWEST) || !kind().versions() ? null : version;
+    private @Nullable String requestVersionId(String version) throws IOException {
+        return version.equals(LATEST_VERSION) || !features().versions() ? null : version;
     }
 
     /** The version of a new object. R2 and Garage return an id although they keep no versions. */
-    private String written(String id) throws IOException {
-        return listsWrittenIds ? version(id(id)) : NEWEST;
+    private String newObjectVersion(String id) throws IOException {
+        return listsWrittenIds ? versionOrLatest(requestVersionId(id)) : LATEST_VERSION;
     }
 
-    private static String version(@Nullable String id) {
-        return Objects.requireNonNullElse(id, NEWEST);
+    private static String versionOrLatest(@Nullable String id) {
+        return Objects.requireNonNullElse(id, LATEST_VERSION);
     }
 
     // ---- capabilities
 
-    private Kind kind() throws IOException {
-        Kind known = kind;
-        return known == null ? askKind() : known;
+    private Kind features() throws IOException {
+        Kind known = features;
+        return known == null ? fetchFeatures() : known;
     }
 
     /** The bucket's owner can switch on versioning and object lock at any time. */
-    private Kind askKind() throws IOException {
+    private Kind fetchFeatures() throws IOException {
         boolean versions = call("use", "s3:GetBucketVersioning", this::keepsVersions);
         boolean locks =
                 versions && call("use", "s3:GetBucketObjectLockConfiguration", this::canLock);
         Kind now = new Kind(versions, locks);
-        kind = now;
+        features = now;
         return now;
     }
 
     @Override
     public boolean hasObjectLock() throws IOException {
-        return askKind().locks();
+        return fetchFeatures().locks();
     }
 
     @Override
@@ -150,24 +151,27 @@ final class S3Bucket implements Bucket {
 
     private boolean keepsVersions() {
         try {
-            return s3.getBucketVersioning(r -> r.bucket(name)).status() != null;
+            return s3.getBucketVersioning(r -> r.bucket(bucketName)).status() != null;
         } catch (S3Exception e) {
-            return falseIf(e.statusCode() == NOT_IMPLEMENTED, e);
+            return falseOrThrow(e.statusCode() == NOT_IMPLEMENTED, e);
         }
     }
 
     private boolean canLock() {
         try {
-            var lock = s3.getObjectLockConfiguration(r -> r.bucket(name)).objectLockConfiguration();
+            var lock =
+                    s3.getObjectLockConfiguration(r -> r.bucket(bucketName))
+                            .objectLockConfiguration();
             return lock != null && lock.objectLockEnabled() == ObjectLockEnabled.ENABLED;
         } catch (S3Exception e) {
-            return falseIf(
-                    e.statusCode() == NOT_IMPLEMENTED || NO_LOCK.contains(S3ErrorMessages.code(e)),
+            return falseOrThrow(
+                    e.statusCode() == NOT_IMPLEMENTED
+                            || NO_LOCK_CODES.contains(S3ErrorMessages.errorCode(e)),
                     e);
         }
     }
 
-    private static boolean falseIf(boolean expected, S3Exception e) {
+    private static boolean falseOrThrow(boolean expected, S3Exception e) {
         if (expected) {
             return false;
         }
@@ -180,35 +184,35 @@ final class S3Bucket implements Bucket {
         boolean locks = hasObjectLock();
         String key = "probe/" + UUID.randomUUID();
         String id = call("write to", "s3:PutObject", () -> put(key, new byte[] {1}, false));
-        boolean refused = call("write to", "s3:PutObject", () -> refusesToWriteOver(key));
-        conditional = Arrays.equals(read(key, NEWEST, 0, 1), new byte[] {1}) && refused;
+        boolean refused = call("write to", "s3:PutObject", () -> rejectsOverwrite(key));
+        conditionalPuts = Arrays.equals(read(key, LATEST_VERSION, 0, 1), new byte[] {1}) && refused;
         List<Item> probes = new ArrayList<>();
         list(key, probes::add);
-        if (kind().versions()
-                && probes.stream().anyMatch(probe -> probe.version().equals(NEWEST))) {
-            var _ = delete(key, NEWEST);
+        if (features().versions()
+                && probes.stream().anyMatch(probe -> probe.version().equals(LATEST_VERSION))) {
+            var _ = delete(key, LATEST_VERSION);
             throw new IOException(
                     "Could not use "
                             + settings.location()
                             + ": it keeps versions, but lists them without ids, as Google Cloud Storage does. Use a bucket that has never had versioning");
         }
         listsWrittenIds =
-                id.equals(NEWEST)
+                id.equals(LATEST_VERSION)
                         || probes.isEmpty()
                         || probes.stream().anyMatch(probe -> probe.version().equals(id));
         for (Item probe : probes) {
             var _ = delete(probe.key(), probe.version());
         }
-        return new Capabilities(conditional, locks);
+        return new Capabilities(conditionalPuts, locks);
     }
 
-    private boolean refusesToWriteOver(String key) {
+    private boolean rejectsOverwrite(String key) {
         try {
             var _ = put(key, new byte[] {2}, true);
             return false;
         } catch (S3Exception e) {
             return e.statusCode() == PRECONDITION_FAILED
-                    || falseIf(
+                    || falseOrThrow(
                             e.statusCode() == NOT_IMPLEMENTED || e.statusCode() == BAD_REQUEST, e);
         }
     }
@@ -222,17 +226,17 @@ final class S3Bucket implements Bucket {
                 "s3:PutObject",
                 () -> {
                     try {
-                        return written(
+                        return newObjectVersion(
                                 bytes > PART_BYTES
                                         ? putInParts(key, bytes, source)
-                                        : put(key, source.part(0, bytes), conditional));
+                                        : put(key, source.part(0, bytes), conditionalPuts));
                     } catch (S3Exception e) {
                         if (e.statusCode() != PRECONDITION_FAILED) {
                             throw e;
                         }
-                        HeadObjectResponse there =
-                                s3.headObject(r -> r.bucket(name).key(whole(key)));
-                        return requireSame(key, there, bytes, source);
+                        HeadObjectResponse existing =
+                                s3.headObject(r -> r.bucket(bucketName).key(fullKey(key)));
+                        return requireSameContent(key, existing, bytes, source);
                     }
                 });
     }
@@ -241,11 +245,12 @@ final class S3Bucket implements Bucket {
      * Returns the version of an existing object if it has this content. It may come from an attempt whose response was lost, or
      * from an attacker who guessed the key.
      */
-    private String requireSame(String key, HeadObjectResponse there, long bytes, Content source)
+    private String requireSameContent(
+            String key, HeadObjectResponse existing, long bytes, Content source)
             throws IOException {
-        String version = written(version(there.versionId()));
-        if (there.contentLength() != bytes || !source.matches(this, key, version, bytes)) {
-            throw new KeyExists(whole(key));
+        String version = newObjectVersion(versionOrLatest(existing.versionId()));
+        if (existing.contentLength() != bytes || !source.matches(this, key, version, bytes)) {
+            throw new KeyExists(fullKey(key));
         }
         return version;
     }
@@ -259,14 +264,14 @@ final class S3Bucket implements Bucket {
         String id =
                 s3.putObject(
                                 r ->
-                                        r.bucket(name)
-                                                .key(whole(key))
+                                        r.bucket(bucketName)
+                                                .key(fullKey(key))
                                                 .contentMD5(md5(bytes))
                                                 .ifNoneMatch(onlyNew ? "*" : null),
                                 body(bytes))
                         .versionId();
         meter.bytesWritten.addAndGet(bytes.length);
-        return version(id);
+        return versionOrLatest(id);
     }
 
     /** Avoids the copy that {@link RequestBody#fromBytes} makes. */
@@ -280,20 +285,22 @@ final class S3Bucket implements Bucket {
     }
 
     private String putInParts(String key, long bytes, Content source) throws IOException {
-        String upload = s3.createMultipartUpload(r -> r.bucket(name).key(whole(key))).uploadId();
+        String upload =
+                s3.createMultipartUpload(r -> r.bucket(bucketName).key(fullKey(key))).uploadId();
         try {
             List<CompletedPart> parts = sendParts(key, upload, bytes, source);
-            return version(
+            return versionOrLatest(
                     s3.completeMultipartUpload(r ->
-                                    r.bucket(name)
-                                            .key(whole(key))
+                                    r.bucket(bucketName)
+                                            .key(fullKey(key))
                                             .uploadId(upload)
-                                            .ifNoneMatch(conditional ? "*" : null)
+                                            .ifNoneMatch(conditionalPuts ? "*" : null)
                                             .multipartUpload(all -> all.parts(parts)))
                             .versionId());
         } catch (IOException | RuntimeException e) {
             try {
-                s3.abortMultipartUpload(r -> r.bucket(name).key(whole(key)).uploadId(upload));
+                s3.abortMultipartUpload(
+                        r -> r.bucket(bucketName).key(fullKey(key)).uploadId(upload));
             } catch (RuntimeException left) {
                 // The parts remain until a lifecycle rule removes them; see docs/object-storage.md.
             }
@@ -303,19 +310,19 @@ final class S3Bucket implements Bucket {
 
     private List<CompletedPart> sendParts(String key, String upload, long bytes, Content source)
             throws IOException {
-        List<Future<CompletedPart>> coming = new ArrayList<>();
+        List<Future<CompletedPart>> future = new ArrayList<>();
         List<CompletedPart> parts = new ArrayList<>();
         try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
             for (long at = 0; at < bytes; at += PART_BYTES) {
-                if (coming.size() - parts.size() == PARTS_SIDE_BY_SIDE) {
-                    parts.add(await(coming.get(parts.size())));
+                if (future.size() - parts.size() == MAX_CONCURRENT_PARTS) {
+                    parts.add(await(future.get(parts.size())));
                 }
                 byte[] part = source.part(at, bytes);
-                int number = coming.size() + 1;
-                coming.add(threads.submit(() -> sendPart(key, upload, number, part)));
+                int number = future.size() + 1;
+                future.add(threads.submit(() -> sendPart(key, upload, number, part)));
             }
-            while (parts.size() < coming.size()) {
-                parts.add(await(coming.get(parts.size())));
+            while (parts.size() < future.size()) {
+                parts.add(await(future.get(parts.size())));
             }
             return parts;
         }
@@ -325,8 +332,8 @@ final class S3Bucket implements Bucket {
         String tag =
                 s3.uploadPart(
                                 r ->
-                                        r.bucket(name)
-                                                .key(whole(key))
+                                        r.bucket(bucketName)
+                                                .key(fullKey(key))
                                                 .uploadId(upload)
                                                 .partNumber(number)
                                                 .contentMD5(md5(part)),
@@ -336,9 +343,9 @@ final class S3Bucket implements Bucket {
         return CompletedPart.builder().partNumber(number).eTag(tag).build();
     }
 
-    private static <T> T await(Future<T> coming) throws IOException {
+    private static <T> T await(Future<T> future) throws IOException {
         try {
-            return coming.get();
+            return future.get();
         } catch (ExecutionException e) {
             throw e.getCause() instanceof RuntimeException why ? why : new IllegalStateException(e);
         } catch (InterruptedException e) {
@@ -351,7 +358,7 @@ final class S3Bucket implements Bucket {
 
     @Override
     public byte[] read(String key, String version, long offset, int length) throws IOException {
-        String id = id(version);
+        String id = requestVersionId(version);
         return call(
                 "read from",
                 id == null ? "s3:GetObject" : "s3:GetObjectVersion",
@@ -359,17 +366,17 @@ final class S3Bucket implements Bucket {
                     try {
                         return s3.getObject(
                                 r ->
-                                        r.bucket(name)
-                                                .key(whole(key))
+                                        r.bucket(bucketName)
+                                                .key(fullKey(key))
                                                 .versionId(id)
                                                 .range(
                                                         "bytes="
                                                                 + offset
                                                                 + "-"
                                                                 + (offset + length - 1)),
-                                (answer, in) -> range(answer, in, offset, length));
+                                (answer, in) -> readRangeBody(answer, in, offset, length));
                     } catch (S3Exception e) {
-                        if (e.statusCode() == BEYOND_THE_END) {
+                        if (e.statusCode() == RANGE_NOT_SATISFIABLE) {
                             return new byte[0];
                         }
                         throw e;
@@ -378,11 +385,12 @@ final class S3Bucket implements Bucket {
     }
 
     /** Has a truncated or wrong-range response retried, so that it is not mistaken for a damaged object. */
-    private byte[] range(GetObjectResponse answer, AbortableInputStream in, long offset, int most) {
+    private byte[] readRangeBody(
+            GetObjectResponse answer, AbortableInputStream in, long offset, int maxBytes) {
         long length = Objects.requireNonNullElse(answer.contentLength(), -1L);
         String range = Objects.requireNonNullElse(answer.contentRange(), "bytes 0-");
         try {
-            if (length >= 0 && length <= most && range.startsWith("bytes " + offset + "-")) {
+            if (length >= 0 && length <= maxBytes && range.startsWith("bytes " + offset + "-")) {
                 byte[] bytes = new byte[(int) length];
                 int read = in.readNBytes(bytes, 0, bytes.length);
                 meter.bytesRead.addAndGet(read);
@@ -398,8 +406,8 @@ final class S3Bucket implements Bucket {
     }
 
     @Override
-    public void list(String prefix, Consumer<Item> each) throws IOException {
-        boolean versions = askKind().versions();
+    public void list(String prefix, Consumer<Item> consumer) throws IOException {
+        boolean versions = fetchFeatures().versions();
         String permission = versions ? "s3:ListBucketVersions" : "s3:ListBucket";
         Marker at = Marker.NONE;
         while (true) {
@@ -408,8 +416,11 @@ final class S3Bucket implements Bucket {
                     call(
                             "list",
                             permission,
-                            () -> versions ? versions(prefix, from) : objects(prefix, from));
-            page.items().forEach(each);
+                            () ->
+                                    versions
+                                            ? listVersions(prefix, from)
+                                            : listObjects(prefix, from));
+            page.items().forEach(consumer);
             if (!page.truncated()) {
                 return;
             }
@@ -438,19 +449,19 @@ final class S3Bucket implements Bucket {
     /** Used instead of the SDK's paginators, which without a marker repeat a page for ever, or end early. */
     private record Page(List<Item> items, boolean truncated, Marker next) {}
 
-    private Page versions(String prefix, Marker from) {
+    private Page listVersions(String prefix, Marker from) {
         var page =
                 s3.listObjectVersions(r ->
-                        r.bucket(name)
-                                .prefix(whole(prefix))
+                        r.bucket(bucketName)
+                                .prefix(fullKey(prefix))
                                 .keyMarker(from.key())
                                 .versionIdMarker(from.version()));
         return new Page(
                 page.versions().stream()
                         .map(o ->
                                 new Item(
-                                        below(o.key()),
-                                        version(o.versionId()),
+                                        relativeKey(o.key()),
+                                        versionOrLatest(o.versionId()),
                                         o.size(),
                                         o.lastModified()))
                         .toList(),
@@ -458,21 +469,26 @@ final class S3Bucket implements Bucket {
                 new Marker(page.nextKeyMarker(), page.nextVersionIdMarker()));
     }
 
-    private Page objects(String prefix, Marker from) {
+    private Page listObjects(String prefix, Marker from) {
         var page =
-                s3.listObjectsV2(
-                        r -> r.bucket(name).prefix(whole(prefix)).continuationToken(from.key()));
+                s3.listObjectsV2(r ->
+                        r.bucket(bucketName).prefix(fullKey(prefix)).continuationToken(from.key()));
         Marker next = new Marker(page.nextContinuationToken(), null);
         return new Page(
                 page.contents().stream()
-                        .map(o -> new Item(below(o.key()), NEWEST, o.size(), o.lastModified()))
+                        .map(o ->
+                                new Item(
+                                        relativeKey(o.key()),
+                                        LATEST_VERSION,
+                                        o.size(),
+                                        o.lastModified()))
                         .toList(),
                 !next.isAbsent() || Objects.requireNonNullElse(page.isTruncated(), false),
                 next);
     }
 
-    private String below(String whole) {
-        return whole.substring(whole("").length());
+    private String relativeKey(String fullKey) {
+        return fullKey.substring(fullKey("").length());
     }
 
     // ---- locks
@@ -482,7 +498,7 @@ final class S3Bucket implements Bucket {
         if (lockedUntil(key, version).filter(end -> !end.isBefore(until)).isPresent()) {
             return;
         }
-        String id = id(version);
+        String id = requestVersionId(version);
         ObjectLockRetention retention =
                 ObjectLockRetention.builder()
                         .mode(ObjectLockRetentionMode.COMPLIANCE)
@@ -494,14 +510,14 @@ final class S3Bucket implements Bucket {
                         "s3:PutObjectRetention",
                         () ->
                                 s3.putObjectRetention(r ->
-                                        r.bucket(name)
-                                                .key(whole(key))
+                                        r.bucket(bucketName)
+                                                .key(fullKey(key))
                                                 .versionId(id)
                                                 .retention(retention)));
     }
 
     private Optional<Instant> lockedUntil(String key, String version) throws IOException {
-        String id = id(version);
+        String id = requestVersionId(version);
         return call(
                 "read a lock in",
                 "s3:GetObjectRetention",
@@ -509,13 +525,13 @@ final class S3Bucket implements Bucket {
                     try {
                         return Optional.ofNullable(
                                         s3.getObjectRetention(r ->
-                                                        r.bucket(name)
-                                                                .key(whole(key))
+                                                        r.bucket(bucketName)
+                                                                .key(fullKey(key))
                                                                 .versionId(id))
                                                 .retention())
                                 .map(ObjectLockRetention::retainUntilDate);
                     } catch (S3Exception e) {
-                        if (NO_LOCK.contains(S3ErrorMessages.code(e))) {
+                        if (NO_LOCK_CODES.contains(S3ErrorMessages.errorCode(e))) {
                             return Optional.empty();
                         }
                         throw e;
@@ -526,9 +542,10 @@ final class S3Bucket implements Bucket {
     /** Asks for the lock first: a refusal does not say whether a lock or a permission is the reason. */
     @Override
     public boolean delete(String key, String version) throws IOException {
-        String id = id(version);
+        String id = requestVersionId(version);
         try {
-            if (kind().locks() && lockedUntil(key, version).filter(this::lasts).isPresent()) {
+            if (features().locks()
+                    && lockedUntil(key, version).filter(this::isLockActive).isPresent()) {
                 return false;
             }
             var _ =
@@ -536,16 +553,16 @@ final class S3Bucket implements Bucket {
                             "delete from",
                             id == null ? "s3:DeleteObject" : "s3:DeleteObjectVersion",
                             () ->
-                                    s3.deleteObject(
-                                            r -> r.bucket(name).key(whole(key)).versionId(id)));
+                                    s3.deleteObject(r ->
+                                            r.bucket(bucketName).key(fullKey(key)).versionId(id)));
         } catch (NoSuchFileException e) {
             // Already deleted.
         }
         return true;
     }
 
-    private boolean lasts(Instant lock) {
-        return lock.plus(CLOCKS_DIFFER).isAfter(Instant.now());
+    private boolean isLockActive(Instant lock) {
+        return lock.plus(MAX_CLOCK_SKEW).isAfter(Instant.now());
     }
 
     @Override

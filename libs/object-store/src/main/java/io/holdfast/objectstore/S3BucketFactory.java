@@ -30,42 +30,44 @@ import software.amazon.awssdk.services.s3.S3ClientBuilder;
  */
 public final class S3BucketFactory implements Bucket.Opener {
     /** With the backoff below, a call retries for five seconds on average and eleven at most. */
-    private static final int TRIES = 7;
+    private static final int MAX_ATTEMPTS = 7;
 
-    private static final Duration FIRST_PAUSE = Duration.ofMillis(200);
-    private static final int LONGEST_PAUSE = 20;
-    private static final Duration CONNECT = Duration.ofSeconds(5);
-    private static final Duration SILENCE = Duration.ofSeconds(30);
+    private static final Duration INITIAL_RETRY_DELAY = Duration.ofMillis(200);
+    private static final int MAX_BACKOFF_FACTOR = 20;
+    private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(5);
+    private static final Duration SOCKET_TIMEOUT = Duration.ofSeconds(30);
 
     /** Enough for four concurrent 8 MiB parts on a 1 Mbit/s link. */
-    private static final Duration ONE_TRY = Duration.ofMinutes(5);
+    private static final Duration ATTEMPT_TIMEOUT = Duration.ofMinutes(5);
 
-    private final Duration firstPause;
+    private final Duration initialRetryDelay;
     private final ProxyEnvironment proxies;
 
     /** For the service loader. */
     public S3BucketFactory() {
-        this(FIRST_PAUSE);
+        this(INITIAL_RETRY_DELAY);
     }
 
-    S3BucketFactory(Duration firstPause) {
-        this(firstPause, System.getenv());
+    S3BucketFactory(Duration initialRetryDelay) {
+        this(initialRetryDelay, System.getenv());
     }
 
-    S3BucketFactory(Duration firstPause, Map<String, String> environment) {
+    S3BucketFactory(Duration initialRetryDelay, Map<String, String> environment) {
         this.proxies = new ProxyEnvironment(environment);
-        this.firstPause = firstPause;
+        this.initialRetryDelay = initialRetryDelay;
     }
 
     @Override
-    public boolean opens(BucketLocation location) {
+    public boolean supports(BucketLocation location) {
         return !location.isAzure();
     }
 
     @Override
     public Bucket open(BucketSettings settings) throws IOException {
         Apache5HttpClient.Builder http =
-                Apache5HttpClient.builder().connectionTimeout(CONNECT).socketTimeout(SILENCE);
+                Apache5HttpClient.builder()
+                        .connectionTimeout(CONNECT_TIMEOUT)
+                        .socketTimeout(SOCKET_TIMEOUT);
         Optional<ProxyEnvironment.HttpProxy> proxy =
                 proxies.proxyFor(
                         settings.endpoint()
@@ -100,8 +102,8 @@ public final class S3BucketFactory implements Bucket.Opener {
                         .addPlugin(LegacyMd5Plugin.create())
                         .serviceConfiguration(s3 -> s3.chunkedEncodingEnabled(false))
                         .overrideConfiguration(all ->
-                                all.retryStrategy(retries())
-                                        .apiCallAttemptTimeout(ONE_TRY)
+                                all.retryStrategy(retryStrategy())
+                                        .apiCallAttemptTimeout(ATTEMPT_TIMEOUT)
                                         .addExecutionInterceptor(meter));
         settings.endpoint().ifPresent(uri -> client.endpointOverride(uri).forcePathStyle(true));
         return new S3Bucket(
@@ -112,12 +114,12 @@ public final class S3BucketFactory implements Bucket.Opener {
     }
 
     /** Disables the SDK's circuit breaker, which after a burst of errors would let a single 5xx fail a restore. */
-    private RetryStrategy retries() {
+    private RetryStrategy retryStrategy() {
         BackoffStrategy pauses =
                 BackoffStrategy.exponentialDelay(
-                        firstPause, firstPause.multipliedBy(LONGEST_PAUSE));
+                        initialRetryDelay, initialRetryDelay.multipliedBy(MAX_BACKOFF_FACTOR));
         return AwsRetryStrategy.standardRetryStrategy().toBuilder()
-                .maxAttempts(TRIES)
+                .maxAttempts(MAX_ATTEMPTS)
                 .backoffStrategy(pauses)
                 .throttlingBackoffStrategy(pauses)
                 .circuitBreakerEnabled(false)

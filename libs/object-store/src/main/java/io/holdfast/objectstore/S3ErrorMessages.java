@@ -22,7 +22,7 @@ final class S3ErrorMessages {
     private S3ErrorMessages() {}
 
     /** The result omits the file's name. */
-    static String of(Exception e) {
+    static String explainFileError(Exception e) {
         return switch (e) {
             case NoSuchFileException _ -> "there is no such file";
             case AccessDeniedException _ ->
@@ -31,20 +31,20 @@ final class S3ErrorMessages {
         };
     }
 
-    static String code(AwsServiceException e) {
+    static String errorCode(AwsServiceException e) {
         String code = e.awsErrorDetails() == null ? null : e.awsErrorDetails().errorCode();
         return code != null && code.matches("[A-Za-z0-9.]{1,60}") ? code : "";
     }
 
     /** @param permission the IAM permission that the call needs */
-    static String why(RuntimeException e, BucketSettings settings, String permission) {
+    static String explain(RuntimeException e, BucketSettings settings, String permission) {
         String server =
                 settings.endpoint()
                         .map(Object::toString)
                         .orElse("Amazon S3 in " + settings.region());
         if (e instanceof StsException answer) {
             return "STS gives this machine no key; check the role and its trust policy (%d %s)"
-                    .formatted(answer.statusCode(), code(answer));
+                    .formatted(answer.statusCode(), errorCode(answer));
         }
         if (settings.credentials().isEmpty()
                 && AmbientCredentials.usesWebIdentity()
@@ -53,13 +53,13 @@ final class S3ErrorMessages {
                 return "the web identity token "
                         + token.getFile()
                         + " cannot be read: "
-                        + of(token);
+                        + explainFileError(token);
             }
             server += " or STS";
         }
         if (e instanceof AwsServiceException answer) {
-            String said = (answer.statusCode() + " " + code(answer)).strip();
-            return refusal(answer, server, settings, permission) + " (" + said + ")";
+            String status = (answer.statusCode() + " " + errorCode(answer)).strip();
+            return explainResponse(answer, server, settings, permission) + " (" + status + ")";
         }
         for (Throwable cause = e; cause != null; cause = cause.getCause()) {
             String why =
@@ -92,11 +92,11 @@ final class S3ErrorMessages {
                 || e.getCause() != null && isUntrusted(e.getCause());
     }
 
-    private static String refusal(
+    private static String explainResponse(
             AwsServiceException answer, String server, BucketSettings settings, String permission) {
         String key =
                 settings.credentials().map(f -> "the key in " + f).orElse("this machine's key");
-        return switch (code(answer)) {
+        return switch (errorCode(answer)) {
             case "NoSuchBucket" -> server + " has no bucket " + settings.location().bucket();
             case "InvalidAccessKeyId" -> server + " does not know " + key;
             case "SignatureDoesNotMatch" -> "the secret of " + key + " is wrong";

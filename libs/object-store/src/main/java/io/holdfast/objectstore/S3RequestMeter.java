@@ -9,7 +9,7 @@ import software.amazon.awssdk.core.interceptor.ExecutionInterceptor;
 
 /** Counts a client's requests, each attempt separately, as the server's bill does. Thread-safe. */
 final class S3RequestMeter implements ExecutionInterceptor {
-    private static final ExecutionAttribute<Boolean> TRIED =
+    private static final ExecutionAttribute<Boolean> ATTEMPTED =
             new ExecutionAttribute<>("holdfastTried");
 
     final AtomicLong bytesWritten = new AtomicLong();
@@ -19,16 +19,17 @@ final class S3RequestMeter implements ExecutionInterceptor {
     private final AtomicLong failures = new AtomicLong();
 
     @Override
-    public void beforeTransmission(Context.BeforeTransmission context, ExecutionAttributes all) {
+    public void beforeTransmission(
+            Context.BeforeTransmission context, ExecutionAttributes attributes) {
         requests.incrementAndGet();
-        if (all.getAttribute(TRIED) != null) {
+        if (attributes.getAttribute(ATTEMPTED) != null) {
             failures.incrementAndGet(); // the previous attempt failed
         }
-        all.putAttribute(TRIED, true);
+        attributes.putAttribute(ATTEMPTED, true);
     }
 
     /** Counts a failed final attempt. An absent or locked object is not a failure. */
-    void failed() {
+    void recordFailure() {
         failures.incrementAndGet();
     }
 

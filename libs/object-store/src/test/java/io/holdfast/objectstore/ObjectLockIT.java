@@ -84,7 +84,9 @@ class ObjectLockIT extends BucketContractTest {
             assertThat(list("")).hasSize(2);
             String after = create("packs/c", "c");
 
-            assertThat(list("").getLast().version()).isEqualTo(after).isNotEqualTo(Bucket.NEWEST);
+            assertThat(list("").getLast().version())
+                    .isEqualTo(after)
+                    .isNotEqualTo(Bucket.LATEST_VERSION);
             assertThat(read("packs/a", before, 0, 1) + read("packs/b", unnoticed, 0, 1))
                     .isEqualTo("ab");
             for (Bucket.Item item : list("")) {
@@ -128,7 +130,7 @@ class ObjectLockIT extends BucketContractTest {
         byte[] piece = Samples.like(header, record.with(record.sizeBytes(), fields), false).frame();
         Path folder = temp.resolve("store");
         BucketSettingsFile.attach(folder, settings, Bucket.Opener.INSTALLED);
-        Files.writeString(folder.resolve(FolderChunkStore.RECORD), "the record");
+        Files.writeString(folder.resolve(FolderChunkStore.STATE_FILE_PREFIX), "the record");
         try (FolderChunkStore store =
                         FolderChunkStore.open(folder, new FolderChunkStore.Options(9000));
                 S3Client thief = server.client()) {
@@ -136,12 +138,13 @@ class ObjectLockIT extends BucketContractTest {
                 store.append(Samples.SESSION, frame, 0, frame.length);
             }
             assertThat(store.commitPiece(Samples.SESSION, piece)).isEmpty();
-            store.bucket().orElseThrow().start(System.out::println);
+            store.bucketUploader().orElseThrow().start(System.out::println);
             // The record is locked last.
             Waits.await()
                     .pollInterval(Duration.ofMillis(100))
                     .failFast(() ->
-                            assertThat(store.bucket().orElseThrow().report().trouble()).isEmpty())
+                            assertThat(store.bucketUploader().orElseThrow().status().trouble())
+                                    .isEmpty())
                     .until(() ->
                             versions(thief, settings, "record/").stream()
                                     .anyMatch(v -> isLocked(thief, v)));
@@ -162,10 +165,11 @@ class ObjectLockIT extends BucketContractTest {
         }
         Path other = temp.resolve("other");
         assertThat(
-                        BucketRecovery.into(other, settings, Instant.MAX, Bucket.Opener.INSTALLED)
+                        BucketRecovery.fetchInto(
+                                        other, settings, Instant.MAX, Bucket.Opener.INSTALLED)
                                 .problems())
                 .isEmpty();
-        assertThat(other.resolve(FolderChunkStore.RECORD)).hasContent("the record");
+        assertThat(other.resolve(FolderChunkStore.STATE_FILE_PREFIX)).hasContent("the record");
         try (StoreReader reader = new StoreReader(other)) {
             assertThat(reader.pieces()).containsExactly(Samples.id(piece));
             for (byte[] frame : frames) {

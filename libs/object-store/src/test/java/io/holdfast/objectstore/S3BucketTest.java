@@ -133,9 +133,9 @@ class S3BucketTest extends BucketContractTest {
                 Bucket dead =
                         S3Server.OPENER.open(
                                 S3Server.settings("backups", S3Server.freePort(), key))) {
-            assertFails(() -> wrong.read("a", Bucket.NEWEST, 0, 1), "has no bucket bakups");
+            assertFails(() -> wrong.read("a", Bucket.LATEST_VERSION, 0, 1), "has no bucket bakups");
             assertFails(
-                    () -> dead.read("a", Bucket.NEWEST, 0, 1),
+                    () -> dead.read("a", Bucket.LATEST_VERSION, 0, 1),
                     "nothing answers at http://127.0.0.1:");
         }
     }

@@ -40,7 +40,7 @@ class UnreadableFileExplainerTest {
     }
 
     private static Optional<String> denied(Path path) throws Exception {
-        return Unprivileged.call(() -> UnreadableFileExplainer.denied(path));
+        return Unprivileged.call(() -> UnreadableFileExplainer.explainUnreadable(path));
     }
 
     private String sentence(Path asked, Path at, String mode) throws IOException {

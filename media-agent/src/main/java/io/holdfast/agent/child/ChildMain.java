@@ -45,13 +45,13 @@ import org.slf4j.LoggerFactory;
  * stops and cleans up like a cancelled job.
  */
 public final class ChildMain {
-    private static final Duration PROGRESS_PERIOD = Duration.ofMillis(250);
+    private static final Duration PROGRESS_INTERVAL = Duration.ofMillis(250);
 
     /** Equals the time that the agent gives its own jobs to stop. */
-    private static final Duration TO_STOP = Duration.ofSeconds(5);
+    private static final Duration STOP_TIMEOUT = Duration.ofSeconds(5);
 
     /** Messages are truncated because they may quote the contents of an untrusted backup. */
-    private static final int MOST_CHARS = 16_000;
+    private static final int MAX_MESSAGE_CHARS = 16_000;
 
     private final ChildPipe pipe;
     private final ChildTask task;
@@ -79,25 +79,25 @@ public final class ChildMain {
     private void run() {
         Runtime.getRuntime().addShutdownHook(new Thread(this::stop, "stop"));
         Thread.ofPlatform().daemon().name("frames").start(() -> storage.listen(monitor::cancel));
-        Thread.ofPlatform().daemon().name("progress").start(this::keepTelling);
+        Thread.ofPlatform().daemon().name("progress").start(this::sendProgressUntilEnded);
         FromChild.Builder last = FromChild.newBuilder();
         try {
-            Outcome.Builder outcome = perform();
-            last.setOutcome(outcome.setMessage(cut(outcome.getMessage())));
+            Outcome.Builder outcome = runTask();
+            last.setOutcome(outcome.setMessage(truncate(outcome.getMessage())));
         } catch (IOException | RuntimeException | Error e) {
-            last.setFailure(failure(e));
+            last.setFailure(toFailure(e));
         }
-        tellProgress();
-        tell(last);
+        sendProgress();
+        send(last);
         ended.countDown();
     }
 
     private void stop() {
         monitor.cancel();
-        var _ = Uninterruptibles.awaitUninterruptibly(ended, TO_STOP);
+        var _ = Uninterruptibles.awaitUninterruptibly(ended, STOP_TIMEOUT);
     }
 
-    private Outcome.Builder perform() throws IOException {
+    private Outcome.Builder runTask() throws IOException {
         ChunkId header = WireCodec.chunkId(task.getPieceHeader());
         PieceKey key = piece -> Reference.of(piece.root(), task.getRootKey().toByteArray());
         if (task.hasRestore()) {
@@ -108,61 +108,67 @@ public final class ChildMain {
             RestoreVerifier.logDifferences(
                     keys, key, header, Path.of(task.getCompare().getTarget()), storage, monitor);
         } else {
-            new PieceListingJob(key, storage, entry -> tell(FromChild.newBuilder().setEntry(entry)))
+            new PieceListingJob(key, storage, entry -> send(FromChild.newBuilder().setEntry(entry)))
                     .run(header, task.getListing().getPath(), task.getListing().getRecursive());
         }
         return Outcome.newBuilder();
     }
 
-    private Outcome.Builder restore(ChildTask.Restore what, ChunkId header, PieceKey key)
+    private Outcome.Builder restore(ChildTask.Restore request, ChunkId header, PieceKey key)
             throws IOException {
-        if (what.getOrder().hasTold()) {
-            monitor.allow(what.getOrder().getTold());
+        if (request.getOrder().hasTold()) {
+            monitor.allow(request.getOrder().getTold());
         }
-        monitor.allowRoom(what.getRoom());
-        Method method = method(what);
-        Identifier output = Identifier.parse(what.getOutput());
+        monitor.allowRoom(request.getRoom());
+        Method method = loadMethod(request);
+        Identifier output = Identifier.parse(request.getOutput());
         // The file method checks free space itself, since its target may be on a volume.
         if (method instanceof StreamMethod && output.location().startsWith("/")) {
-            RestoreSpaceBudget.keep(output.location(), monitor);
+            RestoreSpaceBudget.enforceReserve(output.location(), monitor);
         }
         return new OmissionReportingRestore(
                         method,
                         new Method.Restore(
                                 output,
-                                WireCodec.uuid(what.getJob(), "job id"),
-                                WireCodec.uuid(what.getOrder().getPiece(), "backup id"),
+                                WireCodec.uuid(request.getJob(), "job id"),
+                                WireCodec.uuid(request.getOrder().getPiece(), "backup id"),
                                 header,
                                 key,
-                                what.getOrder()))
+                                request.getOrder()))
                 .run(storage, monitor);
     }
 
-    private static Method method(ChildTask.Restore what) throws IOException {
-        Path home = Path.of(what.getDataDir());
+    private static Method loadMethod(ChildTask.Restore request) throws IOException {
+        Path dataDir = Path.of(request.getDataDir());
         MethodHost host =
-                new MethodHost(what.getVersion(), home, what.getWorkers(), InstantSource.system());
-        if (!what.getPackageSha256().isEmpty()) {
-            return PackageMethodFactory.method(
-                    what.getPackageSha256(),
+                new MethodHost(
+                        request.getVersion(),
+                        dataDir,
+                        request.getWorkers(),
+                        InstantSource.system());
+        if (!request.getPackageSha256().isEmpty()) {
+            return PackageMethodFactory.create(
+                    request.getPackageSha256(),
                     host,
-                    Optional.of(what.getIdentityDir()).filter(dir -> !dir.isEmpty()).map(Path::of));
+                    Optional.of(request.getIdentityDir())
+                            .filter(dir -> !dir.isEmpty())
+                            .map(Path::of));
         }
         return Stream.concat(
                         Stream.of(new VolumeMethod(host)),
-                        StreamMethods.builtIn(home, host.version()).stream())
-                .filter(method -> method.name().equals(what.getMethod()))
+                        StreamMethods.builtIn(dataDir, host.version()).stream())
+                .filter(method -> method.name().equals(request.getMethod()))
                 .findFirst()
                 .orElseThrow(() ->
                         new IOException(
                                 "Method "
-                                        + what.getMethod()
+                                        + request.getMethod()
                                         + " restores no other client's backup"));
     }
 
-    private Failure.Builder failure(Throwable thrown) {
+    private Failure.Builder toFailure(Throwable thrown) {
         Failure.Builder failure =
-                Failure.newBuilder().setMessage(cut(String.valueOf(thrown.getMessage())));
+                Failure.newBuilder().setMessage(truncate(String.valueOf(thrown.getMessage())));
         return switch (thrown) {
             case PieceListingJob.NotFound _ -> failure.setKind(Failure.Kind.NO_SUCH_PATH);
             case StoreException.Corrupt _ -> failure.setKind(Failure.Kind.CORRUPT);
@@ -174,7 +180,7 @@ public final class ChildMain {
             default -> {
                 LoggerFactory.getLogger(ChildMain.class).error("a child's task failed", thrown);
                 yield failure.setMessage(
-                        cut(
+                        truncate(
                                 "The agent failed: "
                                         + ErrorText.of(thrown)
                                         + "; see its own log, then run the job again"));
@@ -182,24 +188,26 @@ public final class ChildMain {
         };
     }
 
-    private static String cut(String message) {
-        return message.length() <= MOST_CHARS ? message : LogSanitizer.of(message, MOST_CHARS);
+    private static String truncate(String message) {
+        return message.length() <= MAX_MESSAGE_CHARS
+                ? message
+                : LogSanitizer.of(message, MAX_MESSAGE_CHARS);
     }
 
-    private void keepTelling() {
+    private void sendProgressUntilEnded() {
         while (ended.getCount() > 0) {
-            tellProgress();
-            LockSupport.parkNanos(PROGRESS_PERIOD.toNanos());
+            sendProgress();
+            LockSupport.parkNanos(PROGRESS_INTERVAL.toNanos());
         }
     }
 
     /** Synchronized so that reports stay in order and counters never decrease. */
-    private synchronized void tellProgress() {
-        tell(FromChild.newBuilder().setProgress(monitor.progress()));
+    private synchronized void sendProgress() {
+        send(FromChild.newBuilder().setProgress(monitor.progress()));
     }
 
     private void log(LogLine.Level level, String path, String message) {
-        tell(
+        send(
                 FromChild.newBuilder()
                         .setLog(
                                 LogLine.newBuilder()
@@ -208,7 +216,7 @@ public final class ChildMain {
                                         .setMessage(message)));
     }
 
-    private void tell(FromChild.Builder message) {
+    private void send(FromChild.Builder message) {
         try {
             pipe.send(message);
         } catch (IOException e) {

@@ -13,7 +13,7 @@ import java.io.OutputStream;
 /** The message channel between an agent and its child process. Any thread may send; one receives. */
 final class ChildPipe {
     /** Large enough for a frame, or for the longest path plus a link target. */
-    private static final int MAX_BYTES = 16 << 20;
+    private static final int MAX_MESSAGE_BYTES = 16 << 20;
 
     private final DataInputStream in;
     private final DataOutputStream out;
@@ -33,7 +33,7 @@ final class ChildPipe {
     /** Waits for the next message. @throws EOFException when the other side has ended */
     <T> T receive(Parser<T> parser) throws IOException {
         int length = in.readInt();
-        if (length < 0 || length > MAX_BYTES) {
+        if (length < 0 || length > MAX_MESSAGE_BYTES) {
             throw new IOException("a message of " + length + " bytes came through the pipe");
         }
         byte[] bytes = new byte[length];
@@ -41,7 +41,7 @@ final class ChildPipe {
         return parser.parseFrom(bytes);
     }
 
-    synchronized void hangUp() {
+    synchronized void closeOutput() {
         try {
             out.close();
         } catch (IOException e) {

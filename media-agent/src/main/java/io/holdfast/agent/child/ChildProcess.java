@@ -25,21 +25,21 @@ import java.util.regex.Pattern;
 /** The agent's handle on one child process, whose failure does not affect the agent. Not thread-safe. */
 final class ChildProcess implements AutoCloseable {
     /** JVM options passed on to the child: tuning and paths only, since others may name a port or an output file. */
-    private static final Pattern INHERITED =
+    private static final Pattern INHERITED_OPTIONS =
             Pattern.compile(
                     "-XX:(Tier|CompileCommand|AOTCache=|\\+UnlockDiagnostic|-AOTAdapterCaching).*"
                             + "|-D(java\\.library\\.path|java\\.io\\.tmpdir|holdfast\\.|logback\\.|org\\.slf4j\\.).*");
 
-    private static final int OUT_OF_MEMORY = 3;
+    private static final int OUT_OF_MEMORY_EXIT_CODE = 3;
 
-    private static final Duration TO_END = Duration.ofSeconds(2);
+    private static final Duration EXIT_TIMEOUT = Duration.ofSeconds(2);
 
     private final long startNanos = System.nanoTime();
     private final long heapBytes;
     private final Process process;
     private final ChildPipe pipe;
     private final FrameRelay relay;
-    private long startMillis = -1;
+    private long startupMillis = -1;
 
     ChildProcess(FrameSource storage, long heapBytes) throws IOException {
         this.heapBytes = heapBytes;
@@ -55,7 +55,7 @@ final class ChildProcess implements AutoCloseable {
         List<String> command = new ArrayList<>();
         command.add(Path.of(System.getProperty("java.home", ""), "bin", "java").toString());
         ManagementFactory.getRuntimeMXBean().getInputArguments().stream()
-                .filter(INHERITED.asMatchPredicate())
+                .filter(INHERITED_OPTIONS.asMatchPredicate())
                 .forEach(command::add);
         command.addAll(
                 List.of(
@@ -85,52 +85,52 @@ final class ChildProcess implements AutoCloseable {
         try {
             pipe.send(task);
         } catch (IOException e) {
-            throw died(task);
+            throw unexpectedExit(task);
         }
         Progress before = Progress.getDefaultInstance();
         while (true) {
-            FromChild said = next(task);
-            switch (said.getWhatCase()) {
-                case READ -> relay.begin(said.getRead());
-                case TAKEN -> relay.taken(said.getTaken());
-                case ABANDONED -> relay.abandon(said.getAbandoned());
-                case LOG -> monitor.repeat(said.getLog());
-                case ENTRY -> entries.accept(said.getEntry());
+            FromChild message = receive(task);
+            switch (message.getWhatCase()) {
+                case READ -> relay.startRead(message.getRead());
+                case TAKEN -> relay.acknowledge(message.getTaken());
+                case ABANDONED -> relay.abandonRead(message.getAbandoned());
+                case LOG -> monitor.repeat(message.getLog());
+                case ENTRY -> entries.accept(message.getEntry());
                 case PROGRESS -> {
-                    monitor.follow(before, said.getProgress());
-                    before = said.getProgress();
+                    monitor.follow(before, message.getProgress());
+                    before = message.getProgress();
                     if (monitor.isCancelled()) {
-                        pipe.hangUp();
+                        pipe.closeOutput();
                     }
                 }
                 case OUTCOME -> {
-                    return said.getOutcome().toBuilder();
+                    return message.getOutcome().toBuilder();
                 }
-                case FAILURE, WHAT_NOT_SET -> throw failure(said.getFailure(), task);
+                case FAILURE, WHAT_NOT_SET -> throw toException(message.getFailure(), task);
             }
         }
     }
 
-    private FromChild next(ChildTask.Builder task) throws IOException {
+    private FromChild receive(ChildTask.Builder task) throws IOException {
         try {
-            FromChild said = pipe.receive(FromChild.parser());
-            if (startMillis < 0) {
-                startMillis = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - startNanos);
+            FromChild message = pipe.receive(FromChild.parser());
+            if (startupMillis < 0) {
+                startupMillis = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - startNanos);
             }
-            return said;
+            return message;
         } catch (EOFException e) {
-            throw died(task);
+            throw unexpectedExit(task);
         }
     }
 
     /** Returns the time from the child's launch to its first message. */
-    long startMillis() {
-        return startMillis;
+    long startupMillis() {
+        return startupMillis;
     }
 
-    private IOException failure(FromChild.Failure failure, ChildTask.Builder task) {
+    private IOException toException(FromChild.Failure failure, ChildTask.Builder task) {
         String message = failure.getMessage();
-        return relay.failure(message)
+        return relay.findFailure(message)
                 .orElseGet(() ->
                         switch (failure.getKind()) {
                             case NO_SUCH_PATH ->
@@ -141,11 +141,11 @@ final class ChildProcess implements AutoCloseable {
                         });
     }
 
-    private JobFailed died(ChildTask.Builder task) {
+    private JobFailed unexpectedExit(ChildTask.Builder task) {
         boolean writes = task.hasRestore() && !task.getRestore().getOrder().getDryRun();
-        int code = awaitEnd();
+        int code = awaitExit();
         return new JobFailed(
-                (code == OUT_OF_MEMORY
+                (code == OUT_OF_MEMORY_EXIT_CODE
                                 ? "This backup exhausted the %d MiB of the process that read it: its client may be compromised"
                                         .formatted(heapBytes >> 20)
                                 : "The process that read this backup has ended with exit code %d; the agent's own log may say why"
@@ -156,9 +156,9 @@ final class ChildProcess implements AutoCloseable {
     }
 
     /** Waits briefly for the child to exit, then kills it and its descendants. Returns the exit code. */
-    private int awaitEnd() {
+    private int awaitExit() {
         process.onExit()
-                .completeOnTimeout(process, TO_END.toMillis(), TimeUnit.MILLISECONDS)
+                .completeOnTimeout(process, EXIT_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
                 .join();
         process.descendants().forEach(ProcessHandle::destroyForcibly);
         return process.destroyForcibly().onExit().join().exitValue();
@@ -167,6 +167,6 @@ final class ChildProcess implements AutoCloseable {
     @Override
     public void close() {
         relay.close();
-        var _ = awaitEnd();
+        var _ = awaitExit();
     }
 }

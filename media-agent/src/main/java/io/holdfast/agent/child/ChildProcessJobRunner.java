@@ -25,24 +25,24 @@ import java.util.function.Consumer;
 
 /**
  * Runs all work on another client's piece in a {@link ChildProcess}; the agent itself opens only the piece's header. There is
- * at most one child per running job, plus {@value #LISTINGS} for listings. Thread-safe.
+ * at most one child per running job, plus {@value #MAX_LISTINGS} for listings. Thread-safe.
  */
 public final class ChildProcessJobRunner {
-    private static final int LISTINGS = 2;
-    private static final Duration LISTING_WAITS = Duration.ofSeconds(20);
+    private static final int MAX_LISTINGS = 2;
+    private static final Duration LISTING_PERMIT_TIMEOUT = Duration.ofSeconds(20);
 
     private final MethodHost host;
-    private final Optional<Path> identity;
+    private final Optional<Path> identityDir;
     private final long heapBytes;
-    private final Semaphore listings = new Semaphore(LISTINGS, true);
+    private final Semaphore listingPermits = new Semaphore(MAX_LISTINGS, true);
 
     /**
      * @param identityDir the folder of the agent's certificate
      * @param heapBytes the heap limit of each child
      */
-    public ChildProcessJobRunner(MethodHost host, Optional<Path> identity, long heapBytes) {
+    public ChildProcessJobRunner(MethodHost host, Optional<Path> identityDir, long heapBytes) {
         this.host = host;
-        this.identity = identity;
+        this.identityDir = identityDir;
         this.heapBytes = heapBytes;
     }
 
@@ -53,7 +53,7 @@ public final class ChildProcessJobRunner {
      */
     public Method.Transfer restore(Method method, String packageSha256, Method.Restore restore) {
         var _ = method.target(restore); // validates the order before the job is accepted
-        ChildTask.Restore what =
+        ChildTask.Restore request =
                 ChildTask.Restore.newBuilder()
                         .setJob(WireCodec.bytes(restore.job()))
                         .setOutput(restore.output().toString())
@@ -62,20 +62,20 @@ public final class ChildProcessJobRunner {
                         .setPackageSha256(packageSha256)
                         .setVersion(host.version())
                         .setDataDir(host.dataDir().toString())
-                        .setIdentityDir(identity.map(Path::toString).orElse(""))
+                        .setIdentityDir(identityDir.map(Path::toString).orElse(""))
                         .setWorkers(host.workers())
                         .build();
         return (storage, monitor) -> {
             monitor.phase("restore");
             ChildTask.Builder task =
-                    task(storage, restore.key(), restore.header()).setRestore(what);
+                    newTask(storage, restore.key(), restore.header()).setRestore(request);
             task.getRestoreBuilder().setRoom(monitor.room());
             try (ChildProcess child = new ChildProcess(storage, heapBytes)) {
                 Outcome.Builder outcome = child.run(task, monitor, _ -> {});
                 return restore.order().getDryRun()
                         ? outcome
                         : outcome.setFirstByteMillis(
-                                child.startMillis() + outcome.getFirstByteMillis());
+                                child.startupMillis() + outcome.getFirstByteMillis());
             }
         };
     }
@@ -88,7 +88,7 @@ public final class ChildProcessJobRunner {
             FrameSource storage,
             JobMonitor monitor)
             throws IOException {
-        ChildTask.Builder task = task(storage, restore.key(), restore.header());
+        ChildTask.Builder task = newTask(storage, restore.key(), restore.header());
         task.getCompareBuilder()
                 .setTarget(target.toString())
                 .setClientKeys(ByteString.copyFrom(keys.encoded()));
@@ -110,20 +110,20 @@ public final class ChildProcessJobRunner {
             JobMonitor monitor,
             Consumer<ListEntry> entries)
             throws IOException {
-        ChildTask.Builder task = task(storage, key, WireCodec.chunkId(order.getPieceHeader()));
+        ChildTask.Builder task = newTask(storage, key, WireCodec.chunkId(order.getPieceHeader()));
         task.getListingBuilder().setPath(order.getPath()).setRecursive(order.getRecursive());
-        if (!Uninterruptibles.tryAcquireUninterruptibly(listings, LISTING_WAITS)) {
+        if (!Uninterruptibles.tryAcquireUninterruptibly(listingPermits, LISTING_PERMIT_TIMEOUT)) {
             throw new JobFailed(
                     "This agent is busy with other listings of other clients' backups; try again");
         }
         try (ChildProcess child = new ChildProcess(storage, heapBytes)) {
             var _ = child.run(task, monitor, entries);
         } finally {
-            listings.release();
+            listingPermits.release();
         }
     }
 
-    private static ChildTask.Builder task(FrameSource storage, PieceKey key, ChunkId header)
+    private static ChildTask.Builder newTask(FrameSource storage, PieceKey key, ChunkId header)
             throws IOException {
         try (PieceReader piece = PieceReader.open(storage, key, header)) {
             return ChildTask.newBuilder()

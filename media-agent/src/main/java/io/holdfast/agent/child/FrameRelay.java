@@ -18,16 +18,16 @@ import java.util.concurrent.Semaphore;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The agent's end of a {@link RelayedStorage}, with one thread per read. Each read has at most {@value #WINDOW} bytes, or one
+ * The agent's end of a {@link RelayedStorage}, with one thread per read. Each read has at most {@value #WINDOW_BYTES} bytes, or one
  * frame, unacknowledged by the child, so a stalled read does not block the others. Thread-safe.
  */
 final class FrameRelay implements AutoCloseable {
-    private static final int WINDOW = 2 << 20;
-    private static final int MOST_IDS = 4096;
+    private static final int WINDOW_BYTES = 2 << 20;
+    private static final int MAX_IDS_PER_READ = 4096;
 
     private final FrameSource storage;
     private final ChildPipe pipe;
-    private final Map<Long, Semaphore> windows = new ConcurrentHashMap<>();
+    private final Map<Long, Semaphore> windowsByReadId = new ConcurrentHashMap<>();
     private volatile @Nullable IOException lastFailure;
 
     FrameRelay(FrameSource storage, ChildPipe pipe) {
@@ -35,18 +35,21 @@ final class FrameRelay implements AutoCloseable {
         this.pipe = pipe;
     }
 
-    void begin(FromChild.Read read) {
-        List<ChunkId> ids = WireCodec.chunkIds(read.getIds(), MOST_IDS);
-        Semaphore window = new Semaphore(WINDOW);
-        windows.put(read.getRead(), window);
+    void startRead(FromChild.Read read) {
+        List<ChunkId> ids = WireCodec.chunkIds(read.getIds(), MAX_IDS_PER_READ);
+        Semaphore window = new Semaphore(WINDOW_BYTES);
+        windowsByReadId.put(read.getRead(), window);
         // Writing to a pipe would pin a virtual thread.
-        Thread.ofPlatform().daemon().name("relay").start(() -> answer(read.getRead(), ids, window));
+        Thread.ofPlatform()
+                .daemon()
+                .name("relay")
+                .start(() -> serveRead(read.getRead(), ids, window));
     }
 
-    private void answer(long read, List<ChunkId> ids, Semaphore window) {
-        ToChild.Builder end = ToChild.newBuilder().setRead(read).setWhole(true);
+    private void serveRead(long readId, List<ChunkId> ids, Semaphore window) {
+        ToChild.Builder end = ToChild.newBuilder().setRead(readId).setWhole(true);
         try {
-            storage.read(ids, (_, frame) -> pass(read, frame, window));
+            storage.read(ids, (_, frame) -> sendFrame(readId, frame, window));
         } catch (IOException e) {
             lastFailure = e;
             String message = String.valueOf(e.getMessage());
@@ -55,7 +58,7 @@ final class FrameRelay implements AutoCloseable {
             end.setFailure(ErrorText.of(e));
         }
         try {
-            if (windows.remove(read) != null) {
+            if (windowsByReadId.remove(readId) != null) {
                 pipe.send(end);
             }
         } catch (IOException e) {
@@ -63,42 +66,42 @@ final class FrameRelay implements AutoCloseable {
         }
     }
 
-    private void pass(long read, byte[] frame, Semaphore window) {
-        window.acquireUninterruptibly(Math.min(frame.length, WINDOW));
-        if (!windows.containsKey(read)) {
+    private void sendFrame(long readId, byte[] frame, Semaphore window) {
+        window.acquireUninterruptibly(Math.min(frame.length, WINDOW_BYTES));
+        if (!windowsByReadId.containsKey(readId)) {
             throw new CancellationException("the read was abandoned");
         }
         try {
             pipe.send(
                     ToChild.newBuilder()
-                            .setRead(read)
+                            .setRead(readId)
                             .setFrame(UnsafeByteOperations.unsafeWrap(frame)));
         } catch (IOException e) {
             throw new CancellationException("the child has ended"); // not a storage failure
         }
     }
 
-    void taken(FromChild.Taken taken) {
-        Semaphore window = windows.get(taken.getRead());
+    void acknowledge(FromChild.Taken taken) {
+        Semaphore window = windowsByReadId.get(taken.getRead());
         if (window != null) {
-            window.release(Math.min(taken.getBytes(), WINDOW));
+            window.release(Math.min(taken.getBytes(), WINDOW_BYTES));
         }
     }
 
-    void abandon(long read) {
-        Semaphore window = windows.remove(read);
+    void abandonRead(long readId) {
+        Semaphore window = windowsByReadId.remove(readId);
         if (window != null) {
-            window.release(WINDOW);
+            window.release(WINDOW_BYTES);
         }
     }
 
     /** Returns the last storage exception if it has this message. Its type shows whether the job was refused. */
-    Optional<IOException> failure(String message) {
+    Optional<IOException> findFailure(String message) {
         return Optional.ofNullable(lastFailure).filter(e -> message.equals(e.getMessage()));
     }
 
     @Override
     public void close() {
-        List.copyOf(windows.keySet()).forEach(this::abandon);
+        List.copyOf(windowsByReadId.keySet()).forEach(this::abandonRead);
     }
 }

@@ -22,55 +22,55 @@ import java.util.concurrent.atomic.AtomicLong;
 
 /** A child process's read-only access to the storage, through the agent's {@link FrameRelay}. Thread-safe. */
 final class RelayedStorage implements JobStorage {
-    private static final ToChild HUNG_UP =
+    private static final ToChild DISCONNECTED =
             ToChild.newBuilder().setFailure("The agent has ended this task").build();
 
     private final ChildPipe pipe;
-    private final AtomicLong reads = new AtomicLong();
-    private final Map<Long, BlockingQueue<ToChild>> open = new ConcurrentHashMap<>();
-    private volatile boolean hungUp;
+    private final AtomicLong lastReadId = new AtomicLong();
+    private final Map<Long, BlockingQueue<ToChild>> pendingReads = new ConcurrentHashMap<>();
+    private volatile boolean disconnected;
 
     RelayedStorage(ChildPipe pipe) {
         this.pipe = pipe;
     }
 
     /** Dispatches responses to pending reads until the agent disconnects; then runs {@code onDisconnect} and fails the reads. */
-    void listen(Runnable then) {
+    void listen(Runnable onDisconnect) {
         try {
             while (true) {
                 ToChild part = pipe.receive(ToChild.parser());
-                BlockingQueue<ToChild> parts = open.get(part.getRead());
+                BlockingQueue<ToChild> parts = pendingReads.get(part.getRead());
                 if (parts != null) {
                     parts.add(part);
                 }
             }
         } catch (IOException e) {
-            then.run();
-            hungUp = true;
-            open.values().forEach(parts -> parts.add(HUNG_UP));
+            onDisconnect.run();
+            disconnected = true;
+            pendingReads.values().forEach(parts -> parts.add(DISCONNECTED));
         }
     }
 
     @Override
     public void read(List<ChunkId> ids, FrameSink sink) throws IOException {
-        long read = reads.incrementAndGet();
+        long readId = lastReadId.incrementAndGet();
         BlockingQueue<ToChild> parts = new LinkedBlockingQueue<>();
-        open.put(read, parts);
-        ToChild part = HUNG_UP;
+        pendingReads.put(readId, parts);
+        ToChild part = DISCONNECTED;
         try {
-            if (!hungUp) {
+            if (!disconnected) {
                 pipe.send(
                         FromChild.newBuilder()
                                 .setRead(
                                         FromChild.Read.newBuilder()
-                                                .setRead(read)
+                                                .setRead(readId)
                                                 .setIds(WireCodec.bytes(ids))));
-                part = take(read, ids.iterator(), parts, sink);
+                part = receiveFrames(readId, ids.iterator(), parts, sink);
             }
         } finally {
-            open.remove(read);
+            pendingReads.remove(readId);
             if (!part.getWhole()) {
-                pipe.send(FromChild.newBuilder().setAbandoned(read));
+                pipe.send(FromChild.newBuilder().setAbandoned(readId));
             }
         }
         if (!part.getWhole()) {
@@ -81,8 +81,8 @@ final class RelayedStorage implements JobStorage {
     }
 
     /** Passes a read's frames to its sink, and returns the read's final message. */
-    private ToChild take(
-            long read, Iterator<ChunkId> ids, BlockingQueue<ToChild> parts, FrameSink sink)
+    private ToChild receiveFrames(
+            long readId, Iterator<ChunkId> ids, BlockingQueue<ToChild> parts, FrameSink sink)
             throws IOException {
         try {
             ToChild part = parts.take();
@@ -92,7 +92,7 @@ final class RelayedStorage implements JobStorage {
                         FromChild.newBuilder()
                                 .setTaken(
                                         FromChild.Taken.newBuilder()
-                                                .setRead(read)
+                                                .setRead(readId)
                                                 .setBytes(frame.length)));
                 sink.accept(ids.next(), frame);
                 part = parts.take();
@@ -104,33 +104,33 @@ final class RelayedStorage implements JobStorage {
         }
     }
 
-    private static UnsupportedOperationException readOnly() {
+    private static UnsupportedOperationException readOnlyError() {
         return new UnsupportedOperationException("a child process has read-only storage");
     }
 
     @Override
     public UUID incarnation() {
-        throw readOnly();
+        throw readOnlyError();
     }
 
     @Override
     public Set<ChunkId> knows(List<ChunkId> pieces) {
-        throw readOnly();
+        throw readOnlyError();
     }
 
     @Override
     public BitSet missing(List<ChunkId> ids) {
-        throw readOnly();
+        throw readOnlyError();
     }
 
     @Override
     public void put(byte[] frame) {
-        throw readOnly();
+        throw readOnlyError();
     }
 
     @Override
     public Committed commit(byte[] pieceFrame) {
-        throw readOnly();
+        throw readOnlyError();
     }
 
     @Override

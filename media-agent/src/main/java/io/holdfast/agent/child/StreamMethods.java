@@ -12,10 +12,10 @@ import java.util.List;
 public final class StreamMethods {
     private StreamMethods() {}
 
-    public static List<Method> builtIn(Path home, String version) {
-        List<Method> methods = new ArrayList<>(DatabaseMethods.methods(home, version));
-        methods.add(new DiskMethod(version, home));
-        methods.add(new LibvirtMethod(version, home));
+    public static List<Method> builtIn(Path dataDir, String version) {
+        List<Method> methods = new ArrayList<>(DatabaseMethods.methods(dataDir, version));
+        methods.add(new DiskMethod(version, dataDir));
+        methods.add(new LibvirtMethod(version, dataDir));
         return methods;
     }
 }

@@ -49,21 +49,21 @@ import org.slf4j.LoggerFactory;
 public final class FileNameIndex implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(FileNameIndex.class);
 
-    private static final int BATCH = 16;
+    private static final int MAX_PIECES_PER_PASS = 16;
 
     /** A crafted piece of a few nodes can expand to unlimited paths, which the client's stand-in would index. */
     private static final long MAX_PATHS = 100_000_000;
 
     private static final int MAX_WAIT_MILLIS = 60_000;
-    private static final Duration RETRY_AFTER = Duration.ofMinutes(1);
-    private static final Duration STOP = Duration.ofSeconds(2);
+    private static final Duration RETRY_DELAY = Duration.ofMinutes(1);
+    private static final Duration STOP_TIMEOUT = Duration.ofSeconds(2);
 
     private final Path file;
     private final Supplier<ClientKeys> keys;
     private final InstantSource clock;
-    private final Semaphore searches = new Semaphore(2, true);
+    private final Semaphore searchPermits = new Semaphore(2, true);
     private final Map<ChunkId, Failure> failures = new ConcurrentHashMap<>();
-    private @Nullable DesiredState wish;
+    private @Nullable DesiredState desiredState;
     private @Nullable Thread indexer;
     private volatile boolean closed;
 
@@ -74,7 +74,7 @@ public final class FileNameIndex implements AutoCloseable {
     }
 
     /** Why a piece is not in the index, and when that was found. */
-    private record Failure(String why, Instant at) {}
+    private record Failure(String reason, Instant at) {}
 
     /**
      * The pieces that the index should contain, according to the latest order.
@@ -86,7 +86,7 @@ public final class FileNameIndex implements AutoCloseable {
             Map<ChunkId, FindStore> pieces = new LinkedHashMap<>();
             for (FindStore store : order.getStoresList()) {
                 WireCodec.chunkIds(
-                                JobTickets.read(store.getTicket()).getPieces(),
+                                JobTickets.parseUnverified(store.getTicket()).getPieces(),
                                 JobTickets.MAX_PIECES)
                         .forEach(piece -> pieces.put(piece, store));
             }
@@ -112,20 +112,20 @@ public final class FileNameIndex implements AutoCloseable {
     public IndexSearch.Result find(FindOrder order, Storages storages)
             throws IOException, InterruptedException {
         try {
-            return answer(order, storages);
+            return indexAndSearch(order, storages);
         } catch (StoreException.Corrupt | InvalidProtocolBufferException e) {
             discard(e);
-            return answer(order, storages);
+            return indexAndSearch(order, storages);
         }
     }
 
-    private IndexSearch.Result answer(FindOrder order, Storages storages)
+    private IndexSearch.Result indexAndSearch(FindOrder order, Storages storages)
             throws IOException, InterruptedException {
-        Thread working = want(DesiredState.of(order, storages));
+        Thread thread = requestIndexing(DesiredState.of(order, storages));
         boolean done =
-                working.join(
+                thread.join(
                         Duration.ofMillis(Math.clamp(order.getWaitMillis(), 1, MAX_WAIT_MILLIS)));
-        if (!searches.tryAcquire(10, TimeUnit.SECONDS)) {
+        if (!searchPermits.tryAcquire(10, TimeUnit.SECONDS)) {
             throw new JobFailed("This agent is busy with other searches; try again");
         }
         try {
@@ -135,69 +135,72 @@ public final class FileNameIndex implements AutoCloseable {
                     .map(failures::get)
                     .filter(Objects::nonNull)
                     .findFirst()
-                    .ifPresent(failure -> summary.setProblem(failure.why));
+                    .ifPresent(failure -> summary.setProblem(failure.reason));
             return new IndexSearch.Result(summary.build(), found.paths());
         } finally {
-            searches.release();
+            searchPermits.release();
         }
     }
 
-    private synchronized Thread want(DesiredState next) {
-        wish = next;
+    private synchronized Thread requestIndexing(DesiredState next) {
+        desiredState = next;
         if (indexer == null) {
             // Retry only on a new thread, so slowly failing pieces cannot keep one busy forever.
-            Instant old = clock.instant().minus(RETRY_AFTER);
+            Instant old = clock.instant().minus(RETRY_DELAY);
             if (failures.values().stream().allMatch(failure -> failure.at.isBefore(old))) {
                 failures.clear();
             }
-            indexer = Thread.ofPlatform().name("name-index").daemon().start(this::work);
+            indexer = Thread.ofPlatform().name("name-index").daemon().start(this::runIndexer);
         }
         return indexer;
     }
 
     /** Returns the latest desired state, or null if it is fulfilled or the index is closed; the indexer must then exit. */
-    private synchronized @Nullable DesiredState next(@Nullable DesiredState fulfilled) {
-        if (closed || Objects.equals(wish, fulfilled)) {
-            wish = null;
+    private synchronized @Nullable DesiredState nextDesiredState(@Nullable DesiredState fulfilled) {
+        if (closed || Objects.equals(desiredState, fulfilled)) {
+            desiredState = null;
             indexer = null;
         }
-        return wish;
+        return desiredState;
     }
 
-    private void work() {
-        DesiredState now = next(null);
-        while (now != null) {
+    private void runIndexer() {
+        DesiredState desired = nextDesiredState(null);
+        while (desired != null) {
             boolean more = false;
             try {
-                more = step(now);
+                more = indexNextBatch(desired);
             } catch (IOException | RuntimeException e) {
-                fail(now.pieces.keySet(), e);
+                recordFailure(desired.pieces.keySet(), e);
             }
-            now = next(more ? null : now);
+            desired = nextDesiredState(more ? null : desired);
         }
     }
 
     /** Indexes a batch of pieces from one store and drops obsolete pieces. Returns false if there was nothing to add. */
-    private boolean step(DesiredState now) throws IOException {
-        Set<ChunkId> indexed = indexed(false);
+    private boolean indexNextBatch(DesiredState desired) throws IOException {
+        Set<ChunkId> indexed = indexedPieces(false);
         List<ChunkId> missing =
-                now.pieces.keySet().stream()
+                desired.pieces.keySet().stream()
                         .filter(piece -> !indexed.contains(piece) && !failures.containsKey(piece))
                         .toList();
         if (missing.isEmpty()) {
-            if (!now.pieces.keySet().containsAll(indexed)) {
-                add(now, List.of(), (_, _) -> {}); // reads no frames
+            if (!desired.pieces.keySet().containsAll(indexed)) {
+                add(desired, List.of(), (_, _) -> {}); // reads no frames
             }
             return false;
         }
-        FindStore store = Objects.requireNonNull(now.pieces.get(missing.getFirst()));
-        List<ChunkId> there =
-                missing.stream().filter(piece -> store.equals(now.pieces.get(piece))).toList();
-        try (JobStorage session = now.storages.open(store)) {
+        FindStore store = Objects.requireNonNull(desired.pieces.get(missing.getFirst()));
+        List<ChunkId> inStore =
+                missing.stream().filter(piece -> store.equals(desired.pieces.get(piece))).toList();
+        try (JobStorage session = desired.storages.open(store)) {
             // Index the first piece alone, since a search may be waiting for it.
-            addOrSplit(now, there.stream().limit(indexed.isEmpty() ? 1 : BATCH).toList(), session);
+            addOrSplit(
+                    desired,
+                    inStore.stream().limit(indexed.isEmpty() ? 1 : MAX_PIECES_PER_PASS).toList(),
+                    session);
         } catch (IOException e) {
-            fail(there, e);
+            recordFailure(inStore, e);
         }
         return true;
     }
@@ -207,26 +210,27 @@ public final class FileNameIndex implements AutoCloseable {
      *
      * @throws IOException if the storage or the local disk fails
      */
-    private void addOrSplit(DesiredState now, List<ChunkId> pieces, JobStorage session)
+    private void addOrSplit(DesiredState desired, List<ChunkId> pieces, JobStorage session)
             throws IOException {
         try {
-            add(now, pieces, session);
+            add(desired, pieces, session);
         } catch (IOException e) {
             if (!(e instanceof JobFailed) && PieceReader.damage(e) == null) {
                 throw e;
             }
             if (pieces.size() > 1) {
-                addOrSplit(now, pieces.subList(0, pieces.size() / 2), session);
-                addOrSplit(now, pieces.subList(pieces.size() / 2, pieces.size()), session);
-            } else if (indexed(false).equals(indexed(true))) { // else the index itself was damaged
-                fail(pieces, e);
+                addOrSplit(desired, pieces.subList(0, pieces.size() / 2), session);
+                addOrSplit(desired, pieces.subList(pieces.size() / 2, pieces.size()), session);
+            } else if (indexedPieces(false)
+                    .equals(indexedPieces(true))) { // else the index itself was damaged
+                recordFailure(pieces, e);
             }
         }
     }
 
-    private void add(DesiredState now, List<ChunkId> pieces, FrameSource session)
+    private void add(DesiredState desired, List<ChunkId> pieces, FrameSource session)
             throws IOException {
-        SubfolderPrefetcher ahead =
+        SubfolderPrefetcher prefetcher =
                 read(old -> new SubfolderPrefetcher(session, new FileNameIndexFormat.Reader(old)));
         Map<ChunkId, PieceReader> readers = new LinkedHashMap<>();
         try {
@@ -234,12 +238,12 @@ public final class FileNameIndex implements AutoCloseable {
                 readers.put(
                         piece,
                         PieceReader.open(
-                                ahead,
+                                prefetcher,
                                 header -> header.open(keys.get()),
                                 piece,
                                 this::requireOpen));
             }
-            rewrite(now, readers, ahead);
+            rewrite(desired, readers, prefetcher);
         } finally {
             readers.values().forEach(PieceReader::close);
         }
@@ -247,7 +251,7 @@ public final class FileNameIndex implements AutoCloseable {
 
     /** Replaces the index file without fsync: a file truncated by power loss fails to decrypt and is rebuilt. */
     private void rewrite(
-            DesiredState now, Map<ChunkId, PieceReader> added, SubfolderPrefetcher ahead)
+            DesiredState desired, Map<ChunkId, PieceReader> added, SubfolderPrefetcher prefetcher)
             throws IOException {
         Path next = file.resolveSibling(file.getFileName() + ".tmp");
         try {
@@ -258,11 +262,11 @@ public final class FileNameIndex implements AutoCloseable {
                         read(old -> {
                             IndexMerge.run(
                                     new FileNameIndexFormat.Reader(old),
-                                    now.pieces.keySet(),
+                                    desired.pieces.keySet(),
                                     added,
-                                    ahead,
+                                    prefetcher,
                                     plain,
-                                    paths -> requireRoom(next, paths));
+                                    paths -> checkSizeLimits(next, paths));
                             return next;
                         });
             }
@@ -272,13 +276,13 @@ public final class FileNameIndex implements AutoCloseable {
         }
     }
 
-    private void requireRoom(Path growing, long paths) throws IOException {
+    private void checkSizeLimits(Path tempFile, long paths) throws IOException {
         requireOpen();
         if (paths > MAX_PATHS) {
             throw new JobFailed(
                     "The backups have more than " + MAX_PATHS + " paths, too many to be indexed");
         }
-        if (Files.size(growing) > growing.toFile().getUsableSpace() / 4) {
+        if (Files.size(tempFile) > tempFile.toFile().getUsableSpace() / 4) {
             throw new JobFailed(
                     "The index would take more than a fifth of the free space at "
                             + file
@@ -293,7 +297,7 @@ public final class FileNameIndex implements AutoCloseable {
     }
 
     /** Returns the indexed pieces, or none after discarding a damaged index. Reads only the header unless {@code verifyAll}. */
-    private Set<ChunkId> indexed(boolean verifyAll) throws IOException {
+    private Set<ChunkId> indexedPieces(boolean verifyAll) throws IOException {
         try {
             return read(plain -> {
                 Set<ChunkId> pieces = new FileNameIndexFormat.Reader(plain).slots().keySet();
@@ -309,7 +313,7 @@ public final class FileNameIndex implements AutoCloseable {
     }
 
     private interface Reading<T> {
-        T from(InputStream plain) throws IOException;
+        T read(InputStream plain) throws IOException;
     }
 
     private <T> T read(Reading<T> reading) throws IOException {
@@ -317,20 +321,20 @@ public final class FileNameIndex implements AutoCloseable {
         try {
             sealed = Files.newInputStream(file);
         } catch (NoSuchFileException e) {
-            return reading.from(InputStream.nullInputStream());
+            return reading.read(InputStream.nullInputStream());
         }
         try (sealed) {
-            return reading.from(SealedStream.open(sealed, keys.get()));
+            return reading.read(SealedStream.open(sealed, keys.get()));
         }
     }
 
-    private void discard(IOException why) throws IOException {
-        LOG.info("the index of names {} is rebuilt: {}", file, why.getMessage());
+    private void discard(IOException cause) throws IOException {
+        LOG.info("the index of names {} is rebuilt: {}", file, cause.getMessage());
         Files.deleteIfExists(file);
         failures.clear();
     }
 
-    private void fail(Collection<ChunkId> pieces, Exception e) {
+    private void recordFailure(Collection<ChunkId> pieces, Exception e) {
         LOG.warn("{} backups are not indexed: {}", pieces.size(), e.toString());
         Failure failure = new Failure(ErrorText.of(e), clock.instant());
         pieces.forEach(piece -> failures.put(piece, failure));
@@ -339,13 +343,13 @@ public final class FileNameIndex implements AutoCloseable {
     /** Stops the indexer and waits briefly for it. Completed passes are kept. */
     @Override
     public void close() {
-        Thread working;
+        Thread thread;
         synchronized (this) {
             closed = true;
-            working = indexer;
+            thread = indexer;
         }
         try {
-            if (working != null && !working.join(STOP)) {
+            if (thread != null && !thread.join(STOP_TIMEOUT)) {
                 LOG.warn("indexing did not stop in time");
             }
         } catch (InterruptedException e) {

@@ -26,25 +26,25 @@ import java.util.Map;
  */
 final class FileNameIndexFormat {
     /** The contents of a folder with a longer path are not indexed. Twice the Linux path limit. */
-    static final int MAX_FOLDER_BYTES = 8192;
+    static final int MAX_FOLDER_PATH_BYTES = 8192;
 
-    static final int MAX_PATH_BYTES = 2 * MAX_FOLDER_BYTES;
+    static final int MAX_PATH_BYTES = 2 * MAX_FOLDER_PATH_BYTES;
 
     /** Allows a path to have a different version in every piece. */
     private static final int MAX_VERSIONS_BYTES = 88 * JobTickets.MAX_PIECES;
 
     /** An index of another format is discarded and built again from the backups. */
-    private static final int FORMAT = 2;
+    private static final int FORMAT_VERSION = 2;
 
     private FileNameIndexFormat() {}
 
     /** Compares paths in depth-first order: a folder, its contents, then its next sibling. */
     static int compare(byte[] a, byte[] b) {
         int at = Arrays.mismatch(a, b);
-        return at < 0 ? 0 : Integer.compare(weight(a, at), weight(b, at));
+        return at < 0 ? 0 : Integer.compare(sortKeyAt(a, at), sortKeyAt(b, at));
     }
 
-    private static int weight(byte[] path, int at) {
+    private static int sortKeyAt(byte[] path, int at) {
         if (at == path.length) {
             return -1;
         }
@@ -52,11 +52,11 @@ final class FileNameIndexFormat {
     }
 
     /** Reads a varint from 0 to {@code max}. */
-    static int number(CodedInputStream in, int most) throws IOException {
+    static int readBoundedInt(CodedInputStream in, int max) throws IOException {
         int number = in.readUInt32();
-        if (number < 0 || number > most) {
+        if (number < 0 || number > max) {
             throw new StoreException.Corrupt(
-                    "The index has " + number + " where at most " + most + " is allowed");
+                    "The index has " + number + " where at most " + max + " is allowed");
         }
         return number;
     }
@@ -66,7 +66,7 @@ final class FileNameIndexFormat {
         private final CodedInputStream in;
         private final Map<ChunkId, Integer> slots = new HashMap<>();
         private final byte[] path = new byte[MAX_PATH_BYTES];
-        private int length;
+        private int pathLength;
         private byte[] versions = {};
 
         /** Reads the header. An empty stream is an empty index. */
@@ -75,11 +75,11 @@ final class FileNameIndexFormat {
             if (in.isAtEnd()) {
                 return;
             }
-            if (in.readUInt32() != FORMAT) {
-                throw new StoreException.Corrupt("The index is not of format " + FORMAT);
+            if (in.readUInt32() != FORMAT_VERSION) {
+                throw new StoreException.Corrupt("The index is not of format " + FORMAT_VERSION);
             }
-            for (int left = number(in, JobTickets.MAX_PIECES); left > 0; left--) {
-                int slot = number(in, JobTickets.MAX_PIECES - 1);
+            for (int left = readBoundedInt(in, JobTickets.MAX_PIECES); left > 0; left--) {
+                int slot = readBoundedInt(in, JobTickets.MAX_PIECES - 1);
                 slots.put(ChunkId.of(in.readRawBytes(ChunkId.BYTES)), slot);
             }
         }
@@ -94,16 +94,16 @@ final class FileNameIndexFormat {
             if (in.isAtEnd()) {
                 return false;
             }
-            int shared = number(in, length);
-            byte[] rest = in.readRawBytes(number(in, MAX_PATH_BYTES - shared));
+            int shared = readBoundedInt(in, pathLength);
+            byte[] rest = in.readRawBytes(readBoundedInt(in, MAX_PATH_BYTES - shared));
             System.arraycopy(rest, 0, path, shared, rest.length);
-            length = shared + rest.length;
-            versions = in.readRawBytes(number(in, MAX_VERSIONS_BYTES));
+            pathLength = shared + rest.length;
+            versions = in.readRawBytes(readBoundedInt(in, MAX_VERSIONS_BYTES));
             return true;
         }
 
         byte[] path() {
-            return Arrays.copyOf(path, length);
+            return Arrays.copyOf(path, pathLength);
         }
 
         /** Returns the current row's encoded versions, for {@link FileVersion#parse}. */
@@ -116,11 +116,11 @@ final class FileNameIndexFormat {
     static final class Writer {
         private final CodedOutputStream out;
         private final byte[] scratch = new byte[MAX_VERSIONS_BYTES];
-        private byte[] before = {};
+        private byte[] previousPath = {};
 
         Writer(OutputStream plain, Map<ChunkId, Integer> slots) throws IOException {
             this.out = CodedOutputStream.newInstance(plain);
-            out.writeUInt32NoTag(FORMAT);
+            out.writeUInt32NoTag(FORMAT_VERSION);
             out.writeUInt32NoTag(slots.size());
             for (Map.Entry<ChunkId, Integer> slot : slots.entrySet()) {
                 out.writeUInt32NoTag(slot.getValue());
@@ -129,7 +129,7 @@ final class FileNameIndexFormat {
         }
 
         /** Writes a row, omitting versions that are in no piece. Writes nothing if no version remains. */
-        void row(byte[] path, List<FileVersion> versions) throws IOException {
+        void writeRow(byte[] path, List<FileVersion> versions) throws IOException {
             CodedOutputStream row = CodedOutputStream.newInstance(scratch);
             for (FileVersion version : versions) {
                 if (!version.slots().isEmpty()) {
@@ -139,13 +139,13 @@ final class FileNameIndexFormat {
             if (row.getTotalBytesWritten() == 0) {
                 return;
             }
-            int shared = Math.max(0, Arrays.mismatch(before, path));
+            int shared = Math.max(0, Arrays.mismatch(previousPath, path));
             out.writeUInt32NoTag(shared);
             out.writeUInt32NoTag(path.length - shared);
             out.writeRawBytes(path, shared, path.length - shared);
             out.writeUInt32NoTag(row.getTotalBytesWritten());
             out.writeRawBytes(scratch, 0, row.getTotalBytesWritten());
-            before = path;
+            previousPath = path;
         }
 
         void flush() throws IOException {

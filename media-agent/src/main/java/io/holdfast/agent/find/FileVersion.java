@@ -26,7 +26,7 @@ record FileVersion(
         int mode,
         long size,
         long mtimeMicros,
-        long content,
+        long contentId,
         @Nullable ChunkId node,
         BitSet slots) {
     /** A type is encoded as its index in this list. */
@@ -55,7 +55,7 @@ record FileVersion(
     boolean isSame(FileVersion other) {
         return mtimeMicros == other.mtimeMicros
                 && size == other.size
-                && content == other.content
+                && contentId == other.contentId
                 && mode == other.mode
                 && type == other.type
                 && Objects.equals(node, other.node);
@@ -66,7 +66,7 @@ record FileVersion(
         out.writeUInt32NoTag(mode);
         out.writeUInt64NoTag(size);
         out.writeSInt64NoTag(mtimeMicros);
-        out.writeFixed64NoTag(content);
+        out.writeFixed64NoTag(contentId);
         if (node != null) {
             out.writeRawBytes(node.bytes());
         }
@@ -85,7 +85,8 @@ record FileVersion(
         CodedInputStream in = CodedInputStream.newInstance(bytes);
         List<FileVersion> versions = new ArrayList<>(2);
         while (!in.isAtEnd()) {
-            ManifestEntry.Type type = TYPES.get(FileNameIndexFormat.number(in, TYPES.size() - 1));
+            ManifestEntry.Type type =
+                    TYPES.get(FileNameIndexFormat.readBoundedInt(in, TYPES.size() - 1));
             FileVersion version =
                     new FileVersion(
                             type,
@@ -98,8 +99,8 @@ record FileVersion(
                                     : null,
                             new BitSet());
             int end;
-            while ((end = FileNameIndexFormat.number(in, JobTickets.MAX_PIECES)) > 0) {
-                version.slots.set(FileNameIndexFormat.number(in, end), end);
+            while ((end = FileNameIndexFormat.readBoundedInt(in, JobTickets.MAX_PIECES)) > 0) {
+                version.slots.set(FileNameIndexFormat.readBoundedInt(in, end), end);
             }
             versions.add(version);
         }

@@ -39,20 +39,20 @@ final class IndexMerge {
 
     private final PriorityQueue<Cursor> cursors =
             new PriorityQueue<>((a, b) -> FileNameIndexFormat.compare(a.path, b.path));
-    private final Deque<Known> known = new ArrayDeque<>();
-    private final BitSet kept = new BitSet();
-    private final SubfolderPrefetcher ahead;
+    private final Deque<Known> knownSubtrees = new ArrayDeque<>();
+    private final BitSet retainedSlots = new BitSet();
+    private final SubfolderPrefetcher prefetcher;
     private long heldBytes;
 
     /** Called periodically with the number of paths so far; throws to abort the merge. */
     interface Check {
-        void goOn(long paths) throws IOException;
+        void check(long paths) throws IOException;
     }
 
     /** A subtree that is identical in the new pieces in {@code slots} and the indexed piece in {@code oldSlot}. */
     @SuppressWarnings("ArrayRecordComponent") // never compared
-    private record Known(byte[] folder, int like, BitSet slots) {
-        boolean holds(byte[] path) {
+    private record Known(byte[] folder, int oldSlot, BitSet slots) {
+        boolean contains(byte[] path) {
             return path.length > folder.length
                     && path[folder.length] == '/'
                     && Arrays.mismatch(folder, path) == folder.length;
@@ -70,11 +70,11 @@ final class IndexMerge {
             ManifestEntry entry,
             PieceReader piece,
             BitSet slots,
-            @Nullable Folder in,
+            @Nullable Folder parent,
             long bytes) {}
 
-    private IndexMerge(SubfolderPrefetcher ahead) {
-        this.ahead = ahead;
+    private IndexMerge(SubfolderPrefetcher prefetcher) {
+        this.prefetcher = prefetcher;
     }
 
     /**
@@ -86,92 +86,95 @@ final class IndexMerge {
      */
     static void run(
             FileNameIndexFormat.Reader old,
-            Set<ChunkId> alive,
+            Set<ChunkId> retained,
             Map<ChunkId, PieceReader> added,
-            SubfolderPrefetcher ahead,
+            SubfolderPrefetcher prefetcher,
             OutputStream target,
             Check check)
             throws IOException {
-        IndexMerge merge = new IndexMerge(ahead);
+        IndexMerge merge = new IndexMerge(prefetcher);
         Map<ChunkId, Integer> slots = new HashMap<>(old.slots());
-        slots.keySet().retainAll(alive);
-        slots.values().forEach(merge.kept::set);
+        slots.keySet().retainAll(retained);
+        slots.values().forEach(merge.retainedSlots::set);
         int slot = -1;
         for (Map.Entry<ChunkId, PieceReader> piece : added.entrySet()) {
-            slot = merge.kept.nextClearBit(slot + 1);
+            slot = merge.retainedSlots.nextClearBit(slot + 1);
             slots.put(piece.getKey(), slot);
-            merge.begin(piece.getValue(), slot);
+            merge.addRootCursor(piece.getValue(), slot);
         }
         try {
-            merge.rows(old, new FileNameIndexFormat.Writer(target, slots), check);
+            merge.mergeRows(old, new FileNameIndexFormat.Writer(target, slots), check);
         } catch (UncheckedIOException e) {
             throw Objects.requireNonNull(e.getCause());
         }
     }
 
-    private void begin(PieceReader piece, int slot) throws IOException {
+    private void addRootCursor(PieceReader piece, int slot) throws IOException {
         BitSet slots = new BitSet();
         slots.set(slot);
         byte[] source = piece.header().record().root().replaceAll("/+$", "").getBytes(UTF_8);
         ManifestEntry root = piece.root();
-        hold(new Cursor(source, root, piece, slots, null, root.memory()));
+        addCursor(new Cursor(source, root, piece, slots, null, root.memory()));
     }
 
-    private void rows(FileNameIndexFormat.Reader old, FileNameIndexFormat.Writer out, Check check)
+    private void mergeRows(
+            FileNameIndexFormat.Reader old, FileNameIndexFormat.Writer out, Check check)
             throws IOException {
         byte[] oldPath = old.next() ? old.path() : null;
         for (long paths = 0; oldPath != null || !cursors.isEmpty(); paths++) {
             if (paths % ROWS_BETWEEN_CHECKS == 0) {
-                check.goOn(paths);
+                check.check(paths);
             }
             if (oldPath != null
                     && (cursors.isEmpty()
                             || FileNameIndexFormat.compare(oldPath, cursors.element().path) <= 0)) {
-                out.row(oldPath, merged(oldPath, FileVersion.parse(old.versions())));
+                out.writeRow(oldPath, mergeVersions(oldPath, FileVersion.parse(old.versions())));
                 oldPath = old.next() ? old.path() : null;
             } else {
                 byte[] path = cursors.element().path;
-                out.row(path, merged(path, new ArrayList<>()));
+                out.writeRow(path, mergeVersions(path, new ArrayList<>()));
             }
         }
         out.flush();
     }
 
     /** Updates a path's versions from the old index in place, and returns them. */
-    private List<FileVersion> merged(byte[] path, List<FileVersion> versions) throws IOException {
-        while (!known.isEmpty() && !known.element().holds(path)) {
-            known.pop();
+    private List<FileVersion> mergeVersions(byte[] path, List<FileVersion> versions)
+            throws IOException {
+        while (!knownSubtrees.isEmpty() && !knownSubtrees.element().contains(path)) {
+            knownSubtrees.pop();
         }
-        List<Cursor> here = new ArrayList<>();
+        List<Cursor> cursorsAtPath = new ArrayList<>();
         while (!cursors.isEmpty() && Arrays.equals(cursors.element().path, path)) {
-            here.add(cursors.remove());
+            cursorsAtPath.add(cursors.remove());
         }
         // Must precede the slot update, since a new piece may reuse a dropped piece's slot.
-        List<Known> below = here.isEmpty() ? List.of() : enter(path, here, versions);
-        versions.forEach(version -> carryOver(version.slots()));
-        below.forEach(known::push);
-        for (Cursor cursor : here) {
-            among(versions, FileVersion.of(cursor.entry)).slots().or(cursor.slots);
+        List<Known> below =
+                cursorsAtPath.isEmpty() ? List.of() : openFolders(path, cursorsAtPath, versions);
+        versions.forEach(version -> updateSlots(version.slots()));
+        below.forEach(knownSubtrees::push);
+        for (Cursor cursor : cursorsAtPath) {
+            findOrAdd(versions, FileVersion.of(cursor.entry)).slots().or(cursor.slots);
             heldBytes -= cursor.bytes;
-            if (cursor.in != null) {
-                advance(cursor.in, cursor.piece, cursor.slots);
+            if (cursor.parent != null) {
+                advance(cursor.parent, cursor.piece, cursor.slots);
             }
         }
         return versions;
     }
 
-    private void carryOver(BitSet slots) {
+    private void updateSlots(BitSet slots) {
         BitSet gained = new BitSet();
-        for (Known folder : known) {
-            if (slots.get(folder.like)) {
+        for (Known folder : knownSubtrees) {
+            if (slots.get(folder.oldSlot)) {
                 gained.or(folder.slots);
             }
         }
-        slots.and(kept);
+        slots.and(retainedSlots);
         slots.or(gained);
     }
 
-    private static FileVersion among(List<FileVersion> versions, FileVersion wanted) {
+    private static FileVersion findOrAdd(List<FileVersion> versions, FileVersion wanted) {
         for (FileVersion version : versions) {
             if (version.isSame(wanted)) {
                 return version;
@@ -182,27 +185,27 @@ final class IndexMerge {
     }
 
     /** Opens each unindexed folder at this path once, and returns the folders that are already indexed. */
-    private List<Known> enter(byte[] path, List<Cursor> here, List<FileVersion> old)
+    private List<Known> openFolders(byte[] path, List<Cursor> cursorsAtPath, List<FileVersion> old)
             throws IOException {
         List<Known> same = new ArrayList<>();
         Map<ChunkId, BitSet> sharing = new HashMap<>();
-        for (Cursor cursor : here) {
+        for (Cursor cursor : cursorsAtPath) {
             if (cursor.entry.subtree().isEmpty()
-                    || path.length > FileNameIndexFormat.MAX_FOLDER_BYTES) {
+                    || path.length > FileNameIndexFormat.MAX_FOLDER_PATH_BYTES) {
                 continue;
             }
             ChunkId node = cursor.entry.subtree().get().id();
             BitSet slots = sharing.computeIfAbsent(node, _ -> new BitSet());
             if (slots.isEmpty()) {
-                OptionalInt like =
+                OptionalInt oldSlot =
                         old.stream()
                                 .filter(v -> Objects.equals(node, v.node()))
                                 .flatMapToInt(v -> v.slots().stream())
                                 .findFirst();
-                if (like.isPresent()) {
-                    same.add(new Known(path, like.getAsInt(), slots));
+                if (oldSlot.isPresent()) {
+                    same.add(new Known(path, oldSlot.getAsInt(), slots));
                 } else {
-                    ahead.want(cursor.piece.iterator(cursor.entry));
+                    prefetcher.enqueue(cursor.piece.iterator(cursor.entry));
                     advance(
                             new Folder(path, cursor.piece.iterator(cursor.entry)),
                             cursor.piece,
@@ -211,7 +214,7 @@ final class IndexMerge {
             }
             slots.or(cursor.slots);
         }
-        ahead.fetch();
+        prefetcher.fetch();
         return same;
     }
 
@@ -224,7 +227,7 @@ final class IndexMerge {
                             .put((byte) '/')
                             .put(entry.name())
                             .array();
-            hold(
+            addCursor(
                     new Cursor(
                             path,
                             entry,
@@ -235,7 +238,7 @@ final class IndexMerge {
         }
     }
 
-    private void hold(Cursor cursor) throws JobFailed {
+    private void addCursor(Cursor cursor) throws JobFailed {
         heldBytes += cursor.bytes;
         if (heldBytes > MAX_HELD_BYTES || cursor.path.length > FileNameIndexFormat.MAX_PATH_BYTES) {
             throw new JobFailed(

@@ -32,13 +32,13 @@ public final class IndexSearch {
 
     private final FileNameIndexFormat.Reader index;
     private final int limit;
-    private final BitSet slots = new BitSet();
-    private final BitSet searched = new BitSet();
+    private final BitSet searchedSlots = new BitSet();
+    private final BitSet searchedPositions = new BitSet();
 
     /** Maps each slot to the position of its piece in the request. */
-    private final int[] places = new int[JobTickets.MAX_PIECES];
+    private final int[] positionsBySlot = new int[JobTickets.MAX_PIECES];
 
-    private final PriorityQueue<Hit> best = new PriorityQueue<>(WORST_FIRST);
+    private final PriorityQueue<Hit> bestHits = new PriorityQueue<>(WORST_FIRST);
     private long heldBytes;
 
     @SuppressWarnings("ArrayRecordComponent") // never compared
@@ -53,12 +53,12 @@ public final class IndexSearch {
         this.index = index;
         this.limit = Math.clamp(order.getLimit(), 1, FileNameSearchPattern.MAX_PATHS);
         List<ChunkId> pieces = WireCodec.chunkIds(order.getPieces(), JobTickets.MAX_PIECES);
-        for (int place = 0; place < pieces.size(); place++) {
-            Integer slot = index.slots().get(pieces.get(place));
+        for (int position = 0; position < pieces.size(); position++) {
+            Integer slot = index.slots().get(pieces.get(position));
             if (slot != null) {
-                slots.set(slot);
-                searched.set(place);
-                places[slot] = place;
+                searchedSlots.set(slot);
+                searchedPositions.set(position);
+                positionsBySlot[slot] = position;
             }
         }
     }
@@ -76,28 +76,30 @@ public final class IndexSearch {
         IndexSearch search = new IndexSearch(new FileNameIndexFormat.Reader(plain), order);
         FindSummary.Builder summary =
                 FindSummary.newBuilder()
-                        .setSearched(ByteString.copyFrom(search.searched.toByteArray()));
+                        .setSearched(ByteString.copyFrom(search.searchedPositions.toByteArray()));
         if (!order.getPattern().isEmpty()) {
-            search.scan(FileNameSearchPattern.judge(order.getPattern(), order.getExact()), summary);
+            search.scan(
+                    FileNameSearchPattern.matcher(order.getPattern(), order.getExact()), summary);
         }
         List<FoundPath> paths = new ArrayList<>();
-        while (!search.best.isEmpty()) {
-            paths.add(search.told(search.best.remove()));
+        while (!search.bestHits.isEmpty()) {
+            paths.add(search.toFoundPath(search.bestHits.remove()));
         }
         return new Result(summary.build(), paths.reversed());
     }
 
     private void scan(
-            Function<byte[], FileNameSearchPattern.Fit> judge, FindSummary.Builder summary)
+            Function<byte[], FileNameSearchPattern.Fit> matcher, FindSummary.Builder summary)
             throws IOException {
         while (index.next()) {
             byte[] path = index.path();
-            FileNameSearchPattern.Fit fit = judge.apply(path);
+            FileNameSearchPattern.Fit fit = matcher.apply(path);
             if (fit != FileNameSearchPattern.Fit.NOT && offer(path, fit)) {
                 summary.setPaths(summary.getPaths() + 1);
             }
-            if (path.length > FileNameIndexFormat.MAX_FOLDER_BYTES
-                    && wanted(index.versions()).stream().anyMatch(v -> v.node() != null)) {
+            if (path.length > FileNameIndexFormat.MAX_FOLDER_PATH_BYTES
+                    && parseSearchedVersions(index.versions()).stream()
+                            .anyMatch(v -> v.node() != null)) {
                 summary.setTooDeep(true);
             }
         }
@@ -105,7 +107,7 @@ public final class IndexSearch {
 
     /** Keeps the path if it ranks among the best hits. Returns false if no searched piece contains it. */
     private boolean offer(byte[] path, FileNameSearchPattern.Fit fit) throws IOException {
-        List<FileVersion> versions = wanted(index.versions());
+        List<FileVersion> versions = parseSearchedVersions(index.versions());
         if (versions.isEmpty()) {
             return false;
         }
@@ -114,41 +116,41 @@ public final class IndexSearch {
             newest = Math.max(newest, version.mtimeMicros());
         }
         Hit hit = new Hit(path, fit, newest, index.versions());
-        if (best.size() < limit || WORST_FIRST.compare(hit, best.element()) > 0) {
-            best.add(hit);
+        if (bestHits.size() < limit || WORST_FIRST.compare(hit, bestHits.element()) > 0) {
+            bestHits.add(hit);
             heldBytes += hit.bytes();
-            while (best.size() > limit || heldBytes > MAX_HELD_BYTES) {
-                heldBytes -= best.remove().bytes();
+            while (bestHits.size() > limit || heldBytes > MAX_HELD_BYTES) {
+                heldBytes -= bestHits.remove().bytes();
             }
         }
         return true;
     }
 
-    private List<FileVersion> wanted(byte[] bytes) throws IOException {
+    private List<FileVersion> parseSearchedVersions(byte[] bytes) throws IOException {
         List<FileVersion> versions = FileVersion.parse(bytes);
-        versions.removeIf(version -> !version.slots().intersects(slots));
+        versions.removeIf(version -> !version.slots().intersects(searchedSlots));
         return versions;
     }
 
-    private FoundPath told(Hit hit) throws IOException {
-        List<FileVersion> versions = wanted(hit.versions);
+    private FoundPath toFoundPath(Hit hit) throws IOException {
+        List<FileVersion> versions = parseSearchedVersions(hit.versions);
         return FoundPath.newBuilder()
                 .setPath(ByteString.copyFrom(hit.path))
                 .setAllVersions(versions.size())
                 .addAllVersions(
                         versions.stream()
-                                .map(this::told)
+                                .map(this::toFoundVersion)
                                 .sorted(Comparator.comparingInt(FoundVersion::getNewest))
                                 .limit(FileNameSearchPattern.MAX_VERSIONS)
                                 .toList())
                 .build();
     }
 
-    private FoundVersion told(FileVersion version) {
+    private FoundVersion toFoundVersion(FileVersion version) {
         IntSummaryStatistics in =
                 version.slots().stream()
-                        .filter(slots::get)
-                        .map(slot -> places[slot])
+                        .filter(searchedSlots::get)
+                        .map(slot -> positionsBySlot[slot])
                         .summaryStatistics();
         return FoundVersion.newBuilder()
                 .setFolder(version.node() != null)

@@ -32,8 +32,8 @@ final class SubfolderPrefetcher implements FrameSource {
     /** An approximate set, by id prefix, of the nodes already indexed or queued. */
     private final BitSet seen = new BitSet(SEEN_BITS);
 
-    private final List<ChunkId> wanted = new ArrayList<>();
-    private long heldBytes;
+    private final List<ChunkId> queuedIds = new ArrayList<>();
+    private long cachedBytes;
     private long fetchedBytes;
 
     /** @param old the previous index, read to its end so that its folders are not prefetched */
@@ -42,23 +42,23 @@ final class SubfolderPrefetcher implements FrameSource {
         while (old.next()) {
             for (FileVersion version : FileVersion.parse(old.versions())) {
                 if (version.node() != null) {
-                    seen.set(bit(version.node()));
+                    seen.set(seenBitIndex(version.node()));
                 }
             }
         }
     }
 
-    private static int bit(ChunkId node) {
+    private static int seenBitIndex(ChunkId node) {
         return (int) node.prefix() & SEEN_BITS - 1;
     }
 
     /** Queues the unseen subfolders among the first {@value #MAX_IDS} entries. */
-    void want(Iterator<ManifestEntry> entries) {
-        for (int n = 0; n < MAX_IDS && wanted.size() < MAX_IDS && entries.hasNext(); n++) {
+    void enqueue(Iterator<ManifestEntry> entries) {
+        for (int n = 0; n < MAX_IDS && queuedIds.size() < MAX_IDS && entries.hasNext(); n++) {
             Reference node = entries.next().subtree().orElse(null);
-            if (node != null && !seen.get(bit(node.id()))) {
-                seen.set(bit(node.id()));
-                wanted.add(node.id());
+            if (node != null && !seen.get(seenBitIndex(node.id()))) {
+                seen.set(seenBitIndex(node.id()));
+                queuedIds.add(node.id());
             }
         }
     }
@@ -67,11 +67,11 @@ final class SubfolderPrefetcher implements FrameSource {
     void fetch() {
         fetchedBytes = 0;
         try {
-            if (wanted.size() > 1) {
+            if (queuedIds.size() > 1) {
                 storage.read(
-                        wanted,
+                        queuedIds,
                         (id, frame) -> {
-                            keep(id, frame);
+                            cache(id, frame);
                             fetchedBytes += frame.length;
                             if (fetchedBytes > MAX_BYTES / 2) {
                                 throw new IOException("prefetch limit reached");
@@ -81,25 +81,25 @@ final class SubfolderPrefetcher implements FrameSource {
         } catch (IOException e) {
             // The rest is fetched on demand, which also surfaces any real failure.
         }
-        wanted.clear();
+        queuedIds.clear();
     }
 
     @Override
     public void read(List<ChunkId> ids, FrameSink sink) throws IOException {
         for (ChunkId id : ids) {
             if (!frames.containsKey(id)) {
-                storage.read(List.of(id), this::keep);
+                storage.read(List.of(id), this::cache);
             }
             sink.accept(id, Objects.requireNonNull(frames.get(id)));
         }
     }
 
-    private void keep(ChunkId id, byte[] frame) {
+    private void cache(ChunkId id, byte[] frame) {
         if (frames.putIfAbsent(id, frame) == null) {
-            heldBytes += frame.length + FRAME_OVERHEAD_BYTES;
+            cachedBytes += frame.length + FRAME_OVERHEAD_BYTES;
         }
-        while (heldBytes > MAX_BYTES && frames.size() > 1) {
-            heldBytes -= frames.pollFirstEntry().getValue().length + FRAME_OVERHEAD_BYTES;
+        while (cachedBytes > MAX_BYTES && frames.size() > 1) {
+            cachedBytes -= frames.pollFirstEntry().getValue().length + FRAME_OVERHEAD_BYTES;
         }
     }
 }

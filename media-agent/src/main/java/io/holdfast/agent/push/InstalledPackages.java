@@ -45,112 +45,114 @@ import org.slf4j.LoggerFactory;
 final class InstalledPackages {
     private static final Logger log = LoggerFactory.getLogger(InstalledPackages.class);
 
-    private final Path home;
-    private final Map<String, SignedAdminStatement> statements = new TreeMap<>();
-    private final Map<String, List<Unpacked>> methods = new TreeMap<>();
+    private final Path methodsDir;
+    private final Map<String, SignedAdminStatement> statementsBySubject = new TreeMap<>();
+    private final Map<String, List<Unpacked>> packagesByMethod = new TreeMap<>();
 
     /** A package unpacked on the local disk. */
     record Unpacked(String sha256, PackageManifest manifest, Path folder) {}
 
     /** Loads the folder. Damaged files are treated as missing, so a node pushes them again. */
     InstalledPackages(Path dataDir) throws IOException {
-        this.home = home(dataDir);
-        for (Path file : files("statements")) {
+        this.methodsDir = methodsDir(dataDir);
+        for (Path file : listFiles("statements")) {
             try {
-                SignedAdminStatement one = SignedAdminStatement.parse(Files.readString(file));
-                statements.put(one.statement().subject(), one);
+                SignedAdminStatement signed = SignedAdminStatement.parse(Files.readString(file));
+                statementsBySubject.put(signed.statement().subject(), signed);
             } catch (IOException | FormatException e) {
                 log.warn("{} is skipped: {}", file, e.getMessage());
             }
         }
-        for (Path file : files("installed")) {
+        for (Path file : listFiles("installed")) {
             try {
                 List<Unpacked> all = new ArrayList<>();
                 for (String sha256 : Files.readAllLines(file)) {
-                    all.add(unpacked(dataDir, sha256));
+                    all.add(readPackage(dataDir, sha256));
                 }
-                all.stream().findFirst().ifPresent(p -> methods.put(p.manifest().name(), all));
+                all.stream()
+                        .findFirst()
+                        .ifPresent(p -> packagesByMethod.put(p.manifest().name(), all));
             } catch (IOException | IllegalArgumentException e) {
                 log.warn("{} is skipped: {}", file, e.toString());
             }
         }
     }
 
-    static Unpacked unpacked(Path dataDir, String sha256) throws IOException {
-        Path folder = home(dataDir).resolve("packages").resolve(sha256);
-        String manifest = Files.readString(folder.resolve(PackageManifest.FILE));
+    static Unpacked readPackage(Path dataDir, String sha256) throws IOException {
+        Path folder = methodsDir(dataDir).resolve("packages").resolve(sha256);
+        String manifest = Files.readString(folder.resolve(PackageManifest.FILE_NAME));
         return new Unpacked(sha256, PackageManifest.parse(manifest), folder);
     }
 
-    static Path home(Path dataDir) {
+    static Path methodsDir(Path dataDir) {
         return dataDir.toAbsolutePath().resolve("methods");
     }
 
-    private List<Path> files(String folder) throws IOException {
-        if (!Files.isDirectory(home.resolve(folder))) {
+    private List<Path> listFiles(String folder) throws IOException {
+        if (!Files.isDirectory(methodsDir.resolve(folder))) {
             return List.of();
         }
-        try (Stream<Path> files = Files.list(home.resolve(folder))) {
+        try (Stream<Path> files = Files.list(methodsDir.resolve(folder))) {
             return files.filter(file -> !file.toString().endsWith(".tmp")).toList();
         }
     }
 
     /** Returns the path of a file, after durably creating its folder if necessary. */
-    private Path place(String folder, String name) throws IOException {
-        if (!Files.isDirectory(home.resolve(folder))) {
-            Files.createDirectories(home.resolve(folder));
-            DurableFile.syncFolder(home);
-            DurableFile.syncParent(home);
+    private Path prepareFile(String folder, String name) throws IOException {
+        if (!Files.isDirectory(methodsDir.resolve(folder))) {
+            Files.createDirectories(methodsDir.resolve(folder));
+            DurableFile.syncFolder(methodsDir);
+            DurableFile.syncParent(methodsDir);
         }
-        return home.resolve(folder).resolve(name);
+        return methodsDir.resolve(folder).resolve(name);
     }
 
-    private Path folder(String sha256) {
-        return home.resolve("packages").resolve(sha256);
+    private Path packageDir(String sha256) {
+        return methodsDir.resolve("packages").resolve(sha256);
     }
 
     Collection<SignedAdminStatement> statements() {
-        return statements.values();
+        return statementsBySubject.values();
     }
 
     Optional<SignedAdminStatement> statement(Resource.Type type, String name) {
-        return Optional.ofNullable(statements.get(type.word() + " " + name));
+        return Optional.ofNullable(statementsBySubject.get(type.word() + " " + name));
     }
 
     MethodRollout rollout(String method) {
         return statement(Resource.Type.METHOD, method)
-                .map(one -> (MethodRollout) one.statement())
+                .map(signed -> (MethodRollout) signed.statement())
                 .orElse(MethodRollout.none(method));
     }
 
-    List<PublicKey> keys(String vendor) {
+    List<PublicKey> vendorKeys(String vendor) {
         return statement(Resource.Type.VENDOR, vendor)
-                .map(one -> ((VendorTrustStatement) one.statement()).keys())
+                .map(signed -> ((VendorTrustStatement) signed.statement()).keys())
                 .orElse(List.of());
     }
 
-    void keep(SignedAdminStatement one) throws IOException {
-        String subject = one.statement().subject();
-        DurableFile.write(place("statements", subject), one.print().getBytes(UTF_8));
-        statements.put(subject, one);
+    void saveStatement(SignedAdminStatement signed) throws IOException {
+        String subject = signed.statement().subject();
+        DurableFile.write(prepareFile("statements", subject), signed.toBase64().getBytes(UTF_8));
+        statementsBySubject.put(subject, signed);
     }
 
-    Set<String> names() {
-        return new TreeSet<>(methods.keySet());
+    Set<String> methodNames() {
+        return new TreeSet<>(packagesByMethod.keySet());
     }
 
     /** The packages of a method, the newest first. */
     List<Unpacked> packages(String method) {
-        return methods.getOrDefault(method, List.of());
+        return packagesByMethod.getOrDefault(method, List.of());
     }
 
     /** Unpacks a package unless it is already installed. Does not assign it to a method. */
     Unpacked unpack(String sha256, PackageFile file) throws IOException {
-        Path folder = place("packages", sha256);
-        if (methods.values().stream()
+        Path folder = prepareFile("packages", sha256);
+        if (packagesByMethod.values().stream()
                 .flatMap(List::stream)
                 .noneMatch(p -> p.sha256().equals(sha256))) {
-            Path fresh = place("packages", "new");
+            Path fresh = prepareFile("packages", "new");
             TreeRemoval.remove(fresh);
             file.unpack(fresh);
             TreeRemoval.remove(folder);
@@ -161,25 +163,27 @@ final class InstalledPackages {
     }
 
     /** Replaces a method's packages. An empty list uninstalls the method. */
-    void set(String method, List<Unpacked> packages) throws IOException {
-        Path file = place("installed", method);
+    void setPackages(String method, List<Unpacked> packages) throws IOException {
+        Path file = prepareFile("installed", method);
         if (packages.isEmpty()) {
             Files.deleteIfExists(file);
             DurableFile.syncParent(file);
-            methods.remove(method);
+            packagesByMethod.remove(method);
         } else {
             String lines =
                     packages.stream().map(p -> p.sha256() + "\n").collect(Collectors.joining());
             DurableFile.write(file, lines.getBytes(UTF_8));
-            methods.put(method, packages);
+            packagesByMethod.put(method, packages);
         }
     }
 
     /** Deletes packages that neither a method nor the running agent uses. Must not be called while a job runs. */
-    void sweep(String running) throws IOException {
-        Set<Path> used = new HashSet<>(Set.of(folder(running)));
-        methods.values().forEach(all -> all.forEach(one -> used.add(one.folder())));
-        for (Path folder : files("packages")) {
+    void deleteUnused(String runningSha256) throws IOException {
+        Set<Path> used = new HashSet<>(Set.of(packageDir(runningSha256)));
+        packagesByMethod
+                .values()
+                .forEach(all -> all.forEach(unpacked -> used.add(unpacked.folder())));
+        for (Path folder : listFiles("packages")) {
             if (!used.contains(folder)) {
                 TreeRemoval.remove(folder);
             }
@@ -187,37 +191,37 @@ final class InstalledPackages {
     }
 
     /** The newest agent that has not failed. */
-    Optional<Unpacked> agent() {
+    Optional<Unpacked> newestUsableAgent() {
         return packages(PackageManifest.AGENT).stream()
-                .filter(one -> Files.notExists(failed(one.sha256())))
+                .filter(unpacked -> Files.notExists(failureFile(unpacked.sha256())))
                 .findFirst();
     }
 
     /** Whether the package should replace the built-in version. Keeps an older package from undoing a manual upgrade. */
-    boolean outranks(Unpacked one, String builtIn) {
-        PackageManifest manifest = one.manifest();
-        return Release.parse(builtIn)
+    boolean supersedesBuiltIn(Unpacked unpacked, String builtInVersion) {
+        PackageManifest manifest = unpacked.manifest();
+        return Release.parse(builtInVersion)
                 .map(own ->
                         !own.equals(manifest.version())
                                 && !rollout(manifest.name()).isDowngrade(own, manifest.version()))
                 .orElse(true);
     }
 
-    private Path failed(String sha256) {
-        return home.resolve("failed").resolve(sha256);
+    private Path failureFile(String sha256) {
+        return methodsDir.resolve("failed").resolve(sha256);
     }
 
-    Optional<String> failure(Unpacked agent) throws IOException {
-        Path file = failed(agent.sha256());
+    Optional<String> failureReason(Unpacked agent) throws IOException {
+        Path file = failureFile(agent.sha256());
         return Files.exists(file) ? Optional.of(Files.readString(file)) : Optional.empty();
     }
 
-    void fail(Unpacked agent, String why) throws IOException {
-        DurableFile.write(place("failed", agent.sha256()), why.getBytes(UTF_8));
+    void recordFailure(Unpacked agent, String reason) throws IOException {
+        DurableFile.write(prepareFile("failed", agent.sha256()), reason.getBytes(UTF_8));
     }
 
     /** Clears an agent package's failure, so that it is tried again. */
-    void forgive(Unpacked agent) throws IOException {
-        Files.deleteIfExists(failed(agent.sha256()));
+    void clearFailure(Unpacked agent) throws IOException {
+        Files.deleteIfExists(failureFile(agent.sha256()));
     }
 }

@@ -18,7 +18,7 @@ final class MethodClassLoader extends URLClassLoader {
     /** Packages for earlier agents link against internal classes that have other names now. */
     private static final Release OLDEST_COMPATIBLE = new Release(0, 3, 0);
 
-    private static final Pattern SHARED =
+    private static final Pattern SHARED_CLASS_PATTERN =
             Pattern.compile(
                     "(java|javax|org\\.slf4j|io\\.grpc|com\\.google\\.protobuf|io\\.holdfast(?!\\.agent\\.files\\.))\\..*");
 
@@ -43,15 +43,18 @@ final class MethodClassLoader extends URLClassLoader {
      * @throws IllegalArgumentException if the package is incompatible or cannot be loaded
      */
     static Method load(
-            InstalledPackages.Unpacked one, PackageManifest.PartOfAgent code, MethodHost host) {
-        PackageManifest manifest = one.manifest();
+            InstalledPackages.Unpacked unpacked,
+            PackageManifest.PartOfAgent code,
+            MethodHost host) {
+        PackageManifest manifest = unpacked.manifest();
         if (!isCompatible(code.agent())) {
             throw new IllegalArgumentException(
                     "it is made for agent " + code.agent() + ", and this is " + Release.CURRENT);
         }
         try {
             MethodClassLoader loader =
-                    new MethodClassLoader(manifest.title(), StreamingClassMain.jars(one.folder()));
+                    new MethodClassLoader(
+                            manifest.title(), StreamingClassMain.findJars(unpacked.folder()));
             Class<? extends Method> type =
                     loader.loadClass(code.className()).asSubclass(Method.class);
             if (!loader.equals(type.getClassLoader())) {
@@ -82,7 +85,7 @@ final class MethodClassLoader extends URLClassLoader {
             if (known != null) {
                 return known;
             }
-            return SHARED.matcher(name).matches()
+            return SHARED_CLASS_PATTERN.matcher(name).matches()
                             || findResource(name.replace('.', '/') + ".class") == null
                     ? super.loadClass(name, resolve)
                     : findClass(name);

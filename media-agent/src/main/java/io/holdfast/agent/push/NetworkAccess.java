@@ -13,7 +13,7 @@ import java.util.stream.Stream;
 /** Gives a sandboxed program this machine's CA certificates and proxy settings. */
 final class NetworkAccess {
     /** The locations of CA certificates in common distributions, relative to {@code /etc}. */
-    private static final List<String> AUTHORITIES =
+    private static final List<String> CA_CERTIFICATE_PATHS =
             List.of(
                     "ssl/certs",
                     "ssl/cert.pem",
@@ -27,10 +27,13 @@ final class NetworkAccess {
      * Returns the real paths of the CA certificates. Landlock checks a symlink's target, which Fedora, RHEL and Arch keep
      * elsewhere.
      */
-    static List<String> authorities(Path etc) throws IOException {
+    static List<String> caCertificatePaths(Path etc) throws IOException {
         Set<Path> allowed = new LinkedHashSet<>();
         for (Path place :
-                AUTHORITIES.stream().map(etc::resolve).filter(Files::isReadable).toList()) {
+                CA_CERTIFICATE_PATHS.stream()
+                        .map(etc::resolve)
+                        .filter(Files::isReadable)
+                        .toList()) {
             Path real = place.toRealPath();
             allowed.add(real);
             try (Stream<Path> entries = Files.walk(real, 1)) {

@@ -18,22 +18,22 @@ public final class PackageMethodFactory {
      * @param identityDir the folder of the agent's certificate
      * @throws IOException if the package has been removed
      */
-    public static Method method(String sha256, MethodHost host, Optional<Path> identity)
+    public static Method create(String sha256, MethodHost host, Optional<Path> identityDir)
             throws IOException {
-        return method(InstalledPackages.unpacked(host.dataDir(), sha256), host, identity);
+        return create(InstalledPackages.readPackage(host.dataDir(), sha256), host, identityDir);
     }
 
     /** @throws IllegalArgumentException if the package cannot run in this agent */
-    static Method method(Unpacked one, MethodHost host, Optional<Path> identity) {
-        return switch (one.manifest().code()) {
-            case PackageManifest.PartOfAgent code -> MethodClassLoader.load(one, code, host);
+    static Method create(Unpacked unpacked, MethodHost host, Optional<Path> identityDir) {
+        return switch (unpacked.manifest().code()) {
+            case PackageManifest.PartOfAgent code -> MethodClassLoader.load(unpacked, code, host);
             case PackageManifest.Confined code ->
-                    new PackageProgramMethod(one, code, host, identity);
-            case PackageManifest.WholeAgent _ -> throw builtIn();
+                    new PackageProgramMethod(unpacked, code, host, identityDir);
+            case PackageManifest.WholeAgent _ -> throw builtInNameError();
         };
     }
 
-    static IllegalArgumentException builtIn() {
+    static IllegalArgumentException builtInNameError() {
         return new IllegalArgumentException(
                 "a method of that name is built in, and comes with the agent");
     }

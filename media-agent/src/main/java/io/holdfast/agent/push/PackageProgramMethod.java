@@ -43,7 +43,7 @@ import java.util.stream.Stream;
  */
 final class PackageProgramMethod implements StreamMethod {
     /** Paths that every program may read, to start up and to resolve users, time zones and hosts. None holds a secret. */
-    private static final List<String> SYSTEM =
+    private static final List<String> SYSTEM_PATHS =
             Stream.of(
                             "/usr /bin /sbin /lib /lib64 /proc /sys/devices/system/cpu /sys/fs/cgroup",
                             "/dev/zero /dev/random /dev/urandom /etc/ld.so.cache /etc/localtime",
@@ -53,37 +53,37 @@ final class PackageProgramMethod implements StreamMethod {
                     .toList();
 
     private static final String DRY_RUN = "dry-run";
-    private static final Duration LOOK = Duration.ofMillis(50);
+    private static final Duration DISK_CHECK_INTERVAL = Duration.ofMillis(50);
 
     private final InstalledPackages.Unpacked unpacked;
     private final PackageManifest manifest;
     private final PackageManifest.Confined code;
-    private final PackageManifest.Access touches;
-    private final Path scratch;
+    private final PackageManifest.Access access;
+    private final Path scratchDir;
 
     /** The client's settings for this method, such as credentials. The program may change them, as when it renews a token. */
-    private final Path settings;
+    private final Path settingsDir;
 
     /** Folders that the program must not access: reading them exposes the client's keys, and writing them controls the agent. */
-    private final List<Path> own;
+    private final List<Path> agentDirs;
 
     PackageProgramMethod(
             InstalledPackages.Unpacked unpacked,
             PackageManifest.Confined code,
             MethodHost host,
-            Optional<Path> identity) {
+            Optional<Path> identityDir) {
         this.unpacked = unpacked;
         this.manifest = unpacked.manifest();
         this.code = code;
-        this.touches = code.touches();
-        this.scratch = scratch(host);
-        this.settings = host.dataDir().toAbsolutePath().resolve("conf").resolve(manifest.name());
-        this.own = Stream.concat(Stream.of(host.dataDir()), identity.stream()).toList();
+        this.access = code.touches();
+        this.scratchDir = scratchDir(host);
+        this.settingsDir = host.dataDir().toAbsolutePath().resolve("conf").resolve(manifest.name());
+        this.agentDirs = Stream.concat(Stream.of(host.dataDir()), identityDir.stream()).toList();
     }
 
     /** Returns the parent of the temporary folders of program runs. */
-    static Path scratch(MethodHost host) {
-        return InstalledPackages.home(host.dataDir()).resolve("scratch");
+    static Path scratchDir(MethodHost host) {
+        return InstalledPackages.methodsDir(host.dataDir()).resolve("scratch");
     }
 
     @Override
@@ -103,14 +103,15 @@ final class PackageProgramMethod implements StreamMethod {
 
     @Override
     public Parameters targetParameters() {
-        return StreamMethod.restoring(manifest.restore().words(), manifest.restore().keys());
+        return StreamMethod.restoreParameters(
+                manifest.restore().words(), manifest.restore().keys());
     }
 
     @Override
     public Dumper dump(Identifier input) {
         List<String> arguments = arguments("backup", input, manifest.backup());
         return dump -> {
-            requireApart(input.location());
+            checkAgentDirsHidden(input.location());
             if (code.tree()) {
                 addTree(input, dump);
                 return;
@@ -129,7 +130,7 @@ final class PackageProgramMethod implements StreamMethod {
         run(
                 arguments("list", input, manifest.backup()),
                 dump::open,
-                output -> TreeProgramOutput.list(output, listing));
+                output -> TreeProgramOutput.parseListing(output, listing));
         dump.addTree(
                 listing,
                 (paths, receiver) -> {
@@ -140,7 +141,7 @@ final class PackageProgramMethod implements StreamMethod {
                             program ->
                                     program.output(
                                             dump.monitor(), new ByteArrayInputStream(wanted)),
-                            output -> TreeProgramOutput.read(output, paths.size(), receiver));
+                            output -> TreeProgramOutput.readFiles(output, paths.size(), receiver));
                 },
                 manifest.title());
     }
@@ -150,15 +151,15 @@ final class PackageProgramMethod implements StreamMethod {
         List<String> arguments = arguments("restore", output, manifest.restore());
         return stored -> {
             String what = code.tree() ? "its files" : stored.size(code.stream()) + " bytes";
-            if (touches.owners() || touches.network() || !touches.write().isEmpty()) {
+            if (access.owners() || access.network() || !access.write().isEmpty()) {
                 stored.requireTrusted(manifest.title() + " can change more than its target");
             }
-            requireApart(output.location());
-            if (touches.location()) {
-                prepare(Path.of(output.location()), stored);
+            checkAgentDirsHidden(output.location());
+            if (access.location()) {
+                prepareTarget(Path.of(output.location()), stored);
             }
             if (stored.dryRun()) {
-                if (manifest.restore().words().contains(DRY_RUN) && !touches.location()) {
+                if (manifest.restore().words().contains(DRY_RUN) && !access.location()) {
                     checkTarget(arguments, stored);
                 }
                 return manifest.title() + " would be given " + what + " for " + output.location();
@@ -172,11 +173,13 @@ final class PackageProgramMethod implements StreamMethod {
                                             code.tree()
                                                     ? new TreeStream(stored)
                                                     : stored.open(code.stream())),
-                    said -> {
-                        if (stored.foreign() && touches.location()) {
-                            awaitWithin(RestoreSpaceBudget.watch(Path.of(output.location())), said);
+                    stdout -> {
+                        if (stored.isUntrusted() && access.location()) {
+                            awaitExitOrDiskFull(
+                                    RestoreSpaceBudget.reserveCheck(Path.of(output.location())),
+                                    stdout);
                         } else {
-                            said.transferTo(OutputStream.nullOutputStream());
+                            stdout.transferTo(OutputStream.nullOutputStream());
                         }
                     });
             return manifest.title() + " has restored " + output.location();
@@ -194,13 +197,13 @@ final class PackageProgramMethod implements StreamMethod {
                 program ->
                         program.with("HOLDFAST_OVERWRITE", String.valueOf(stored.overwrite()))
                                 .output(stored.monitor(), InputStream.nullInputStream()),
-                said -> said.transferTo(OutputStream.nullOutputStream()));
+                stdout -> stdout.transferTo(OutputStream.nullOutputStream()));
     }
 
     /** Waits for the program to exit, and fails once the disk reaches its reserve: a short stream can expand to any size. */
-    private void awaitWithin(JobMonitor.Disk disk, InputStream said) throws IOException {
+    private void awaitExitOrDiskFull(JobMonitor.Disk disk, InputStream stdout) throws IOException {
         FutureTask<Long> ended =
-                new FutureTask<>(() -> said.transferTo(OutputStream.nullOutputStream()));
+                new FutureTask<>(() -> stdout.transferTo(OutputStream.nullOutputStream()));
         Thread reading = Thread.ofVirtual().name("program").start(ended);
         while (reading.isAlive()) {
             if (disk.isFull(0)) {
@@ -208,7 +211,7 @@ final class PackageProgramMethod implements StreamMethod {
                         manifest.title()
                                 + " was killed: it would fill its disk, of which a reserve is kept. What it has written stays");
             }
-            Uninterruptibles.joinUninterruptibly(reading, LOOK);
+            Uninterruptibles.joinUninterruptibly(reading, DISK_CHECK_INTERVAL);
         }
         if (ended.state() == Future.State.FAILED) {
             JobThreadJoiner.rethrow(ended.exceptionNow());
@@ -216,25 +219,26 @@ final class PackageProgramMethod implements StreamMethod {
     }
 
     /** Returns the program's arguments: the verb, the location, and the parameters that its manifest declares. */
-    private List<String> arguments(String verb, Identifier identifier, Parameters own) {
+    private List<String> arguments(String verb, Identifier identifier, Parameters declared) {
         String location = identifier.location();
-        if (touches.location() ? !location.startsWith("/") : location.startsWith("-")) {
+        if (access.location() ? !location.startsWith("/") : location.startsWith("-")) {
             throw RpcErrors.refused(
                     "Refused "
                             + identifier
                             + ": its location "
-                            + (touches.location()
+                            + (access.location()
                                     ? "is not an absolute path"
                                     : "begins like an option"),
-                    touches.location() ? "Write " + name() + ":///PATH" : "Correct it");
+                    access.location() ? "Write " + name() + ":///PATH" : "Correct it");
         }
         List<String> arguments = new ArrayList<>(List.of(verb, location));
         for (Identifier.Param param : identifier.params().stream().skip(1).toList()) {
             switch (param) {
-                case Identifier.Param.Positional(String word) when own.words().contains(word) ->
+                case Identifier.Param.Positional(String word)
+                        when declared.words().contains(word) ->
                         arguments.add(word);
                 case Identifier.Param.KeyValue(String key, String value)
-                        when own.keys().contains(key) ->
+                        when declared.keys().contains(key) ->
                         arguments.add(key + ":" + value);
                 default -> {} // a generic restore parameter, added by the node
             }
@@ -243,20 +247,22 @@ final class PackageProgramMethod implements StreamMethod {
     }
 
     /** Fails if a path granted to the program overlaps one of the agent's folders, since Landlock grants whole subtrees. */
-    private void requireApart(String location) throws IOException {
-        List<String> paths = new ArrayList<>(touches.read());
-        paths.addAll(touches.write());
-        if (touches.location()) {
+    private void checkAgentDirsHidden(String location) throws IOException {
+        List<String> paths = new ArrayList<>(access.read());
+        paths.addAll(access.write());
+        if (access.location()) {
             paths.add(location);
         }
-        for (Path folder : own) {
-            Path secret = real(folder);
+        for (Path folder : agentDirs) {
+            Path secret = realPath(folder);
             Optional<String> reaches =
                     Stream.concat(
                                     paths.stream()
-                                            .filter(path -> real(Path.of(path)).startsWith(secret)),
-                                    Stream.concat(paths.stream(), SYSTEM.stream())
-                                            .filter(path -> secret.startsWith(real(Path.of(path)))))
+                                            .filter(path ->
+                                                    realPath(Path.of(path)).startsWith(secret)),
+                                    Stream.concat(paths.stream(), SYSTEM_PATHS.stream())
+                                            .filter(path ->
+                                                    secret.startsWith(realPath(Path.of(path)))))
                             .findFirst();
             if (reaches.isPresent()) {
                 throw new JobFailed(
@@ -267,7 +273,7 @@ final class PackageProgramMethod implements StreamMethod {
     }
 
     /** Resolves the symlinks in the longest existing prefix of a path. */
-    private static Path real(Path path) {
+    private static Path realPath(Path path) {
         Path absolute = path.toAbsolutePath();
         try {
             return absolute.toRealPath();
@@ -275,15 +281,15 @@ final class PackageProgramMethod implements StreamMethod {
             Path parent = absolute.getParent();
             return parent == null
                     ? absolute
-                    : real(parent).resolve(parent.relativize(absolute)).normalize();
+                    : realPath(parent).resolve(parent.relativize(absolute)).normalize();
         }
     }
 
     /** Creates the restore target. Rejects a path through a symlink, and a non-empty target unless overwriting. */
-    private static void prepare(Path target, StoredDump stored) throws IOException {
-        if (!real(target).equals(target.normalize())) {
+    private static void prepareTarget(Path target, StoredDump stored) throws IOException {
+        if (!realPath(target).equals(target.normalize())) {
             throw new JobFailed(
-                    target + " leads through a symlink; name the real path, " + real(target));
+                    target + " leads through a symlink; name the real path, " + realPath(target));
         }
         if (Files.notExists(target)) {
             if (!stored.dryRun()) {
@@ -307,42 +313,42 @@ final class PackageProgramMethod implements StreamMethod {
 
     private interface Start {
         /** @return the program's output; closing it kills the program */
-        InputStream of(ExternalProgram program) throws IOException;
+        InputStream start(ExternalProgram program) throws IOException;
     }
 
     private interface Reading {
-        void of(InputStream output) throws IOException;
+        void read(InputStream output) throws IOException;
     }
 
     /** Runs the program in the sandbox with a fresh temporary folder, and kills it at its time limit. */
-    private void run(List<String> arguments, Start start, Reading reading) throws IOException {
-        Path temp = Files.createTempDirectory(Files.createDirectories(scratch), "run");
+    private void run(List<String> arguments, Start starter, Reading reader) throws IOException {
+        Path temp = Files.createTempDirectory(Files.createDirectories(scratchDir), "run");
         Duration limit = code.limits().time();
-        CompletableFuture<Boolean> late = new CompletableFuture<>();
+        CompletableFuture<Boolean> timedOut = new CompletableFuture<>();
         ExternalProgram program =
                 ExternalProgram.of(manifest.title(), sandbox(arguments, temp).wrap())
                         .in(unpacked.folder())
-                        .with("HOLDFAST_SETTINGS", settings.toString())
+                        .with("HOLDFAST_SETTINGS", settingsDir.toString())
                         .with("HOME", temp.toString())
                         .with("TMPDIR", temp.toString());
         try (InputStream output =
-                start.of(
-                        touches.network()
+                starter.start(
+                        access.network()
                                 ? NetworkAccess.withProxy(program, System.getenv())
                                 : program)) {
             var _ =
-                    late.completeOnTimeout(true, limit.toMillis(), TimeUnit.MILLISECONDS)
+                    timedOut.completeOnTimeout(true, limit.toMillis(), TimeUnit.MILLISECONDS)
                             .thenAcceptAsync(_ -> kill(output));
-            reading.of(output);
+            reader.read(output);
         } catch (IOException e) {
-            throw late.getNow(false)
+            throw timedOut.getNow(false)
                     ? new JobFailed(
                             manifest.title()
                                     + " was killed: its package allows it "
                                     + TimeSpan.of(limit))
                     : e;
         } finally {
-            late.complete(false);
+            timedOut.complete(false);
             TreeRemoval.remove(temp);
         }
     }
@@ -357,17 +363,17 @@ final class PackageProgramMethod implements StreamMethod {
 
     private ProgramSandbox sandbox(List<String> arguments, Path temp) throws IOException {
         boolean restores = arguments.getFirst().equals("restore");
-        List<String> read = new ArrayList<>(SYSTEM);
-        read.addAll(touches.read());
-        if (touches.network()) {
-            read.addAll(NetworkAccess.authorities(Path.of("/etc")));
+        List<String> read = new ArrayList<>(SYSTEM_PATHS);
+        read.addAll(access.read());
+        if (access.network()) {
+            read.addAll(NetworkAccess.caCertificatePaths(Path.of("/etc")));
         }
         read.add(unpacked.folder().toString());
-        List<String> write = new ArrayList<>(touches.write());
-        write.addAll(List.of("/dev/null", temp.toString(), settings.toString()));
-        List<String> command = ProgramSandbox.command(unpacked.folder(), code.command());
+        List<String> write = new ArrayList<>(access.write());
+        write.addAll(List.of("/dev/null", temp.toString(), settingsDir.toString()));
+        List<String> command = ProgramSandbox.resolveCommand(unpacked.folder(), code.command());
         if (code.command().getFirst().equals(PackageManifest.JAVA)) {
-            read.add(ProgramSandbox.runtime());
+            read.add(ProgramSandbox.javaHome());
             command.addAll(
                     1,
                     List.of(
@@ -379,7 +385,7 @@ final class PackageProgramMethod implements StreamMethod {
                             "-Djava.io.tmpdir=" + temp));
         }
         if (!code.className().isEmpty()) {
-            String classes = ProgramSandbox.place(StreamingClassMain.class);
+            String classes = ProgramSandbox.classPathEntry(StreamingClassMain.class);
             read.add(classes);
             command.addAll(
                     List.of(
@@ -393,10 +399,10 @@ final class PackageProgramMethod implements StreamMethod {
         return new ProgramSandbox(
                 read,
                 write,
-                touches.location() ? arguments.get(1) : "",
+                access.location() ? arguments.get(1) : "",
                 restores,
-                restores && touches.owners(),
-                touches.network(),
+                restores && access.owners(),
+                access.network(),
                 code.limits().memoryBytes(),
                 code.limits().files(),
                 command);

@@ -48,8 +48,8 @@ import org.slf4j.LoggerFactory;
 public final class PackageReceiver {
     private static final Logger log = LoggerFactory.getLogger(PackageReceiver.class);
 
-    private static final int MOST_STATEMENTS = 1000;
-    private static final Duration LOOK_AGAIN = Duration.ofSeconds(1);
+    private static final int MAX_STATEMENTS = 1000;
+    private static final Duration RESTART_RETRY_DELAY = Duration.ofSeconds(1);
 
     /** The agent's jobs. */
     public interface Jobs {
@@ -57,7 +57,7 @@ public final class PackageReceiver {
         boolean isIdle();
 
         /** Stops accepting jobs if none is running or queued, and returns whether it did. */
-        boolean retire();
+        boolean stopIfIdle();
     }
 
     private final MethodHost host;
@@ -66,15 +66,15 @@ public final class PackageReceiver {
     private final Jobs jobs;
     private final String client;
     private final InstalledPackages installed;
-    private final PackageFileStore incoming;
+    private final PackageFileStore incomingPackages;
 
     /** The packages in use, by method name. */
-    private final Map<String, Unpacked> serving = new HashMap<>();
+    private final Map<String, Unpacked> activePackages = new HashMap<>();
 
-    private final Map<String, Method> loaded = new HashMap<>();
-    private Optional<PushedAgentLauncher.Supervised> ward = Optional.empty();
-    private boolean waitsForJobs;
-    private boolean restarts;
+    private final Map<String, Method> methodsBySha256 = new HashMap<>();
+    private Optional<PushedAgentLauncher.Supervised> supervision = Optional.empty();
+    private boolean retryScheduled;
+    private boolean restarting;
 
     /** Loads the installed packages, and keeps their methods registered in {@code methods}. */
     public PackageReceiver(MethodHost host, TlsMaterial tls, MethodRegistry methods, Jobs jobs)
@@ -85,44 +85,46 @@ public final class PackageReceiver {
         this.jobs = jobs;
         this.client = tls.identity().id();
         this.installed = new InstalledPackages(host.dataDir());
-        this.incoming =
-                new PackageFileStore(InstalledPackages.home(host.dataDir()).resolve("incoming"));
+        this.incomingPackages =
+                new PackageFileStore(
+                        InstalledPackages.methodsDir(host.dataDir()).resolve("incoming"));
         if (!installed.statements().isEmpty()) {
-            TreeRemoval.remove(PackageProgramMethod.scratch(host));
-            settle();
+            TreeRemoval.remove(PackageProgramMethod.scratchDir(host));
+            reconcilePackages();
         }
     }
 
     /** Enables pushed upgrades of the agent itself, which need a launcher to start the new version. */
-    public synchronized void replacedBy(PushedAgentLauncher.Supervised launcher) {
-        ward = Optional.of(launcher);
+    public synchronized void enableUpgrades(PushedAgentLauncher.Supervised launcher) {
+        supervision = Optional.of(launcher);
     }
 
-    private String running() {
-        return ward.map(PushedAgentLauncher.Supervised::sha256).orElse("");
+    private String runningAgentSha256() {
+        return supervision.map(PushedAgentLauncher.Supervised::sha256).orElse("");
     }
 
     /** Applies the request's statements, then reports the installed version of the method (protocol steps 1 and 2). */
     public synchronized QueryReply query(QueryRequest request) throws IOException {
         QueryReply.Builder reply =
-                QueryReply.newBuilder().addAllRefused(learn(request.getStatementsList()));
+                QueryReply.newBuilder().addAllRefused(applyStatements(request.getStatementsList()));
         String name = request.getMethod();
         version(name).ifPresent(version -> reply.setPresent(true).setVersion(version));
         if (name.equals(PackageManifest.AGENT)) {
-            reply.setSha256(running());
+            reply.setSha256(runningAgentSha256());
             for (Unpacked newest : installed.packages(name).stream().limit(1).toList()) {
-                if (!newest.sha256().equals(running())) {
+                if (!newest.sha256().equals(runningAgentSha256())) {
                     reply.setWaiting(newest.sha256())
-                            .setFailure(installed.failure(newest).orElse(""));
+                            .setFailure(installed.failureReason(newest).orElse(""));
                 }
             }
         } else {
-            Optional.ofNullable(serving.get(name)).ifPresent(one -> reply.setSha256(one.sha256()));
+            Optional.ofNullable(activePackages.get(name))
+                    .ifPresent(unpacked -> reply.setSha256(unpacked.sha256()));
         }
         return reply.setPlatform(PackageManifest.platform())
                 .setStatementsDigest(SignedAdminStatement.digest(installed.statements()))
-                .addAllInstalled(installed.names())
-                .setRestarts(restarts)
+                .addAllInstalled(installed.methodNames())
+                .setRestarts(restarting)
                 .build();
     }
 
@@ -133,20 +135,20 @@ public final class PackageReceiver {
     }
 
     /** Verifies and stores the statements, and returns a reason for each rejected one. */
-    private List<String> learn(List<SignedStatement> told) throws IOException {
-        if (told.size() > SignedAdminStatement.STATEMENTS_AT_ONCE) {
+    private List<String> applyStatements(List<SignedStatement> statements) throws IOException {
+        if (statements.size() > SignedAdminStatement.MAX_PER_REQUEST) {
             throw RpcErrors.refused(
-                    "Refused " + told.size() + " statements",
-                    "Send " + SignedAdminStatement.STATEMENTS_AT_ONCE + " at once");
+                    "Refused " + statements.size() + " statements",
+                    "Send " + SignedAdminStatement.MAX_PER_REQUEST + " at once");
         }
         List<String> refused = new ArrayList<>();
-        boolean news = false;
-        for (SignedStatement wire : told) {
+        boolean changed = false;
+        for (SignedStatement wire : statements) {
             String subject = "something";
             try {
-                SignedAdminStatement one = SignedAdminStatement.of(wire);
-                subject = one.statement().subject();
-                news |= learn(one);
+                SignedAdminStatement signed = SignedAdminStatement.of(wire);
+                subject = signed.statement().subject();
+                changed |= applyStatement(signed);
             } catch (GeneralSecurityException | FormatException e) {
                 refused.add(
                         LogSanitizer.of(
@@ -157,33 +159,41 @@ public final class PackageReceiver {
                                 300));
             }
         }
-        if (news) {
-            settle();
+        if (changed) {
+            reconcilePackages();
         }
         return refused;
     }
 
-    private boolean learn(SignedAdminStatement one) throws GeneralSecurityException, IOException {
-        AdminStatement said = one.statement();
-        Optional<SignedAdminStatement> held = installed.statement(said.type(), said.name());
-        if (held.equals(Optional.of(one))) {
+    private boolean applyStatement(SignedAdminStatement signed)
+            throws GeneralSecurityException, IOException {
+        AdminStatement statement = signed.statement();
+        Optional<SignedAdminStatement> stored =
+                installed.statement(statement.type(), statement.name());
+        if (stored.equals(Optional.of(signed))) {
             return false;
         }
-        PeerIdentity signer = one.verify(tls);
-        boolean signedAnew = held.map(SignedAdminStatement::statement).equals(Optional.of(said));
-        if (!signedAnew && held.filter(h -> h.statement().millis() >= said.millis()).isPresent()) {
+        PeerIdentity signer = signed.verify(tls);
+        boolean sameContent =
+                stored.map(SignedAdminStatement::statement).equals(Optional.of(statement));
+        if (!sameContent
+                && stored.filter(h -> h.statement().millis() >= statement.millis()).isPresent()) {
             throw new GeneralSecurityException("this agent knows a later statement");
         }
-        if (held.isEmpty() && installed.statements().size() >= MOST_STATEMENTS) {
+        if (stored.isEmpty() && installed.statements().size() >= MAX_STATEMENTS) {
             throw new GeneralSecurityException("this agent keeps no more statements");
         }
-        if (!signedAnew && said instanceof MethodRollout) {
-            for (Unpacked failed : installed.packages(said.name())) {
-                installed.forgive(failed);
+        if (!sameContent && statement instanceof MethodRollout) {
+            for (Unpacked failed : installed.packages(statement.name())) {
+                installed.clearFailure(failed);
             }
         }
-        installed.keep(one);
-        log.info("Accepted a statement by {} about {}: {}", signer.subject(), said.subject(), said.summary());
+        installed.saveStatement(signed);
+        log.info(
+                "Accepted a statement by {} about {}: {}",
+                signer.subject(),
+                statement.subject(),
+                statement.summary());
         return true;
     }
 
@@ -192,13 +202,13 @@ public final class PackageReceiver {
         String name = request.getMethod().getName();
         String title = LogSanitizer.of(name + " " + request.getMethod().getVersion(), 80);
         try {
-            MethodRollout.Item item = meant(name, request.getSha256());
+            MethodRollout.Item item = requireAssigned(name, request.getSha256());
             PushReply.Builder reply = PushReply.newBuilder().setReceived(item.bytes());
             if (installed.packages(name).stream()
                     .limit(1)
                     .noneMatch(p -> p.sha256().equals(item.sha256()))) {
                 reply.setReceived(
-                        incoming.receive(
+                        incomingPackages.receive(
                                 item.sha256(),
                                 item.bytes(),
                                 request.getOffset(),
@@ -208,7 +218,7 @@ public final class PackageReceiver {
                 }
                 install(name, item);
             }
-            return reply.setAcknowledged(true).setRestarts(restarts).build();
+            return reply.setAcknowledged(true).setRestarts(restarting).build();
         } catch (GeneralSecurityException
                 | PackageFile.InvalidPackage
                 | IllegalArgumentException e) {
@@ -218,147 +228,160 @@ public final class PackageReceiver {
     }
 
     /** Returns the package with this digest, or throws unless an administrator currently assigns it to this client. */
-    private MethodRollout.Item meant(String name, String sha256) throws GeneralSecurityException {
+    private MethodRollout.Item requireAssigned(String name, String sha256)
+            throws GeneralSecurityException {
         requireSigned(Resource.Type.METHOD, name, "no administrator has added it");
         MethodRollout rollout = installed.rollout(name);
         MethodRollout.Item item =
                 rollout.packages().stream()
                         .filter(p -> p.sha256().equals(sha256))
                         .findFirst()
-                        .orElseThrow(() -> no("no administrator has added this package"));
-        Optional<Release> has = version(name).flatMap(Release::parse);
-        if (has.filter(from -> rollout.isDowngrade(from, item.version())).isPresent()) {
-            throw no("this agent has " + has.get() + ", and no administrator has rolled that back");
+                        .orElseThrow(() -> rejection("no administrator has added this package"));
+        Optional<Release> currentVersion = version(name).flatMap(Release::parse);
+        if (currentVersion.filter(from -> rollout.isDowngrade(from, item.version())).isPresent()) {
+            throw rejection(
+                    "this agent has "
+                            + currentVersion.get()
+                            + ", and no administrator has rolled that back");
         }
         if (!rollout.versionFor(client).equals(Optional.of(item.version()))) {
-            throw no("that version is not meant for this client: " + rollout.plan());
+            throw rejection("that version is not meant for this client: " + rollout.plan());
         }
         requirePlatform(item.platforms());
         String distrusted = "vendor " + item.vendor() + " is not trusted";
         requireSigned(Resource.Type.VENDOR, item.vendor(), distrusted);
-        if (installed.keys(item.vendor()).isEmpty()) {
-            throw no(distrusted);
+        if (installed.vendorKeys(item.vendor()).isEmpty()) {
+            throw rejection(distrusted);
         }
-        if (name.equals(PackageManifest.AGENT) && ward.isEmpty()) {
-            throw no("this agent runs inside another program");
+        if (name.equals(PackageManifest.AGENT) && supervision.isEmpty()) {
+            throw rejection("this agent runs inside another program");
         }
         return item;
     }
 
     /** Verifies a stored statement again, since its signer may have been revoked in the meantime. */
-    private void requireSigned(Resource.Type type, String name, String otherwise)
+    private void requireSigned(Resource.Type type, String name, String missingMessage)
             throws GeneralSecurityException {
-        var _ = installed.statement(type, name).orElseThrow(() -> no(otherwise)).verify(tls);
+        var _ =
+                installed
+                        .statement(type, name)
+                        .orElseThrow(() -> rejection(missingMessage))
+                        .verify(tls);
     }
 
     private static void requirePlatform(List<String> platforms) throws GeneralSecurityException {
         if (!platforms.contains(PackageManifest.platform())) {
-            throw no("it is for " + platforms + ", and this is " + PackageManifest.platform());
+            throw rejection(
+                    "it is for " + platforms + ", and this is " + PackageManifest.platform());
         }
     }
 
-    private static GeneralSecurityException no(String why) {
-        return new GeneralSecurityException(why);
+    private static GeneralSecurityException rejection(String reason) {
+        return new GeneralSecurityException(reason);
     }
 
     private void install(String name, MethodRollout.Item item)
             throws IOException, GeneralSecurityException {
         Unpacked fresh;
-        try (PackageFile file = PackageFile.open(incoming.file(item.sha256()))) {
+        try (PackageFile file = PackageFile.open(incomingPackages.file(item.sha256()))) {
             PackageManifest manifest = file.manifest();
-            if (!file.isSignedBy(installed.keys(item.vendor()))) {
-                throw no("no trusted key of vendor " + item.vendor() + " has signed it");
+            if (!file.isSignedBy(installed.vendorKeys(item.vendor()))) {
+                throw rejection("no trusted key of vendor " + item.vendor() + " has signed it");
             }
             if (!manifest.name().equals(name)
                     || !manifest.version().equals(item.version())
                     || !manifest.vendor().equals(item.vendor())) {
-                throw no("it is " + manifest.title() + " of " + manifest.vendor());
+                throw rejection("it is " + manifest.title() + " of " + manifest.vendor());
             }
             requirePlatform(manifest.platforms());
             fresh = installed.unpack(item.sha256(), file);
         } finally {
-            Files.deleteIfExists(incoming.file(item.sha256()));
-            incoming.retain(Set.of(), Instant.now(), Duration.ofDays(1));
+            Files.deleteIfExists(incomingPackages.file(item.sha256()));
+            incomingPackages.retain(Set.of(), Instant.now(), Duration.ofDays(1));
         }
         List<Unpacked> packages = new ArrayList<>(List.of(fresh));
         if (name.equals(PackageManifest.AGENT)) {
             installed.packages(name).stream()
-                    .filter(one -> one.sha256().equals(running()) && !one.equals(fresh))
+                    .filter(unpacked ->
+                            unpacked.sha256().equals(runningAgentSha256())
+                                    && !unpacked.equals(fresh))
                     .forEach(packages::add);
         } else {
             var _ = load(fresh);
         }
-        installed.set(name, packages);
+        installed.setPackages(name, packages);
         log.info("Installed {} of {}", fresh.manifest().title(), item.vendor());
-        settle();
+        reconcilePackages();
     }
 
     /** @throws IllegalArgumentException if the package cannot run in this agent */
-    private Method load(Unpacked one) {
-        Method known = loaded.get(one.sha256());
+    private Method load(Unpacked unpacked) {
+        Method known = methodsBySha256.get(unpacked.sha256());
         if (known != null) {
             return known;
         }
-        String name = one.manifest().name();
+        String name = unpacked.manifest().name();
         methods.requireFree(name);
-        if (one.manifest().code() instanceof PackageManifest.Confined
+        if (unpacked.manifest().code() instanceof PackageManifest.Confined
                 && methods.builtIn(name).isPresent()) {
-            throw PackageMethodFactory.builtIn();
+            throw PackageMethodFactory.builtInNameError();
         }
-        Method method = PackageMethodFactory.method(one, host, tls.folder());
-        loaded.put(one.sha256(), method);
+        Method method = PackageMethodFactory.create(unpacked, host, tls.folder());
+        methodsBySha256.put(unpacked.sha256(), method);
         return method;
     }
 
     /** Uninstalls the packages that the statements no longer allow, and registers the methods of the rest. */
-    private void settle() throws IOException {
-        serving.clear();
+    private void reconcilePackages() throws IOException {
+        activePackages.clear();
         Map<String, Method> pushed = new LinkedHashMap<>();
-        for (String name : installed.names()) {
-            prune(name);
+        for (String name : installed.methodNames()) {
+            removeDisallowed(name);
             if (name.equals(PackageManifest.AGENT)) {
                 continue;
             }
-            for (Unpacked one : installed.packages(name)) {
+            for (Unpacked unpacked : installed.packages(name)) {
                 try {
-                    if (installed.outranks(
-                            one, methods.builtIn(name).map(Method::version).orElse(""))) {
-                        pushed.put(one.sha256(), load(one));
-                        serving.put(name, one);
+                    if (installed.supersedesBuiltIn(
+                            unpacked, methods.builtIn(name).map(Method::version).orElse(""))) {
+                        pushed.put(unpacked.sha256(), load(unpacked));
+                        activePackages.put(name, unpacked);
                     }
                 } catch (IllegalArgumentException e) {
-                    log.warn("Removed {}: {}", one.manifest().title(), e.getMessage());
-                    installed.set(name, List.of());
+                    log.warn("Removed {}: {}", unpacked.manifest().title(), e.getMessage());
+                    installed.setPackages(name, List.of());
                 }
             }
         }
         methods.pushed(pushed);
-        loaded.keySet().retainAll(pushed.keySet());
-        if (ward.isPresent() && jobs.isIdle()) {
-            installed.sweep(running());
+        methodsBySha256.keySet().retainAll(pushed.keySet());
+        if (supervision.isPresent() && jobs.isIdle()) {
+            installed.deleteUnused(runningAgentSha256());
         }
         restartIfDue();
     }
 
-    private void prune(String name) throws IOException {
+    private void removeDisallowed(String name) throws IOException {
         List<Unpacked> kept = new ArrayList<>();
-        for (Unpacked one : installed.packages(name)) {
-            if (isAllowed(one)) {
-                kept.add(one);
+        for (Unpacked unpacked : installed.packages(name)) {
+            if (isAllowed(unpacked)) {
+                kept.add(unpacked);
             } else {
-                log.info("Removed {}: it is withdrawn, or not trusted", one.manifest().title());
+                log.info(
+                        "Removed {}: it is withdrawn, or not trusted", unpacked.manifest().title());
             }
         }
         if (!kept.equals(installed.packages(name))) {
-            installed.set(name, kept);
+            installed.setPackages(name, kept);
         }
     }
 
-    private boolean isAllowed(Unpacked one) {
-        PackageManifest manifest = one.manifest();
+    private boolean isAllowed(Unpacked unpacked) {
+        PackageManifest manifest = unpacked.manifest();
         try {
-            return !installed.rollout(manifest.name()).removes(client, manifest.version())
-                    && PackageFile.isSignedBy(one.folder(), installed.keys(manifest.vendor()));
+            return !installed.rollout(manifest.name()).mustUninstall(client, manifest.version())
+                    && PackageFile.isSignedBy(
+                            unpacked.folder(), installed.vendorKeys(manifest.vendor()));
         } catch (IOException e) {
             return false; // a node will push it again
         }
@@ -368,26 +391,27 @@ public final class PackageReceiver {
     private void restartIfDue() {
         String due =
                 installed
-                        .agent()
-                        .filter(one ->
-                                !running().isEmpty() || installed.outranks(one, host.version()))
+                        .newestUsableAgent()
+                        .filter(unpacked ->
+                                !runningAgentSha256().isEmpty()
+                                        || installed.supersedesBuiltIn(unpacked, host.version()))
                         .map(Unpacked::sha256)
                         .orElse("");
-        if (ward.isEmpty() || restarts || due.equals(running())) {
+        if (supervision.isEmpty() || restarting || due.equals(runningAgentSha256())) {
             return;
         }
-        if (jobs.retire()) {
-            restarts = true;
-            ward.get().restart().run();
-        } else if (!waitsForJobs) {
-            waitsForJobs = true;
-            CompletableFuture.delayedExecutor(LOOK_AGAIN.toMillis(), TimeUnit.MILLISECONDS)
-                    .execute(this::lookAgain);
+        if (jobs.stopIfIdle()) {
+            restarting = true;
+            supervision.get().restart().run();
+        } else if (!retryScheduled) {
+            retryScheduled = true;
+            CompletableFuture.delayedExecutor(RESTART_RETRY_DELAY.toMillis(), TimeUnit.MILLISECONDS)
+                    .execute(this::retryRestart);
         }
     }
 
-    private synchronized void lookAgain() {
-        waitsForJobs = false;
+    private synchronized void retryRestart() {
+        retryScheduled = false;
         restartIfDue();
     }
 }

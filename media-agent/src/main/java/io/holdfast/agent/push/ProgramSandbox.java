@@ -24,28 +24,28 @@ import java.util.Objects;
  * @param canSetOwners whether it may set modes and owners
  */
 record ProgramSandbox(
-        List<String> read,
-        List<String> write,
+        List<String> readablePaths,
+        List<String> writablePaths,
         String location,
-        boolean restores,
-        boolean owners,
-        boolean network,
+        boolean locationWritable,
+        boolean canSetOwners,
+        boolean networkAllowed,
         long memoryBytes,
-        int files,
+        int maxOpenFiles,
         List<String> command) {
 
     /** Returns a manifest's command with the executable resolved to an absolute path. */
-    static List<String> command(Path folder, List<String> words) {
+    static List<String> resolveCommand(Path folder, List<String> words) {
         List<String> command = new ArrayList<>(words);
         command.set(
                 0,
                 words.getFirst().equals(PackageManifest.JAVA)
-                        ? runtime() + "/bin/java"
+                        ? javaHome() + "/bin/java"
                         : folder.resolve(words.getFirst()).toString());
         return command;
     }
 
-    static String runtime() {
+    static String javaHome() {
         return System.getProperty("java.home", "");
     }
 
@@ -56,18 +56,18 @@ record ProgramSandbox(
     List<String> wrap() {
         Json json =
                 Json.object()
-                        .put("read", Json.strings(read))
-                        .put("write", Json.strings(write))
+                        .put("read", Json.strings(readablePaths))
+                        .put("write", Json.strings(writablePaths))
                         .put("location", location)
-                        .put("restores", restores)
-                        .put("owners", owners)
-                        .put("network", network)
+                        .put("restores", locationWritable)
+                        .put("owners", canSetOwners)
+                        .put("network", networkAllowed)
                         .put("memoryBytes", memoryBytes)
-                        .put("files", files)
+                        .put("files", maxOpenFiles)
                         .put("command", Json.strings(command))
                         .build();
         return List.of(
-                runtime() + "/bin/java",
+                javaHome() + "/bin/java",
                 "-Xmx16m",
                 "-XX:+UseSerialGC",
                 "-XX:TieredStopAtLevel=1",
@@ -76,14 +76,14 @@ record ProgramSandbox(
                 "-XX:+DisplayVMOutputToStderr",
                 "--enable-native-access=ALL-UNNAMED",
                 "-cp",
-                place(SandboxMain.class) + File.pathSeparator + place(Json.class),
+                classPathEntry(SandboxMain.class) + File.pathSeparator + classPathEntry(Json.class),
                 SandboxMain.class.getName(),
                 // Base64 keeps the argument intact in any locale.
                 Base64.getEncoder().encodeToString(json.print().getBytes(UTF_8)));
     }
 
     /** Returns the jar or folder that contains a class. Avoids the code source, which a class from an AOT cache may lack. */
-    static String place(Class<?> type) {
+    static String classPathEntry(Class<?> type) {
         String file = "/" + type.getName().replace('.', '/') + ".class";
         String url = Objects.requireNonNull(type.getResource(file)).toString();
         String root = url.substring(0, url.length() - file.length());
@@ -91,21 +91,21 @@ record ProgramSandbox(
     }
 
     /** Parses the last argument of the command returned by {@link #wrap}. */
-    static ProgramSandbox parse(String word) {
-        JsonView json = Json.parse(new String(Base64.getDecoder().decode(word), UTF_8)).view();
+    static ProgramSandbox parse(String encoded) {
+        JsonView json = Json.parse(new String(Base64.getDecoder().decode(encoded), UTF_8)).view();
         return new ProgramSandbox(
-                texts(json, "read"),
-                texts(json, "write"),
+                stringList(json, "read"),
+                stringList(json, "write"),
                 json.string("location"),
                 json.bool("restores"),
                 json.bool("owners"),
                 json.bool("network"),
                 json.longValue("memoryBytes"),
                 json.intValue("files"),
-                texts(json, "command"));
+                stringList(json, "command"));
     }
 
-    private static List<String> texts(JsonView json, String key) {
+    private static List<String> stringList(JsonView json, String key) {
         return json.list(key).stream().map(JsonView::string).toList();
     }
 }

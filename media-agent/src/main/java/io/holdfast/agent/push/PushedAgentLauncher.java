@@ -31,22 +31,22 @@ import org.slf4j.LoggerFactory;
  *
  * <table>
  * <caption>Handling of a pushed agent's exit</caption>
- * <tr><td>it ends with {@value #AGAIN}</td><td>upgrade: the newest agent is started</td></tr>
+ * <tr><td>it ends with {@value #RESTART_EXIT_CODE}</td><td>upgrade: the newest agent is started</td></tr>
  * <tr><td>it is not ready in time, or exits soon after</td><td>failure: starts the previous agent, or else the installed one, which tells the cluster why</td></tr>
  * <tr><td>it ends later</td><td>this process ends the same way, and its supervisor starts it again</td></tr>
  * </table>
  */
 public final class PushedAgentLauncher {
     /** The exit code with which an agent asks to be replaced by the newest installed one. */
-    public static final int AGAIN = 75;
+    public static final int RESTART_EXIT_CODE = 75;
 
     private static final Logger log = LoggerFactory.getLogger(PushedAgentLauncher.class);
-    private static final String PACKAGE = "HOLDFAST_AGENT_PACKAGE";
-    private static final String VERSION = "HOLDFAST_AGENT_VERSION";
-    private static final String READY = " listens on ";
-    private static final Duration TO_START = Duration.ofSeconds(90);
-    private static final Duration PROBATION = Duration.ofSeconds(60);
-    private static final Duration TO_STOP = Duration.ofSeconds(50);
+    private static final String PACKAGE_ENV_VAR = "HOLDFAST_AGENT_PACKAGE";
+    private static final String VERSION_ENV_VAR = "HOLDFAST_AGENT_VERSION";
+    private static final String READY_MARKER = " listens on ";
+    private static final Duration START_TIMEOUT = Duration.ofSeconds(90);
+    private static final Duration MIN_HEALTHY_UPTIME = Duration.ofSeconds(60);
+    private static final Duration STOP_TIMEOUT = Duration.ofSeconds(50);
 
     /**
      * A running agent's link to its launcher.
@@ -66,16 +66,16 @@ public final class PushedAgentLauncher {
         int run(String version, String sha256) throws IOException, InterruptedException;
     }
 
-    private final Path config;
+    private final Path configFile;
     private final Path dataDir;
     private final PrintStream out;
-    private final List<Unpacked> failed = new ArrayList<>();
+    private final List<Unpacked> failedPackages = new ArrayList<>();
     private @Nullable Process child;
-    private boolean stops;
+    private boolean stopping;
 
     /** @param out receives a pushed agent's standard output */
-    public PushedAgentLauncher(Path config, Path dataDir, PrintStream out) {
-        this.config = config.toAbsolutePath();
+    public PushedAgentLauncher(Path configFile, Path dataDir, PrintStream out) {
+        this.configFile = configFile.toAbsolutePath();
         this.dataDir = dataDir;
         this.out = out;
     }
@@ -85,29 +85,35 @@ public final class PushedAgentLauncher {
      *
      * @throws IOException if no agent can start
      */
-    public int run(Own own) throws IOException, InterruptedException {
-        String sha256 = System.getenv(PACKAGE);
+    public int run(Own builtInAgent) throws IOException, InterruptedException {
+        String sha256 = System.getenv(PACKAGE_ENV_VAR);
         if (sha256 != null) {
             Thread.ofPlatform()
                     .daemon()
                     .name("launcher")
-                    .start(PushedAgentLauncher::endWithLauncher);
-            return own.run(Objects.requireNonNullElse(System.getenv(VERSION), ""), sha256);
+                    .start(PushedAgentLauncher::exitWhenLauncherDies);
+            return builtInAgent.run(
+                    Objects.requireNonNullElse(System.getenv(VERSION_ENV_VAR), ""), sha256);
         }
         Runtime.getRuntime().addShutdownHook(new Thread(this::stop, "stop-pushed"));
         String version = Release.CURRENT.toString();
-        int code = AGAIN;
-        while (code == AGAIN) {
+        int code = RESTART_EXIT_CODE;
+        while (code == RESTART_EXIT_CODE) {
             InstalledPackages installed = new InstalledPackages(dataDir);
             Optional<Unpacked> pushed =
-                    installed.agent().filter(p -> installed.outranks(p, version));
+                    installed
+                            .newestUsableAgent()
+                            .filter(p -> installed.supersedesBuiltIn(p, version));
             try {
-                code = pushed.isPresent() ? run(pushed.get(), installed) : own.run(version, "");
-                failed.removeIf(_ -> pushed.isEmpty());
+                code =
+                        pushed.isPresent()
+                                ? run(pushed.get(), installed)
+                                : builtInAgent.run(version, "");
+                failedPackages.removeIf(_ -> pushed.isEmpty());
             } catch (IOException e) {
                 // No agent can start (the port may be in use), so the packages are not at fault.
-                for (Unpacked one : failed) {
-                    installed.forgive(one);
+                for (Unpacked one : failedPackages) {
+                    installed.clearFailure(one);
                 }
                 throw e;
             }
@@ -116,7 +122,7 @@ public final class PushedAgentLauncher {
     }
 
     /** Exits when standard input closes, which means that the launcher has died. */
-    private static void endWithLauncher() {
+    private static void exitWhenLauncherDies() {
         try {
             System.in.transferTo(OutputStream.nullOutputStream());
         } catch (IOException e) {
@@ -127,7 +133,7 @@ public final class PushedAgentLauncher {
 
     private int run(Unpacked agent, InstalledPackages installed)
             throws IOException, InterruptedException {
-        Path file = InstalledPackages.home(dataDir).resolve("launcher.lock");
+        Path file = InstalledPackages.methodsDir(dataDir).resolve("launcher.lock");
         try (FileChannel channel =
                         FileChannel.open(
                                 file, StandardOpenOption.CREATE, StandardOpenOption.WRITE);
@@ -136,9 +142,11 @@ public final class PushedAgentLauncher {
                 throw new IOException("another agent uses the folder " + dataDir + "; stop it");
             }
             try {
-                int code = watch(start(agent));
-                if (code == AGAIN
-                        && new InstalledPackages(dataDir).agent().equals(Optional.of(agent))) {
+                int code = supervise(start(agent));
+                if (code == RESTART_EXIT_CODE
+                        && new InstalledPackages(dataDir)
+                                .newestUsableAgent()
+                                .equals(Optional.of(agent))) {
                     throw new IOException(
                             "it has ended for an upgrade, and there is no other agent");
                 }
@@ -148,27 +156,27 @@ public final class PushedAgentLauncher {
                     return 0;
                 }
                 log.error("{} has failed: {}", agent.manifest().title(), e.getMessage());
-                installed.fail(agent, ErrorText.of(e));
-                failed.add(agent);
-                return AGAIN;
+                installed.recordFailure(agent, ErrorText.of(e));
+                failedPackages.add(agent);
+                return RESTART_EXIT_CODE;
             }
         }
     }
 
     private synchronized Process start(Unpacked agent) throws IOException {
-        if (stops
+        if (stopping
                 || !(agent.manifest().code()
                         instanceof PackageManifest.WholeAgent(List<String> words))) {
             throw new IOException("it was not started");
         }
-        List<String> command = ProgramSandbox.command(agent.folder(), words);
-        command.addAll(List.of("--config", config.toString()));
+        List<String> command = ProgramSandbox.resolveCommand(agent.folder(), words);
+        command.addAll(List.of("--config", configFile.toString()));
         ProcessBuilder builder =
                 new ProcessBuilder(command)
                         .directory(agent.folder().toFile())
                         .redirectError(ProcessBuilder.Redirect.INHERIT);
-        builder.environment().put(PACKAGE, agent.sha256());
-        builder.environment().put(VERSION, agent.manifest().version().toString());
+        builder.environment().put(PACKAGE_ENV_VAR, agent.sha256());
+        builder.environment().put(VERSION_ENV_VAR, agent.manifest().version().toString());
         log.info("Starting {}", agent.manifest().title());
         Process started = builder.start();
         child = started;
@@ -181,18 +189,18 @@ public final class PushedAgentLauncher {
      *
      * @throws IOException if it fails to start, or fails soon after
      */
-    private int watch(Process agent) throws IOException, InterruptedException {
+    private int supervise(Process agent) throws IOException, InterruptedException {
         CompletableFuture<Boolean> ready = new CompletableFuture<>();
-        Thread.ofPlatform().daemon().name("pushed-agent").start(() -> relay(agent, ready));
-        if (!ready.completeOnTimeout(false, TO_START.toSeconds(), TimeUnit.SECONDS).join()) {
+        Thread.ofPlatform().daemon().name("pushed-agent").start(() -> relayOutput(agent, ready));
+        if (!ready.completeOnTimeout(false, START_TIMEOUT.toSeconds(), TimeUnit.SECONDS).join()) {
             boolean ended = agent.waitFor(Duration.ofSeconds(2));
             kill(agent);
             throw new IOException(
                     ended
                             ? "it ended with exit code " + agent.exitValue() + " before it listened"
-                            : "it did not listen within " + TO_START.toSeconds() + " s");
+                            : "it did not listen within " + START_TIMEOUT.toSeconds() + " s");
         }
-        if (agent.waitFor(PROBATION) && !isOrderly(agent.exitValue())) {
+        if (agent.waitFor(MIN_HEALTHY_UPTIME) && !isCleanExit(agent.exitValue())) {
             throw new IOException(
                     "it ended with exit code " + agent.exitValue() + " within a minute");
         }
@@ -200,16 +208,16 @@ public final class PushedAgentLauncher {
     }
 
     /** Whether the exit was a restart request, SIGTERM (a service manager signals all processes) or SIGINT from a terminal. */
-    private static boolean isOrderly(int code) {
-        return code == AGAIN || code == 128 + 15 || code == 128 + 2;
+    private static boolean isCleanExit(int code) {
+        return code == RESTART_EXIT_CODE || code == 128 + 15 || code == 128 + 2;
     }
 
-    private void relay(Process agent, CompletableFuture<Boolean> ready) {
+    private void relayOutput(Process agent, CompletableFuture<Boolean> ready) {
         try (BufferedReader lines = agent.inputReader(UTF_8)) {
             for (String line = lines.readLine(); line != null; line = lines.readLine()) {
                 out.println(line);
                 out.flush();
-                if (line.contains(READY)) {
+                if (line.contains(READY_MARKER)) {
                     ready.complete(true);
                 }
             }
@@ -225,17 +233,17 @@ public final class PushedAgentLauncher {
     }
 
     private synchronized boolean isStopping() {
-        return stops;
+        return stopping;
     }
 
     private void stop() {
         Process agent;
         synchronized (this) {
-            stops = true;
+            stopping = true;
             agent = child;
         }
         try {
-            if (agent != null && agent.toHandle().destroy() && !agent.waitFor(TO_STOP)) {
+            if (agent != null && agent.toHandle().destroy() && !agent.waitFor(STOP_TIMEOUT)) {
                 kill(agent);
             }
         } catch (InterruptedException e) {

@@ -30,9 +30,9 @@ import java.util.stream.LongStream;
 @SuppressWarnings("restricted") // calls the C library
 public final class SandboxMain {
     /** The exit code of a shell that cannot execute a program. */
-    private static final int NOT_RUN = 126;
+    private static final int EXIT_CANNOT_EXECUTE = 126;
 
-    private static final boolean ARM = System.getProperty("os.arch", "").equals("aarch64");
+    private static final boolean IS_ARM = System.getProperty("os.arch", "").equals("aarch64");
     private static final int ENOENT = 2;
     private static final int EINVAL = 22;
     private static final int ELOOP = 40;
@@ -46,13 +46,13 @@ public final class SandboxMain {
     private static final long IOCTL_DEVICE = 1 << 15;
 
     /** The number of file access rights in each Landlock ABI version, starting at version 1. */
-    private static final int[] RIGHTS = {13, 14, 15, 15, 16};
+    private static final int[] RIGHTS_BY_ABI = {13, 14, 15, 15, 16};
 
     private final Arena arena = Arena.global();
-    private final MemorySegment state = arena.allocate(Linker.Option.captureStateLayout());
+    private final MemorySegment errnoState = arena.allocate(Linker.Option.captureStateLayout());
 
     /** Calls any C function with integer arguments. Surplus arguments are harmless on the supported platforms. */
-    private final MethodHandle function =
+    private final MethodHandle downcall =
             Linker.nativeLinker()
                     .downcallHandle(
                             FunctionDescriptor.of(
@@ -66,59 +66,68 @@ public final class SandboxMain {
     /** Expects the encoded sandbox from {@link ProgramSandbox#wrap}. Never returns. */
     public static void main(String[] args) {
         try {
-            new SandboxMain().become(ProgramSandbox.parse(args[0]));
+            new SandboxMain().confineAndExec(ProgramSandbox.parse(args[0]));
         } catch (IOException e) {
             System.err.println("The program was not run: " + e.getMessage());
         }
-        Runtime.getRuntime().halt(NOT_RUN);
+        Runtime.getRuntime().halt(EXIT_CANNOT_EXECUTE);
     }
 
     /** Confines the calling thread, then execs the program from it. The restrictions apply to this thread only. */
-    private void become(ProgramSandbox box) throws IOException {
-        int landlock = call("syscall", 444, 0, 0, 1);
-        if (landlock < 1) {
+    private void confineAndExec(ProgramSandbox sandbox) throws IOException {
+        int landlockAbi = call("syscall", 444, 0, 0, 1);
+        if (landlockAbi < 1) {
             throw new IOException(
                     "this kernel has no Landlock to confine it; that takes Linux 5.13, with landlock among its lsm");
         }
-        int rules = rules(box, landlock);
-        long[] words =
-                LongStream.concat(box.command().stream().mapToLong(this::text), LongStream.of(0))
+        int rulesetFd = createRuleset(sandbox, landlockAbi);
+        long[] argv =
+                LongStream.concat(
+                                sandbox.command().stream().mapToLong(this::allocateString),
+                                LongStream.of(0))
                         .toArray();
-        require("no new privileges", call("prctl", 38, 1));
-        dropCapabilities(box);
-        filterCalls(box, landlock);
-        require("signals", call("sigprocmask", 2, longs(new long[16])));
-        require("close_range", call("syscall", 436, 3, 0xFFFFFFFFL, 4)); // close on exec
-        require("Landlock", call("syscall", 446, rules));
-        limit(4, 0); // core dumps
-        limit(7, box.files());
-        limit(2, box.memoryBytes());
-        require(box.command().getFirst(), call("execv", words[0], longs(words)));
+        requireSuccess("no new privileges", call("prctl", 38, 1));
+        dropCapabilities(sandbox);
+        installSeccompFilter(sandbox, landlockAbi);
+        requireSuccess("signals", call("sigprocmask", 2, allocateLongs(new long[16])));
+        requireSuccess("close_range", call("syscall", 436, 3, 0xFFFFFFFFL, 4)); // close on exec
+        requireSuccess("Landlock", call("syscall", 446, rulesetFd));
+        lowerRlimit(4, 0); // core dumps
+        lowerRlimit(7, sandbox.maxOpenFiles());
+        lowerRlimit(2, sandbox.memoryBytes());
+        requireSuccess(sandbox.command().getFirst(), call("execv", argv[0], allocateLongs(argv)));
     }
 
-    private int rules(ProgramSandbox box, int version) throws IOException {
-        long all = (1L << RIGHTS[Math.min(version, RIGHTS.length) - 1]) - 1;
+    private int createRuleset(ProgramSandbox sandbox, int version) throws IOException {
+        long all = (1L << RIGHTS_BY_ABI[Math.min(version, RIGHTS_BY_ABI.length) - 1]) - 1;
         long signalsAndSockets = version >= 6 ? 3 : 0;
-        int rules = require("Landlock", call("syscall", 444, longs(all, 0, signalsAndSockets), 24));
+        int rulesetFd =
+                requireSuccess(
+                        "Landlock",
+                        call("syscall", 444, allocateLongs(all, 0, signalsAndSockets), 24));
         long read = EXECUTE | READ_FILE | READ_DIR;
         long write = all & ~MAKE_DEVICES & ~IOCTL_DEVICE;
-        for (String path : box.read()) {
-            allow(rules, path, read, false);
+        for (String path : sandbox.readablePaths()) {
+            allowPath(rulesetFd, path, read, false);
         }
-        for (String path : box.write()) {
-            allow(rules, path, write, false);
+        for (String path : sandbox.writablePaths()) {
+            allowPath(rulesetFd, path, write, false);
         }
-        if (!box.location().isEmpty()) {
-            allow(rules, box.location(), box.restores() ? write : read, true);
+        if (!sandbox.location().isEmpty()) {
+            allowPath(
+                    rulesetFd, sandbox.location(), sandbox.locationWritable() ? write : read, true);
         }
-        return rules;
+        return rulesetFd;
     }
 
     /** @param strict requires that the path exists and passes through no symlink, which a user could have planted */
-    private void allow(int rules, String path, long rights, boolean exact) throws IOException {
-        long how = longs(010000000 | 02000000, 0, exact ? 4 : 0); // O_PATH, O_CLOEXEC; NO_SYMLINKS
-        int open = call("syscall", 437, -100, text(path), how, 24); // openat2
-        if (open < 0 && !exact) {
+    private void allowPath(int rulesetFd, String path, long rights, boolean strict)
+            throws IOException {
+        long how =
+                allocateLongs(
+                        010000000 | 02000000, 0, strict ? 4 : 0); // O_PATH, O_CLOEXEC; NO_SYMLINKS
+        int open = call("syscall", 437, -100, allocateString(path), how, 24); // openat2
+        if (open < 0 && !strict) {
             return;
         }
         if (open == -ENOENT || open == -ELOOP) {
@@ -128,89 +137,99 @@ public final class SandboxMain {
                                     ? " leads through a symlink; name the real path"
                                     : " is not there"));
         }
-        int added = call("syscall", 445, rules, 1, longs(rights, require(path, open)));
+        int added =
+                call(
+                        "syscall",
+                        445,
+                        rulesetFd,
+                        1,
+                        allocateLongs(rights, requireSuccess(path, open)));
         if (added == -EINVAL) {
             long ofFiles = rights & (EXECUTE | WRITE_FILE | READ_FILE | TRUNCATE);
-            added = call("syscall", 445, rules, 1, longs(ofFiles, open));
+            added = call("syscall", 445, rulesetFd, 1, allocateLongs(ofFiles, open));
         }
-        require(path, added);
+        requireSuccess(path, added);
     }
 
     /** With no_new_privs set, not even root regains the dropped capabilities at exec. */
-    private void dropCapabilities(ProgramSandbox box) throws IOException {
+    private void dropCapabilities(ProgramSandbox sandbox) throws IOException {
         int keep = 1 << 2; // DAC_READ_SEARCH
-        if (box.restores()) {
+        if (sandbox.locationWritable()) {
             keep |= 1 << 1; // DAC_OVERRIDE
         }
-        if (box.owners()) {
+        if (sandbox.canSetOwners()) {
             keep |= 1 | 1 << 3 | 1 << 4; // CHOWN, FOWNER, FSETID
         }
-        long header = longs(0x20080522);
+        long header = allocateLongs(0x20080522);
         MemorySegment sets = arena.allocate(JAVA_INT, 6);
-        require("capget", call("capget", header, sets.address()));
+        requireSuccess("capget", call("capget", header, sets.address()));
         for (int i = 0; i < 6; i++) {
             sets.setAtIndex(JAVA_INT, i, i < 3 ? sets.getAtIndex(JAVA_INT, i) & keep : 0);
         }
-        require("capset", call("capset", header, sets.address()));
+        requireSuccess("capset", call("capset", header, sets.address()));
     }
 
-    private static List<Integer> forbidden(ProgramSandbox box, int landlock) {
+    private static List<Integer> forbiddenSyscalls(ProgramSandbox sandbox, int landlockAbi) {
         // io_uring (which bypasses this filter), the kernel keyring, and open_by_handle_at
         List<Integer> calls =
                 new ArrayList<>(
-                        ARM ? List.of(425, 217, 218, 219, 265) : List.of(425, 248, 249, 250, 304));
-        if (landlock < 3) {
-            calls.add(ARM ? 45 : 76); // truncate
+                        IS_ARM
+                                ? List.of(425, 217, 218, 219, 265)
+                                : List.of(425, 248, 249, 250, 304));
+        if (landlockAbi < 3) {
+            calls.add(IS_ARM ? 45 : 76); // truncate
         }
-        if (!box.network()) {
-            calls.add(ARM ? 198 : 41); // socket
+        if (!sandbox.networkAllowed()) {
+            calls.add(IS_ARM ? 198 : 41); // socket
         }
-        if (!box.owners()) { // chmod, chown, setxattr and removexattr, in all their forms
+        if (!sandbox.canSetOwners()) { // chmod, chown, setxattr and removexattr, in all their forms
             calls.addAll(List.of(452, 463, 466, 469));
             calls.addAll(
-                    ARM
+                    IS_ARM
                             ? List.of(52, 53, 54, 55, 5, 6, 7, 14, 15, 16)
                             : List.of(90, 91, 92, 93, 94, 260, 268, 188, 189, 190, 197, 198, 199));
         }
         return calls;
     }
 
-    private void filterCalls(ProgramSandbox box, int landlock) throws IOException {
-        long refuse = instruction(0x06, 0, 0, 0x50001); // return EPERM
+    private void installSeccompFilter(ProgramSandbox sandbox, int landlockAbi) throws IOException {
+        long refuse = bpfInstruction(0x06, 0, 0, 0x50001); // return EPERM
         LongStream.Builder program =
                 LongStream.builder()
-                        .add(instruction(0x20, 0, 0, 4)) // load the architecture
-                        .add(instruction(0x15, 1, 0, ARM ? 0xC00000B7L : 0xC000003EL))
+                        .add(bpfInstruction(0x20, 0, 0, 4)) // load the architecture
+                        .add(bpfInstruction(0x15, 1, 0, IS_ARM ? 0xC00000B7L : 0xC000003EL))
                         .add(refuse)
-                        .add(instruction(0x20, 0, 0, 0)) // load the call's number
-                        .add(instruction(0x35, 0, 1, 0x40000000)) // reject the x32 ABI
+                        .add(bpfInstruction(0x20, 0, 0, 0)) // load the call's number
+                        .add(bpfInstruction(0x35, 0, 1, 0x40000000)) // reject the x32 ABI
                         .add(refuse);
-        for (int call : forbidden(box, landlock)) {
-            program.add(instruction(0x15, 0, 1, call)).add(refuse);
+        for (int call : forbiddenSyscalls(sandbox, landlockAbi)) {
+            program.add(bpfInstruction(0x15, 0, 1, call)).add(refuse);
         }
-        long[] filter = program.add(instruction(0x06, 0, 0, 0x7fff0000)).build().toArray();
-        require("seccomp", call("prctl", 22, 2, longs(filter.length, longs(filter))));
+        long[] filter = program.add(bpfInstruction(0x06, 0, 0, 0x7fff0000)).build().toArray();
+        requireSuccess(
+                "seccomp",
+                call("prctl", 22, 2, allocateLongs(filter.length, allocateLongs(filter))));
     }
 
     /** A {@code sock_filter}, little-endian. */
-    private static long instruction(long code, long ifTrue, long ifFalse, long value) {
+    private static long bpfInstruction(long code, long ifTrue, long ifFalse, long value) {
         return code | ifTrue << 16 | ifFalse << 24 | value << 32;
     }
 
     /** Lowers an rlimit to {@code max}, unless it is already lower. */
-    private void limit(int resource, long most) throws IOException {
+    private void lowerRlimit(int resource, long max) throws IOException {
         MemorySegment now = arena.allocate(JAVA_LONG, 2);
-        require("getrlimit", call("getrlimit", resource, now.address()));
+        requireSuccess("getrlimit", call("getrlimit", resource, now.address()));
         long hard = now.getAtIndex(JAVA_LONG, 1);
-        long next = hard < 0 ? most : Math.min(hard, most);
-        require("setrlimit", call("setrlimit", resource, longs(next, next)));
+        long next = hard < 0 ? max : Math.min(hard, max);
+        requireSuccess("setrlimit", call("setrlimit", resource, allocateLongs(next, next)));
     }
 
-    private long text(String text) {
+    private long allocateString(String text) {
         return arena.allocateFrom(text).address();
     }
 
-    private long longs(long... values) {
+    private long allocateLongs(long... values) {
         return arena.allocateFrom(JAVA_LONG, values).address();
     }
 
@@ -219,16 +238,17 @@ public final class SandboxMain {
         MemorySegment address = Linker.nativeLinker().defaultLookup().findOrThrow(name);
         long[] a = Arrays.copyOf(arguments, 5);
         try {
-            int result = (int) function.invokeExact(address, state, a[0], a[1], a[2], a[3], a[4]);
-            return result < 0 ? -state.get(JAVA_INT, 0) : result;
+            int result =
+                    (int) downcall.invokeExact(address, errnoState, a[0], a[1], a[2], a[3], a[4]);
+            return result < 0 ? -errnoState.get(JAVA_INT, 0) : result;
         } catch (Throwable e) {
             throw new AssertionError(e);
         }
     }
 
-    private static int require(String what, int result) throws IOException {
+    private static int requireSuccess(String operation, int result) throws IOException {
         if (result < 0) {
-            throw new IOException(what + ": errno " + -result);
+            throw new IOException(operation + ": errno " + -result);
         }
         return result;
     }

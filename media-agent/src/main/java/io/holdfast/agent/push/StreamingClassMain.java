@@ -36,16 +36,16 @@ public final class StreamingClassMain {
         System.exit(0); // even if the class left threads running
     }
 
-    private static void run(Streaming method, List<String> words, InputStream in) throws Exception {
-        List<String> parameters = words.subList(2, words.size());
-        if (words.getFirst().equals("restore")) {
+    private static void run(Streaming method, List<String> args, InputStream in) throws Exception {
+        List<String> parameters = args.subList(2, args.size());
+        if (args.getFirst().equals("restore")) {
             boolean overwrite = Boolean.parseBoolean(System.getenv("HOLDFAST_OVERWRITE"));
-            method.restore(words.get(1), parameters, overwrite, in);
+            method.restore(args.get(1), parameters, overwrite, in);
             return;
         }
         try (OutputStream out =
                 new BufferedOutputStream(new FileOutputStream(FileDescriptor.out), 1 << 16)) {
-            method.backup(words.get(1), parameters, out);
+            method.backup(args.get(1), parameters, out);
         }
     }
 
@@ -55,7 +55,7 @@ public final class StreamingClassMain {
      */
     private static Streaming load(String name) throws IOException, ReflectiveOperationException {
         ClassLoader loader =
-                new URLClassLoader(jars(Path.of("")), ClassLoader.getPlatformClassLoader()) {
+                new URLClassLoader(findJars(Path.of("")), ClassLoader.getPlatformClassLoader()) {
                     @Override
                     protected Class<?> findClass(String wanted) throws ClassNotFoundException {
                         return wanted.equals(Streaming.class.getName())
@@ -68,7 +68,7 @@ public final class StreamingClassMain {
     }
 
     /** Returns all jars below a package's folder, sorted by path. */
-    static URL[] jars(Path folder) throws IOException {
+    static URL[] findJars(Path folder) throws IOException {
         try (Stream<Path> files = Files.walk(folder.toAbsolutePath())) {
             List<URL> jars = new ArrayList<>();
             for (Path jar : files.filter(f -> f.toString().endsWith(".jar")).sorted().toList()) {

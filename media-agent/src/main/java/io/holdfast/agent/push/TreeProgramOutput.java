@@ -19,12 +19,12 @@ import java.util.Optional;
 
 /** Parses the output of a tree package's {@code list} and {@code read} commands; see PUSH.md. */
 final class TreeProgramOutput {
-    private static final int MOST_LINE_BYTES = 1 << 16;
+    private static final int MAX_LINE_BYTES = 1 << 16;
 
     private TreeProgramOutput() {}
 
-    static void list(InputStream output, TreeListing listing) throws IOException {
-        for (Optional<String> line = line(output); line.isPresent(); line = line(output)) {
+    static void parseListing(InputStream output, TreeListing listing) throws IOException {
+        for (Optional<String> line = readLine(output); line.isPresent(); line = readLine(output)) {
             try {
                 JsonView item = Json.parse(line.get()).view();
                 String time = item.string("ModTime");
@@ -42,39 +42,39 @@ final class TreeProgramOutput {
         }
     }
 
-    static void read(InputStream output, int files, TreeSource.Receiver receiver)
+    static void readFiles(InputStream output, int fileCount, TreeSource.Receiver receiver)
             throws IOException {
-        for (int i = 0; i < files; i++) {
+        for (int i = 0; i < fileCount; i++) {
             String size =
-                    line(output)
+                    readLine(output)
                             .filter(line -> line.matches("-|\\d{1,18}"))
-                            .orElseThrow(TreeProgramOutput::broken);
+                            .orElseThrow(TreeProgramOutput::malformedOutput);
             if (size.equals("-")) {
-                receiver.next(Optional.empty());
+                receiver.accept(Optional.empty());
                 continue;
             }
             CountingInputStream content =
                     new CountingInputStream(ByteStreams.limit(output, Long.parseLong(size)));
-            receiver.next(Optional.of(content));
+            receiver.accept(Optional.of(content));
             if (content.getCount() != Long.parseLong(size)) {
-                throw broken();
+                throw malformedOutput();
             }
         }
         if (output.read() >= 0) {
-            throw broken();
+            throw malformedOutput();
         }
     }
 
-    private static JobFailed broken() {
+    private static JobFailed malformedOutput() {
         return new JobFailed("The method has not written the files that it was asked for");
     }
 
     /** Returns the next line, or empty at the end of the stream. */
-    private static Optional<String> line(InputStream output) throws IOException {
+    private static Optional<String> readLine(InputStream output) throws IOException {
         ByteArrayOutputStream line = new ByteArrayOutputStream();
         int next = output.read();
         for (; next >= 0 && next != '\n'; next = output.read()) {
-            if (line.size() == MOST_LINE_BYTES) {
+            if (line.size() == MAX_LINE_BYTES) {
                 throw new JobFailed("The method has written a line of more than 64 KiB");
             }
             line.write(next);

@@ -15,32 +15,32 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A running or finished job, whose watchers each receive its log, then progress, then the outcome. At most {@value #LINES} log
+ * A running or finished job, whose watchers each receive its log, then progress, then the outcome. At most {@value #MAX_LOG_LINES} log
  * lines are kept; the rest is counted, and is in the agent's own log. Thread-safe.
  */
 final class AgentJob {
     private static final Logger log = LoggerFactory.getLogger(AgentJob.class);
-    static final int LINES = 2000;
+    static final int MAX_LOG_LINES = 2000;
 
     /** Limits a job's output to the agent's log, since a small crafted piece can cause enough warnings to fill the disk. */
-    static final long MOST_LOGGED_CHARS = 16 << 20;
+    static final long MAX_LOGGED_CHARS = 16 << 20;
 
     /** Limits the size of the retained log. Reached only if a piece causes unusually long lines. */
-    private static final long MOST_KEPT_CHARS = 1 << 20;
+    private static final long MAX_RETAINED_CHARS = 1 << 20;
 
     /** Progress is sent at least this often even if unchanged, so that a watcher can treat silence as a failure. */
-    private static final long SIGN_OF_LIFE = TimeUnit.SECONDS.toNanos(30);
+    private static final long HEARTBEAT_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(30);
 
     private final UUID id;
-    private final JobMonitor monitor = new JobMonitor(this::line);
+    private final JobMonitor monitor = new JobMonitor(this::appendLog);
     private final List<LogLine> lines = new ArrayList<>();
-    private long dropped;
-    private long logged;
-    private long kept;
+    private long droppedLines;
+    private long loggedChars;
+    private long retainedChars;
     private @Nullable Outcome outcome;
     private volatile boolean stopping;
     private boolean checkpointing;
-    private volatile boolean isLog;
+    private volatile boolean logShipping;
 
     AgentJob(UUID id) {
         this.id = id;
@@ -54,16 +54,16 @@ final class AgentJob {
     }
 
     /** Marks this as a log shipping job, which completes normally when asked to stop. */
-    void shipsLog() {
-        isLog = true;
+    void markLogShipping() {
+        logShipping = true;
     }
 
-    boolean isLog() {
-        return isLog;
+    boolean isLogShipping() {
+        return logShipping;
     }
 
     private void askToStop() {
-        if (isLog) {
+        if (logShipping) {
             monitor.finish();
         } else {
             monitor.cancel();
@@ -78,14 +78,14 @@ final class AgentJob {
         return monitor;
     }
 
-    private synchronized void line(LogLine.Level level, String path, String message) {
-        if (level != LogLine.Level.INFO && logged < MOST_LOGGED_CHARS) {
-            logged += path.length() + message.length();
+    private synchronized void appendLog(LogLine.Level level, String path, String message) {
+        if (level != LogLine.Level.INFO && loggedChars < MAX_LOGGED_CHARS) {
+            loggedChars += path.length() + message.length();
             log.info("job {} {}: {}: {}", id, level, path, message);
         }
-        kept += path.length() + message.length();
-        if (lines.size() == LINES || kept > MOST_KEPT_CHARS) {
-            dropped++;
+        retainedChars += path.length() + message.length();
+        if (lines.size() == MAX_LOG_LINES || retainedChars > MAX_RETAINED_CHARS) {
+            droppedLines++;
             return;
         }
         lines.add(LogLine.newBuilder().setLevel(level).setPath(path).setMessage(message).build());
@@ -94,24 +94,24 @@ final class AgentJob {
 
     /** Returns the log to store with the outcome. No line may be added afterwards. */
     synchronized List<LogLine> closeLog() {
-        if (dropped > 0) {
+        if (droppedLines > 0) {
             lines.add(
                     LogLine.newBuilder()
                             .setLevel(LogLine.Level.WARNING)
                             .setMessage(
-                                    dropped
+                                    droppedLines
                                             + " further lines are in the agent's own log"
-                                            + (logged < MOST_LOGGED_CHARS
+                                            + (loggedChars < MAX_LOGGED_CHARS
                                                     ? ""
                                                     : ", up to its limit per job"))
                             .build());
-            dropped = 0;
+            droppedLines = 0;
         }
         return List.copyOf(lines);
     }
 
-    synchronized void end(Outcome with) {
-        outcome = with;
+    synchronized void end(Outcome result) {
+        outcome = result;
         notifyAll();
     }
 
@@ -158,33 +158,33 @@ final class AgentJob {
     /** Receives a job's events. */
     interface Watcher {
         /** Delivers an event, blocking for flow control. Returns false if the watcher has disconnected. */
-        boolean event(JobEvent event) throws InterruptedException;
+        boolean onEvent(JobEvent event) throws InterruptedException;
     }
 
     /** Sends all events to the watcher on the calling thread, until the job ends or the watcher disconnects. */
     void watch(Watcher watcher, long periodMillis) throws InterruptedException {
-        int told = 0;
+        int sentLines = 0;
         Progress last = Progress.getDefaultInstance();
         long lastNanos = System.nanoTime();
-        long toldNanos = lastNanos;
+        long sentNanos = lastNanos;
         while (true) {
-            List<LogLine> news;
+            List<LogLine> newLines;
             Outcome end;
             synchronized (this) {
-                if (told == lines.size() && outcome == null) {
+                if (sentLines == lines.size() && outcome == null) {
                     wait(periodMillis);
                 }
-                news = List.copyOf(lines.subList(told, lines.size()));
-                told = lines.size();
+                newLines = List.copyOf(lines.subList(sentLines, lines.size()));
+                sentLines = lines.size();
                 end = outcome;
             }
-            for (LogLine line : news) {
-                if (!watcher.event(JobEvent.newBuilder().setLog(line).build())) {
+            for (LogLine line : newLines) {
+                if (!watcher.onEvent(JobEvent.newBuilder().setLog(line).build())) {
                     return;
                 }
             }
             if (end != null) {
-                watcher.event(JobEvent.newBuilder().setOutcome(end).build());
+                watcher.onEvent(JobEvent.newBuilder().setOutcome(end).build());
                 return;
             }
             long nanos = System.nanoTime();
@@ -193,12 +193,12 @@ final class AgentJob {
             }
             lastNanos = nanos;
             Progress now = monitor.progress();
-            if (!now.equals(last) || nanos - toldNanos > SIGN_OF_LIFE) {
-                if (!watcher.event(JobEvent.newBuilder().setProgress(now).build())) {
+            if (!now.equals(last) || nanos - sentNanos > HEARTBEAT_INTERVAL_NANOS) {
+                if (!watcher.onEvent(JobEvent.newBuilder().setProgress(now).build())) {
                     return;
                 }
                 last = now;
-                toldNanos = nanos;
+                sentNanos = nanos;
             }
         }
     }

@@ -21,7 +21,7 @@ import java.util.function.Supplier;
  */
 public final class AgentKeyring implements Supplier<ClientKeys> {
     /** Stores the number of the last domain move, so that a node cannot undo it by replaying an earlier one. */
-    private static final String LAST_MOVE = "domain-move";
+    private static final String LAST_MOVE_FILE = "domain-move";
 
     private final Path identityDir;
     private volatile ClientKeys keys;
@@ -41,25 +41,25 @@ public final class AgentKeyring implements Supplier<ClientKeys> {
      *
      * @throws GeneralSecurityException if the move is outdated, or not signed for this agent by an administrator
      */
-    synchronized void follow(DomainMove move, TlsMaterial tls)
+    synchronized void applyMove(DomainMove move, TlsMaterial tls)
             throws GeneralSecurityException, IOException {
         DomainMoveTerms terms = DomainMoveOrderCrypto.terms(move);
         if (terms.getDomain().equals(WireCodec.bytes(keys.domain()))) {
             return;
         }
-        ClientKeys moved = DomainMoveOrderCrypto.follow(move, keys, tls);
-        if (terms.getNumber() < lastMove()) {
+        ClientKeys moved = DomainMoveOrderCrypto.apply(move, keys, tls);
+        if (terms.getNumber() < lastMoveNumber()) {
             throw new GeneralSecurityException("it has followed a later move");
         }
         DurableFile.write(
-                identityDir.resolve(LAST_MOVE),
+                identityDir.resolve(LAST_MOVE_FILE),
                 (terms.getNumber() + "\n").getBytes(StandardCharsets.UTF_8));
         ClientKeysFile.save(moved, identityDir);
         keys = moved;
     }
 
-    private int lastMove() throws IOException {
-        Path file = identityDir.resolve(LAST_MOVE);
+    private int lastMoveNumber() throws IOException {
+        Path file = identityDir.resolve(LAST_MOVE_FILE);
         try {
             return Files.exists(file) ? Integer.parseInt(Files.readString(file).strip()) : 0;
         } catch (NumberFormatException e) {

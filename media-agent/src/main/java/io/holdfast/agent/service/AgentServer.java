@@ -74,7 +74,8 @@ public final class AgentServer implements AgentMain.Program {
             return 2;
         }
         try {
-            LegacyIdentityDetector.refuse(config.identityDir(), "The agent of " + args[1]);
+            LegacyIdentityDetector.requireNotLegacy(
+                    config.identityDir(), "The agent of " + args[1]);
             return new PushedAgentLauncher(Path.of(args[1]), config.dataDir(), out)
                     .run((version, sha256) -> serve(config, version, sha256, out));
         } catch (AccessDeniedException e) {
@@ -92,13 +93,14 @@ public final class AgentServer implements AgentMain.Program {
     /** Runs the agent in this process until it is stopped or restarts for an upgrade. */
     private static int serve(AgentConfig config, String version, String sha256, PrintStream out)
             throws IOException, InterruptedException {
-        CountDownLatch makesWay = new CountDownLatch(1);
+        CountDownLatch restartRequested = new CountDownLatch(1);
         Agent agent =
                 start(
                         config,
                         version,
                         Optional.of(
-                                new PushedAgentLauncher.Supervised(sha256, makesWay::countDown)),
+                                new PushedAgentLauncher.Supervised(
+                                        sha256, restartRequested::countDown)),
                         InstantSource.system());
         Thread stop = new Thread(agent::close, "stop");
         try (agent) {
@@ -111,17 +113,17 @@ public final class AgentServer implements AgentMain.Program {
                                     : " dials " + config.servers()));
             out.flush();
             HeapTrimmer.start();
-            makesWay.await();
+            restartRequested.await();
         }
         Runtime.getRuntime().removeShutdownHook(stop);
-        return PushedAgentLauncher.AGAIN;
+        return PushedAgentLauncher.RESTART_EXIT_CODE;
     }
 
     /** A running agent. Thread-safe. */
     public static final class Agent implements AutoCloseable {
         private final PeerIdentity identity;
         private final Endpoint endpoint;
-        private final GrpcServerHost host;
+        private final GrpcServerHost grpcServer;
         private final MediaAgentService service;
         private final ChannelCache channels;
         private final FileChannel lock;
@@ -132,7 +134,7 @@ public final class AgentServer implements AgentMain.Program {
         Agent(
                 PeerIdentity identity,
                 Endpoint endpoint,
-                GrpcServerHost host,
+                GrpcServerHost grpcServer,
                 MediaAgentService service,
                 ChannelCache channels,
                 FileChannel lock,
@@ -140,7 +142,7 @@ public final class AgentServer implements AgentMain.Program {
             this.roaming = roaming;
             this.identity = identity;
             this.endpoint = endpoint;
-            this.host = host;
+            this.grpcServer = grpcServer;
             this.service = service;
             this.channels = channels;
             this.lock = lock;
@@ -162,7 +164,7 @@ public final class AgentServer implements AgentMain.Program {
             }
             closed = true;
             service.close();
-            host.close();
+            grpcServer.close();
             roaming.ifPresent(RoamingConnection::close);
             channels.close();
             closeQuietly(lock);
@@ -187,7 +189,7 @@ public final class AgentServer implements AgentMain.Program {
     private static Agent start(
             AgentConfig config,
             String version,
-            Optional<PushedAgentLauncher.Supervised> ward,
+            Optional<PushedAgentLauncher.Supervised> supervision,
             InstantSource clock)
             throws IOException {
         TlsMaterial tls = TlsMaterial.load(config.identityDir(), clock);
@@ -203,14 +205,14 @@ public final class AgentServer implements AgentMain.Program {
                             + config.clusterId().get());
         }
         Files.createDirectories(config.dataDir());
-        FileChannel lock = lock(config.dataDir());
+        FileChannel lock = lockDataDir(config.dataDir());
         SecurityAlarmSink alarms = new SecurityAlarmLog(clock);
         ChannelCache channels = new ChannelCache(tls, alarms);
         MediaAgentService service = null;
         try {
             RevocationList revocations =
                     RevocationList.open(config.dataDir().resolve("revocations"), tls);
-            tls.obey(revocations);
+            tls.setRevocations(revocations);
             AgentKeyring keys = new AgentKeyring(config.identityDir());
             EpochGuard guard =
                     EpochGuard.openOrCreate(
@@ -231,7 +233,7 @@ public final class AgentServer implements AgentMain.Program {
                                     Runtime.getRuntime().maxMemory(),
                                     version,
                                     clock));
-            ward.ifPresent(service.listener()::replacedBy);
+            supervision.ifPresent(service.packageReceiver()::enableUpgrades);
             RehearsalService rehearsal =
                     new RehearsalService(
                             new RehearsalService.Options(
@@ -241,11 +243,11 @@ public final class AgentServer implements AgentMain.Program {
                                             channels.channel(endpoint, PeerIdentity.REHEARSAL, id),
                                     config.dataDir().resolve("rehearsal"),
                                     config.workers()));
-            GrpcServerHost host =
+            GrpcServerHost grpcServer =
                     GrpcServerHost.builder(tls)
                             .alarms(alarms)
-                            .listen(bound(config))
-                            .service(service, MediaAgentService.SERVERS)
+                            .listen(bindAddress(config))
+                            .service(service, MediaAgentService.ROLES)
                             .service(rehearsal, RehearsalService.ROLES)
                             .service(
                                     new DeviceSettingsService(
@@ -265,8 +267,9 @@ public final class AgentServer implements AgentMain.Program {
                             ? Optional.empty()
                             : Optional.of(
                                     new RoamingConnection(
-                                            config, tls, host.port(), channels::close));
-            return new Agent(identity, config.listen(), host, service, channels, lock, roaming);
+                                            config, tls, grpcServer.port(), channels::close));
+            return new Agent(
+                    identity, config.listen(), grpcServer, service, channels, lock, roaming);
         } catch (IOException | RuntimeException e) {
             if (service != null) {
                 service.close();
@@ -277,15 +280,15 @@ public final class AgentServer implements AgentMain.Program {
         }
     }
 
-    private static InetSocketAddress bound(AgentConfig config) {
+    private static InetSocketAddress bindAddress(AgentConfig config) {
         return config.servers().isEmpty()
                 ? new InetSocketAddress(
-                        BindAddressChooser.host(config.listen().host()),
+                        BindAddressChooser.bindHost(config.listen().host()),
                         config.listen().requirePort())
                 : AgentConfig.loopback(0);
     }
 
-    private static FileChannel lock(Path dataDir) throws IOException {
+    private static FileChannel lockDataDir(Path dataDir) throws IOException {
         FileChannel channel =
                 FileChannel.open(
                         dataDir.resolve("lock"),

@@ -27,13 +27,13 @@ import java.util.Optional;
  * @param earlierHeaders the client's backups named in the ticket, in order of preference
  * @param baselines after a failover, the last backups of the machine that this one replaces
  */
-record ChangeReporter(ClientKeys keys, List<ChunkId> earlier, List<Baseline> baselines) {
+record ChangeReporter(ClientKeys keys, List<ChunkId> earlierHeaders, List<Baseline> baselines) {
     /** The comparison may take half the backup's duration, but always at least this long. */
     private static final Duration MIN_TIME_LIMIT = Duration.ofSeconds(30);
 
     Outcome.Builder run(Method.Transfer backup, JobStorage storage, JobMonitor monitor)
             throws IOException {
-        if (!earlier.isEmpty()) {
+        if (!earlierHeaders.isEmpty()) {
             monitor.encryptedPaths().enable();
         }
         long began = System.nanoTime();
@@ -80,9 +80,9 @@ record ChangeReporter(ClientKeys keys, List<ChunkId> earlier, List<Baseline> bas
 
     private Optional<ChangeCounts> compare(
             FrameSource storage, JobMonitor monitor, long deadlineNanos) throws IOException {
-        PieceHeader made = monitor.committedPiece().orElse(null);
-        PieceHeader last = made == null ? null : predecessor(storage, made).orElse(null);
-        if (made == null || last == null) {
+        PieceHeader current = monitor.committedPiece().orElse(null);
+        PieceHeader last = current == null ? null : findPredecessor(storage, current).orElse(null);
+        if (current == null || last == null) {
             return Optional.empty();
         }
         try (PieceReader older =
@@ -95,7 +95,7 @@ record ChangeReporter(ClientKeys keys, List<ChunkId> earlier, List<Baseline> bas
                         PieceReader.open(
                                 storage,
                                 header -> header.open(keys),
-                                made,
+                                current,
                                 monitor::checkCancelled)) {
             return Optional.of(
                     ChangeCounter.count(
@@ -106,11 +106,11 @@ record ChangeReporter(ClientKeys keys, List<ChunkId> earlier, List<Baseline> bas
         }
     }
 
-    private Optional<PieceHeader> predecessor(FrameSource storage, PieceHeader made)
+    private Optional<PieceHeader> findPredecessor(FrameSource storage, PieceHeader current)
             throws IOException {
-        for (ChunkId id : earlier) {
+        for (ChunkId id : earlierHeaders) {
             Optional<PieceHeader> header =
-                    header(storage, id).filter(other -> isComparable(other, made));
+                    readHeader(storage, id).filter(other -> isComparable(other, current));
             if (header.isPresent()) {
                 return header;
             }
@@ -119,7 +119,7 @@ record ChangeReporter(ClientKeys keys, List<ChunkId> earlier, List<Baseline> bas
     }
 
     /** Returns empty if the storage lacks the header, as can happen after a failover. */
-    private static Optional<PieceHeader> header(FrameSource storage, ChunkId id)
+    private static Optional<PieceHeader> readHeader(FrameSource storage, ChunkId id)
             throws IOException {
         List<PieceHeader> found = new ArrayList<>();
         try {
@@ -132,9 +132,9 @@ record ChangeReporter(ClientKeys keys, List<ChunkId> earlier, List<Baseline> bas
         return found.stream().findFirst();
     }
 
-    private static boolean isComparable(PieceHeader other, PieceHeader made) {
+    private static boolean isComparable(PieceHeader other, PieceHeader current) {
         return !other.part()
-                && other.record().hasSameSources(made.record())
+                && other.record().hasSameSources(current.record())
                 && !other.record().optional().containsKey(CatalogRecord.IMPORTED);
     }
 }

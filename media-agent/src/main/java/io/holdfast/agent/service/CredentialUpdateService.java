@@ -35,9 +35,9 @@ public final class CredentialUpdateService extends CertificatesGrpc.Certificates
     }
 
     @Override
-    public void tell(TellRequest request, StreamObserver<TellReply> answer) {
+    public void tell(TellRequest request, StreamObserver<TellReply> response) {
         try {
-            revocations.learn(request.getRevocationsList());
+            revocations.addAll(request.getRevocationsList());
             if (request.getChainCount() > 0) {
                 tls.renew(CertificateChainParser.read(request.getChainList()));
             }
@@ -45,7 +45,7 @@ public final class CredentialUpdateService extends CertificatesGrpc.Certificates
                     TellReply.newBuilder().setRevocationsDigest(revocations.digest());
             if (request.hasMove()) {
                 try {
-                    keys.follow(request.getMove(), tls);
+                    keys.applyMove(request.getMove(), tls);
                 } catch (GeneralSecurityException | FormatException | IOException e) {
                     reply.setMoveRefused(String.valueOf(e.getMessage()));
                 }
@@ -54,17 +54,17 @@ public final class CredentialUpdateService extends CertificatesGrpc.Certificates
             for (X509Certificate certificate : tls.chain()) {
                 reply.addChain(ByteString.copyFrom(certificate.getEncoded()));
             }
-            answer.onNext(reply.build());
-            answer.onCompleted();
+            response.onNext(reply.build());
+            response.onCompleted();
         } catch (CertificateException e) {
-            answer.onError(
+            response.onError(
                     RpcErrors.status(
                             ErrorDetail.Code.UNAUTHORIZED,
                             String.valueOf(e.getMessage()),
                             "Check this client's registered key",
                             null));
         } catch (IOException e) {
-            answer.onError(
+            response.onError(
                     RpcErrors.status(
                             ErrorDetail.Code.UNAVAILABLE,
                             "Agent " + tls.identity().id() + " cannot save it: " + e.getMessage(),

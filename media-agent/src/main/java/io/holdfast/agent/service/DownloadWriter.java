@@ -34,21 +34,21 @@ import java.util.zip.ZipOutputStream;
  */
 public final class DownloadWriter implements TreeDiff.Sink {
     private static final int REPLY_BYTES = 256 << 10;
-    private static final int MOST_NAMED = 1_000;
+    private static final int MAX_SKIPPED_PATHS = 1_000;
 
     /** The heap reserved per entry, since a zip's directory stays in memory until the end. */
     private static final int ENTRY_HEAP_BYTES = 1 << 10;
 
     private final PieceReader piece;
     private final ZipOutputStream zip;
-    private final byte[] top;
-    private final List<String> named = new ArrayList<>();
-    private long skipped;
+    private final byte[] rootName;
+    private final List<String> skippedPaths = new ArrayList<>();
+    private long skippedCount;
 
-    private DownloadWriter(PieceReader piece, OutputStream out, byte[] top) {
+    private DownloadWriter(PieceReader piece, OutputStream out, byte[] rootName) {
         this.piece = piece;
         this.zip = new ZipOutputStream(out);
-        this.top = top;
+        this.rootName = rootName;
     }
 
     /** Sends the file or folder named by a verified permit. */
@@ -84,14 +84,14 @@ public final class DownloadWriter implements TreeDiff.Sink {
     private void write(ManifestEntry folder, List<String> omissions) throws IOException {
         zip.setLevel(Deflater.BEST_SPEED);
         TreeDiff.walk(piece, folder, this);
-        if (skipped > 0) {
+        if (skippedCount > 0) {
             zip.putNextEntry(new ZipEntry("NOT-INCLUDED.txt"));
             zip.write(
                     ("Links and special files are not in this zip; a restore brings them back. Left out: "
-                                    + skipped
+                                    + skippedCount
                                     + "\n\n"
-                                    + String.join("\n", named)
-                                    + (skipped > MOST_NAMED ? "\n...\n" : "\n"))
+                                    + String.join("\n", skippedPaths)
+                                    + (skippedCount > MAX_SKIPPED_PATHS ? "\n...\n" : "\n"))
                             .getBytes(UTF_8));
         }
         if (!omissions.isEmpty()) {
@@ -104,17 +104,18 @@ public final class DownloadWriter implements TreeDiff.Sink {
     @Override
     public void accept(TreeDiff.Change change) throws IOException {
         ManifestEntry entry = change.entry();
-        byte[] path = change.path().length == 0 ? top : PathBytes.join(top, change.path());
+        byte[] path =
+                change.path().length == 0 ? rootName : PathBytes.join(rootName, change.path());
         boolean folder = entry.type() == ManifestEntry.Type.DIRECTORY;
         if (!folder && entry.type() != ManifestEntry.Type.FILE) {
-            if (skipped++ < MOST_NAMED) {
-                named.add(PathEscaper.of(path));
+            if (skippedCount++ < MAX_SKIPPED_PATHS) {
+                skippedPaths.add(PathEscaper.of(path));
             }
             return;
         }
         HeapGuard.HEAP.require(ENTRY_HEAP_BYTES);
         zip.putNextEntry(
-                new ZipEntry(TextNames.inZip(path) + (folder ? "/" : ""))
+                new ZipEntry(TextNames.zipEntryName(path) + (folder ? "/" : ""))
                         .setLastModifiedTime(
                                 FileTime.from(
                                         entry.attributes().modified().seconds(),
@@ -123,8 +124,8 @@ public final class DownloadWriter implements TreeDiff.Sink {
     }
 
     @Override
-    public void damaged(byte[] path, String why) throws IOException {
-        throw new StoreException.Corrupt("A folder is damaged: " + why);
+    public void onDamaged(byte[] path, String reason) throws IOException {
+        throw new StoreException.Corrupt("A folder is damaged: " + reason);
     }
 
     private static final class Replies extends OutputStream {

@@ -8,20 +8,20 @@ import java.time.Duration;
  */
 final class HeapTrimmer {
     private static final Duration INTERVAL = Duration.ofMillis(250);
-    private static final long LEAST_GROWTH = 12 << 20;
+    private static final long MIN_GROWTH_BYTES = 12 << 20;
 
     /** The agent counts as idle if it allocates less than this between two checks. */
-    private static final long IDLE_BYTES = 256 << 10;
+    private static final long IDLE_THRESHOLD_BYTES = 256 << 10;
 
     /** The number of consecutive idle checks (five seconds) that triggers a collection. */
     static final int IDLE_CHECKS = 20;
 
     private long sizeAfterCollection;
-    private long lastUsed;
+    private long lastUsedBytes;
     private int idleChecks;
 
     HeapTrimmer(long size, long used) {
-        collected(size, used);
+        recordCollection(size, used);
     }
 
     /** Trims this process's heap from now on, in a daemon thread. */
@@ -31,13 +31,13 @@ final class HeapTrimmer {
 
     private static void run() {
         Runtime heap = Runtime.getRuntime();
-        HeapTrimmer trimmer = new HeapTrimmer(heap.totalMemory(), used(heap));
+        HeapTrimmer trimmer = new HeapTrimmer(heap.totalMemory(), usedBytes(heap));
         try {
             while (true) {
                 Thread.sleep(INTERVAL);
-                if (trimmer.isDue(heap.totalMemory(), used(heap))) {
+                if (trimmer.shouldCollect(heap.totalMemory(), usedBytes(heap))) {
                     System.gc();
-                    trimmer.collected(heap.totalMemory(), used(heap));
+                    trimmer.recordCollection(heap.totalMemory(), usedBytes(heap));
                 }
             }
         } catch (InterruptedException e) {
@@ -45,21 +45,22 @@ final class HeapTrimmer {
         }
     }
 
-    private static long used(Runtime heap) {
+    private static long usedBytes(Runtime heap) {
         return heap.totalMemory() - heap.freeMemory();
     }
 
     /** Whether to collect now: the heap has grown by a quarter, or the work has just ended. */
-    boolean isDue(long size, long used) {
-        boolean idle = used >= lastUsed && used - lastUsed < IDLE_BYTES;
+    boolean shouldCollect(long size, long used) {
+        boolean idle = used >= lastUsedBytes && used - lastUsedBytes < IDLE_THRESHOLD_BYTES;
         idleChecks = idle ? Math.min(idleChecks + 1, IDLE_CHECKS + 1) : 0;
-        lastUsed = used;
+        lastUsedBytes = used;
         return idleChecks == IDLE_CHECKS
-                || size - sizeAfterCollection >= Math.max(LEAST_GROWTH, sizeAfterCollection / 4);
+                || size - sizeAfterCollection
+                        >= Math.max(MIN_GROWTH_BYTES, sizeAfterCollection / 4);
     }
 
-    void collected(long size, long used) {
+    void recordCollection(long size, long used) {
         sizeAfterCollection = size;
-        lastUsed = used;
+        lastUsedBytes = used;
     }
 }

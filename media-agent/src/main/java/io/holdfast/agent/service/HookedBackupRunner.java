@@ -28,20 +28,20 @@ final class HookedBackupRunner {
     private static final Logger log = LoggerFactory.getLogger(HookedBackupRunner.class);
 
     private final HookRunner hooks;
-    private final JobStateStore book;
-    private final Semaphore hooking = new Semaphore(1, true);
+    private final JobStateStore jobStateStore;
+    private final Semaphore hookPermit = new Semaphore(1, true);
 
     /** Starts, in the background, the post-backup hooks of the backups that a crash interrupted. */
-    HookedBackupRunner(HookRunner hooks, JobStateStore book) {
+    HookedBackupRunner(HookRunner hooks, JobStateStore jobStateStore) {
         this.hooks = hooks;
-        this.book = book;
-        if (!book.cutOff().isEmpty()) {
-            Thread.ofPlatform().daemon().name("settle").start(this::settle);
+        this.jobStateStore = jobStateStore;
+        if (!jobStateStore.pendingCleanups().isEmpty()) {
+            Thread.ofPlatform().daemon().name("settle").start(this::runPendingCleanups);
         }
     }
 
     /** Encodes the post-backup hook to run if the agent crashes during this job; empty if there is none. */
-    static byte[] owed(JobOrder order) {
+    static byte[] encodeCleanup(JobOrder order) {
         return order.getBackup().getRunAfter().isEmpty()
                 ? new byte[0]
                 : JobOrder.newBuilder()
@@ -56,14 +56,14 @@ final class HookedBackupRunner {
     }
 
     /** Wraps a backup in the hooks that its order names. */
-    JobTask with(UUID id, BackupOrder what, String source, JobTask work) {
-        return with(id, what, source, work, outcome -> outcome.getState().name());
+    JobTask withHooks(UUID id, BackupOrder order, String source, JobTask work) {
+        return withHooks(id, order, source, work, outcome -> outcome.getState().name());
     }
 
     /** Returns a task that runs, in order: pre-backup hook, snapshot, post-backup hook, backup, snapshot removal. */
     JobTask withSnapshot(
             UUID id,
-            BackupOrder what,
+            BackupOrder order,
             String source,
             Method.FromSnapshot snapshot,
             JobTask reading) {
@@ -73,19 +73,19 @@ final class HookedBackupRunner {
                     return Outcome.newBuilder();
                 };
         // Not COMPLETED, which could make the hook discard data that is not backed up yet.
-        JobTask frozen = with(id, what, source, taking, _ -> "SNAPSHOT");
+        JobTask frozen = withHooks(id, order, source, taking, _ -> "SNAPSHOT");
         return monitor -> {
             Outcome.Builder outcome;
             boolean removed;
             try {
                 boolean afterFailed = frozen.perform(monitor).getAfterFailed();
-                book.begin(id, new byte[0]); // the hook has run, so no cleanup is pending
+                jobStateStore.begin(id, new byte[0]); // the hook has run, so no cleanup is pending
                 outcome = reading.perform(monitor);
                 if (afterFailed) {
-                    afterFailed(outcome, what);
+                    markPostHookFailed(outcome, order);
                 }
             } finally {
-                removed = remove(snapshot, monitor);
+                removed = tryRemoveSnapshot(snapshot, monitor);
             }
             return removed
                     ? outcome
@@ -97,7 +97,7 @@ final class HookedBackupRunner {
     }
 
     /** Returns false, after logging a warning, if the removal fails. */
-    private static boolean remove(Method.FromSnapshot snapshot, JobMonitor monitor) {
+    private static boolean tryRemoveSnapshot(Method.FromSnapshot snapshot, JobMonitor monitor) {
         try {
             snapshot.remove();
             return true;
@@ -108,31 +108,31 @@ final class HookedBackupRunner {
     }
 
     /** @param state gives the post-backup hook's {@code HOLDFAST_STATE} if the work succeeds */
-    private JobTask with(
+    private JobTask withHooks(
             UUID id,
-            BackupOrder what,
+            BackupOrder order,
             String source,
             JobTask work,
             Function<Outcome.Builder, String> state) {
-        if (what.getRunBefore().isEmpty() && what.getRunAfter().isEmpty()) {
+        if (order.getRunBefore().isEmpty() && order.getRunAfter().isEmpty()) {
             return work;
         }
-        Duration limit = Duration.ofSeconds(Math.max(1, what.getRunSeconds()));
-        Map<String, String> tells = tells(id, what, source);
+        Duration timeout = Duration.ofSeconds(Math.max(1, order.getRunSeconds()));
+        Map<String, String> environment = hookEnvironment(id, order, source);
         return monitor -> {
-            await(monitor);
+            acquireHookPermit(monitor);
             try {
-                return perform(what, limit, tells, work, state, monitor);
+                return runBetweenHooks(order, timeout, environment, work, state, monitor);
             } finally {
-                hooking.release();
+                hookPermit.release();
             }
         };
     }
 
     /** Serializes hooked backups, so that one's post-backup hook cannot unfreeze data that another is reading. */
-    private void await(JobMonitor monitor) throws IOException {
+    private void acquireHookPermit(JobMonitor monitor) throws IOException {
         try {
-            while (!hooking.tryAcquire(200, TimeUnit.MILLISECONDS)) {
+            while (!hookPermit.tryAcquire(200, TimeUnit.MILLISECONDS)) {
                 monitor.checkCancelled();
             }
         } catch (InterruptedException e) {
@@ -141,53 +141,53 @@ final class HookedBackupRunner {
         }
     }
 
-    private Outcome.Builder perform(
-            BackupOrder what,
-            Duration limit,
-            Map<String, String> tells,
+    private Outcome.Builder runBetweenHooks(
+            BackupOrder order,
+            Duration timeout,
+            Map<String, String> environment,
             JobTask work,
             Function<Outcome.Builder, String> state,
             JobMonitor monitor)
             throws IOException {
         Outcome.Builder outcome;
         try {
-            if (!what.getRunBefore().isEmpty()) {
-                hooks.run(what.getRunBefore(), limit, tells, monitor, true);
+            if (!order.getRunBefore().isEmpty()) {
+                hooks.run(order.getRunBefore(), timeout, environment, monitor, true);
             }
             outcome = work.perform(monitor);
         } catch (IOException | RuntimeException | Error e) {
-            after(what.getRunAfter(), limit, tells, "FAILED", monitor);
+            runPostHook(order.getRunAfter(), timeout, environment, "FAILED", monitor);
             throw e;
         }
-        if (after(what.getRunAfter(), limit, tells, state.apply(outcome), monitor)) {
+        if (runPostHook(order.getRunAfter(), timeout, environment, state.apply(outcome), monitor)) {
             return outcome;
         }
-        return afterFailed(outcome, what).setWarnings(outcome.getWarnings() + 1);
+        return markPostHookFailed(outcome, order).setWarnings(outcome.getWarnings() + 1);
     }
 
-    private static Outcome.Builder afterFailed(Outcome.Builder outcome, BackupOrder what) {
+    private static Outcome.Builder markPostHookFailed(Outcome.Builder outcome, BackupOrder order) {
         return outcome.setState(Outcome.State.COMPLETED_WITH_WARNINGS)
                 .setAfterFailed(true)
                 .setMessage(
                         "The backup is complete, but program "
-                                + what.getRunAfter()
+                                + order.getRunAfter()
                                 + " failed after it; the job's log says why");
     }
 
     /** Returns false, after logging a warning, if the hook fails. */
-    private boolean after(
+    private boolean runPostHook(
             String program,
-            Duration limit,
-            Map<String, String> tells,
+            Duration timeout,
+            Map<String, String> environment,
             String state,
             JobMonitor monitor) {
         if (program.isEmpty()) {
             return true;
         }
-        Map<String, String> more = new HashMap<>(tells);
+        Map<String, String> more = new HashMap<>(environment);
         more.put("HOLDFAST_STATE", state);
         try {
-            hooks.run(program, limit, more, monitor, false);
+            hooks.run(program, timeout, more, monitor, false);
             return true;
         } catch (IOException e) {
             monitor.warn(String.valueOf(e.getMessage()));
@@ -196,38 +196,39 @@ final class HookedBackupRunner {
     }
 
     /** Runs the post-backup hook of a backup that a crash interrupted, since a database may still be frozen. */
-    private void thaw(UUID job, BackupOrder order, String source) {
+    private void runMissedPostHook(UUID job, BackupOrder order, String source) {
         JobMonitor monitor =
                 new JobMonitor((level, who, what) -> log.warn("job {}: {}: {}", job, who, what));
         try {
-            await(monitor);
+            acquireHookPermit(monitor);
             try {
-                Duration limit = Duration.ofSeconds(Math.max(1, order.getRunSeconds()));
-                Map<String, String> tells = tells(job, order, source);
-                var _ = after(order.getRunAfter(), limit, tells, "FAILED", monitor);
-                book.settled(job);
+                Duration timeout = Duration.ofSeconds(Math.max(1, order.getRunSeconds()));
+                Map<String, String> environment = hookEnvironment(job, order, source);
+                var _ = runPostHook(order.getRunAfter(), timeout, environment, "FAILED", monitor);
+                jobStateStore.markCleanedUp(job);
             } finally {
-                hooking.release();
+                hookPermit.release();
             }
         } catch (IOException e) {
             log.error("cleanup of job {} is retried at the next start", job, e);
         }
     }
 
-    private static Map<String, String> tells(UUID job, BackupOrder order, String source) {
+    private static Map<String, String> hookEnvironment(UUID job, BackupOrder order, String source) {
         return Map.of(
                 "HOLDFAST_JOB", job.toString(),
                 "HOLDFAST_SOURCE", source,
                 "HOLDFAST_LEVEL", order.getLevel());
     }
 
-    private void settle() {
-        book.cutOff()
-                .forEach((job, owed) -> {
+    private void runPendingCleanups() {
+        jobStateStore
+                .pendingCleanups()
+                .forEach((job, cleanup) -> {
                     try {
-                        JobOrder order = JobOrder.parseFrom(owed);
+                        JobOrder order = JobOrder.parseFrom(cleanup);
                         String source = Identifier.parse(order.getInput()).location();
-                        thaw(job, order.getBackup(), source);
+                        runMissedPostHook(job, order.getBackup(), source);
                     } catch (InvalidProtocolBufferException | FormatException e) {
                         log.error("the pending cleanup of job {} cannot be read", job, e);
                     }

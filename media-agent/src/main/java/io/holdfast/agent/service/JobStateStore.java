@@ -37,12 +37,12 @@ import org.slf4j.LoggerFactory;
 public final class JobStateStore {
     private static final Logger log = LoggerFactory.getLogger(JobStateStore.class);
     private static final long MAGIC = 0x48464a4f_42303031L; // HFJOB001
-    private static final String RUNNING = ".running";
-    private static final String OUTCOME = ".outcome";
-    private static final String OWED = ".owed";
+    private static final String RUNNING_SUFFIX = ".running";
+    private static final String OUTCOME_SUFFIX = ".outcome";
+    private static final String CLEANUP_SUFFIX = ".owed";
 
     private final Path folder;
-    private final Map<UUID, byte[]> cutOff = new LinkedHashMap<>();
+    private final Map<UUID, byte[]> pendingCleanups = new LinkedHashMap<>();
 
     private JobStateStore(Path folder) {
         this.folder = folder;
@@ -58,14 +58,14 @@ public final class JobStateStore {
     /** Opens the store, creating its folder if necessary. Jobs interrupted by a crash are recorded as FAILED. */
     public static JobStateStore open(Path folder) throws IOException {
         Files.createDirectories(folder);
-        JobStateStore book = new JobStateStore(folder);
-        for (UUID job : book.list(RUNNING)) {
-            if (!Files.exists(book.file(job, OUTCOME))) {
-                byte[] owed = Files.readAllBytes(book.file(job, RUNNING));
-                if (owed.length > 0) {
-                    DurableFile.write(book.file(job, OWED), owed);
+        JobStateStore store = new JobStateStore(folder);
+        for (UUID job : store.list(RUNNING_SUFFIX)) {
+            if (!Files.exists(store.file(job, OUTCOME_SUFFIX))) {
+                byte[] cleanup = Files.readAllBytes(store.file(job, RUNNING_SUFFIX));
+                if (cleanup.length > 0) {
+                    DurableFile.write(store.file(job, CLEANUP_SUFFIX), cleanup);
                 }
-                book.finish(
+                store.finish(
                         job,
                         List.of(),
                         Outcome.newBuilder()
@@ -79,18 +79,18 @@ public final class JobStateStore {
                                                 + " with --overwrite changed")
                                 .build());
             } else {
-                Files.deleteIfExists(book.file(job, RUNNING));
+                Files.deleteIfExists(store.file(job, RUNNING_SUFFIX));
             }
         }
-        for (UUID job : book.list(OWED)) {
-            book.cutOff.put(job, Files.readAllBytes(book.file(job, OWED)));
+        for (UUID job : store.list(CLEANUP_SUFFIX)) {
+            store.pendingCleanups.put(job, Files.readAllBytes(store.file(job, CLEANUP_SUFFIX)));
         }
-        return book;
+        return store;
     }
 
     /** Jobs whose outcome nobody has acknowledged yet. */
-    public List<UUID> finished() throws IOException {
-        return list(OUTCOME);
+    public List<UUID> unacknowledgedJobs() throws IOException {
+        return list(OUTCOME_SUFFIX);
     }
 
     /**
@@ -98,17 +98,17 @@ public final class JobStateStore {
      *
      * @param cleanup returned by {@link #pendingCleanups} if the agent crashes during the job; empty for none
      */
-    public void begin(UUID job, byte[] owed) throws IOException {
-        DurableFile.write(file(job, RUNNING), owed);
+    public void begin(UUID job, byte[] cleanup) throws IOException {
+        DurableFile.write(file(job, RUNNING_SUFFIX), cleanup);
     }
 
     /** Returns the cleanups of jobs interrupted by a crash. Each is returned after every restart until {@link #markCleanedUp}. */
-    public Map<UUID, byte[]> cutOff() {
-        return Collections.unmodifiableMap(cutOff);
+    public Map<UUID, byte[]> pendingCleanups() {
+        return Collections.unmodifiableMap(pendingCleanups);
     }
 
-    public void settled(UUID job) throws IOException {
-        Files.deleteIfExists(file(job, OWED));
+    public void markCleanedUp(UUID job) throws IOException {
+        Files.deleteIfExists(file(job, CLEANUP_SUFFIX));
     }
 
     /** Durably records a job's log and outcome. */
@@ -122,20 +122,20 @@ public final class JobStateStore {
         CRC32C crc = new CRC32C();
         crc.update(rest);
         DurableFile.write(
-                file(job, OUTCOME),
+                file(job, OUTCOME_SUFFIX),
                 ByteBuffer.allocate(12 + rest.length)
                         .putLong(MAGIC)
                         .putInt((int) crc.getValue())
                         .put(rest)
                         .array());
-        Files.deleteIfExists(file(job, RUNNING));
+        Files.deleteIfExists(file(job, RUNNING_SUFFIX));
     }
 
     /** Returns a job's outcome, or empty if the job is unknown. A damaged file is reported as FAILED. */
     public Optional<Finished> outcome(UUID job) throws IOException {
         byte[] bytes;
         try {
-            bytes = Files.readAllBytes(file(job, OUTCOME));
+            bytes = Files.readAllBytes(file(job, OUTCOME_SUFFIX));
         } catch (NoSuchFileException e) {
             return Optional.empty();
         }
@@ -182,8 +182,8 @@ public final class JobStateStore {
 
     /** Forgets a finished job; harmless when it is unknown. */
     public void forget(UUID job) throws IOException {
-        Files.deleteIfExists(file(job, OUTCOME));
-        Files.deleteIfExists(file(job, RUNNING));
+        Files.deleteIfExists(file(job, OUTCOME_SUFFIX));
+        Files.deleteIfExists(file(job, RUNNING_SUFFIX));
     }
 
     private Path file(UUID job, String suffix) {

@@ -55,21 +55,21 @@ final class JobTaskFactory {
 
     private final MediaAgentService.Options options;
     private final MethodRegistry methods;
-    private final HookedBackupRunner hooked;
-    private final OwnerRestoreFolders copies;
-    private final ChildProcessJobRunner children;
-    private final UploadRateLimiter pace = new UploadRateLimiter(System::nanoTime);
+    private final HookedBackupRunner hookedRunner;
+    private final OwnerRestoreFolders ownerRestores;
+    private final ChildProcessJobRunner childRunner;
+    private final UploadRateLimiter rateLimiter = new UploadRateLimiter(System::nanoTime);
 
     JobTaskFactory(
             MediaAgentService.Options options,
             MethodRegistry methods,
-            HookedBackupRunner hooked,
-            ChildProcessJobRunner children) {
-        this.children = children;
+            HookedBackupRunner hookedRunner,
+            ChildProcessJobRunner childRunner) {
+        this.childRunner = childRunner;
         this.options = options;
         this.methods = methods;
-        this.hooked = hooked;
-        this.copies = new OwnerRestoreFolders(options, children);
+        this.hookedRunner = hookedRunner;
+        this.ownerRestores = new OwnerRestoreFolders(options, childRunner);
     }
 
     /**
@@ -77,10 +77,10 @@ final class JobTaskFactory {
      *
      * @throws RuntimeException with a message for the caller if the order is invalid
      */
-    JobTask work(UUID id, JobOrder order, Epoch epoch) {
+    JobTask create(UUID id, JobOrder order, Epoch epoch) {
         return switch (order.getWhatCase()) {
-            case BACKUP -> backup(id, order, order.getBackup(), epoch);
-            case RESTORE -> restore(id, order, order.getRestore(), epoch);
+            case BACKUP -> backupTask(id, order, order.getBackup(), epoch);
+            case RESTORE -> restoreTask(id, order, order.getRestore(), epoch);
             case WHAT_NOT_SET ->
                     throw RpcErrors.refused(
                             "Refused job " + id + ": it orders neither backup nor restore",
@@ -88,35 +88,36 @@ final class JobTaskFactory {
         };
     }
 
-    private JobTask backup(UUID id, JobOrder order, BackupOrder what, Epoch epoch) {
+    private JobTask backupTask(UUID id, JobOrder order, BackupOrder backupOrder, Epoch epoch) {
         Identifier input = Identifier.parse(order.getInput());
         Identifier output = Identifier.parse(order.getOutput());
         requireDirection(input, "READ", "input of a backup");
         requireDirection(output, "WRITE", "output of a backup");
-        requireHere(input, "input");
+        requireThisAgent(input, "input");
         Endpoint storage = requireStorage(output, "output");
         boolean incremental =
-                switch (what.getLevel()) {
+                switch (backupOrder.getLevel()) {
                     case "full" -> false;
                     case "incremental", WalSource.LEVEL -> true;
                     default ->
                             throw RpcErrors.refused(
-                                    "Refused level '" + what.getLevel() + "'",
+                                    "Refused level '" + backupOrder.getLevel() + "'",
                                     "Use full or incremental");
                 };
         PieceWriter.Spec piece =
-                PieceWriter.Spec.of(id, what)
+                PieceWriter.Spec.of(id, backupOrder)
                         .withScratchFolder(new TempFileFolder(options.dataDir()));
         ClientKeys keys = options.keys().get();
-        Method.Backup backup = new Method.Backup(input, piece, keys, incremental, epoch, what);
+        Method.Backup backup =
+                new Method.Backup(input, piece, keys, incremental, epoch, backupOrder);
         Method.Transfer transfer =
-                what.getNamedCount() == 0
+                backupOrder.getNamedCount() == 0
                         ? methods.forSource(input).source(backup)
                         : StreamBackup.ofSeveral(backup, methods);
-        String versions = versions(input);
-        TicketBody ticket = JobTickets.read(order.getTicket());
+        String versions = methodVersions(input);
+        TicketBody ticket = JobTickets.parseUnverified(order.getTicket());
         if (!ticket.getDomain().equals(WireCodec.bytes(keys.domain()))) {
-            String name = what.getFields().getClientName();
+            String name = backupOrder.getFields().getClientName();
             throw RpcErrors.refused(
                     "The agent of "
                             + name
@@ -127,60 +128,68 @@ final class JobTaskFactory {
         ChangeReporter reporter =
                 new ChangeReporter(
                         keys,
-                        what.getLevel().equals(WalSource.LEVEL)
+                        backupOrder.getLevel().equals(WalSource.LEVEL)
                                 ? List.of()
-                                : Stream.of(what.getPredecessors(), ticket.getPieces())
+                                : Stream.of(backupOrder.getPredecessors(), ticket.getPieces())
                                         .flatMap(ids ->
                                                 WireCodec.chunkIds(ids, JobTickets.MAX_PIECES)
                                                         .stream())
                                         .distinct()
                                         .toList(),
-                        what.getBaselinesList());
+                        backupOrder.getBaselinesList());
         JobTask work =
                 monitor -> {
                     try (RemoteStorage session =
                             RemoteStorage.open(
-                                    storage(storage, ticket, epoch),
+                                    storageTarget(storage, ticket, epoch),
                                     id,
                                     order.getOutput(),
                                     Purpose.BACKUP,
                                     order.getTicket())) {
                         JobStorage sent =
-                                what.getBytesPerSecond() == 0
+                                backupOrder.getBytesPerSecond() == 0
                                         ? session
-                                        : pace.limit(session, what.getBytesPerSecond(), monitor);
+                                        : rateLimiter.limit(
+                                                session, backupOrder.getBytesPerSecond(), monitor);
                         return reporter.run(transfer, sent, monitor)
                                 .setMethods(versions)
                                 .setAgentVersion(options.version());
                     }
                 };
         return transfer instanceof Method.FromSnapshot snapshot
-                ? hooked.withSnapshot(id, what, input.location(), snapshot, naming(storage, work))
-                : hooked.with(id, what, input.location(), naming(storage, work));
+                ? hookedRunner.withSnapshot(
+                        id,
+                        backupOrder,
+                        input.location(),
+                        snapshot,
+                        explainStorageErrors(storage, work))
+                : hookedRunner.withHooks(
+                        id, backupOrder, input.location(), explainStorageErrors(storage, work));
     }
 
     /** Wraps a task to replace raw gRPC errors with a message that names the storage and says what to do. */
-    private static JobTask naming(Endpoint storage, JobTask work) {
+    private static JobTask explainStorageErrors(Endpoint storage, JobTask work) {
         return monitor -> {
             try {
                 return work.perform(monitor);
             } catch (RemoteException.Unavailable | RemoteException.Unknown e) {
-                if (e instanceof RemoteException.Unavailable said && said.fromServer()) {
+                if (e instanceof RemoteException.Unavailable unavailable
+                        && unavailable.fromServer()) {
                     throw e;
                 }
                 log.warn("storage {} has failed a job: {}", storage, e.getMessage());
-                throw failure(storage, e);
+                throw storageFailure(storage, e);
             }
         };
     }
 
-    private static JobFailed failure(Endpoint storage, RemoteException e) {
-        if (e instanceof RemoteException.Unknown unknown && unknown.said().isPresent()) {
+    private static JobFailed storageFailure(Endpoint storage, RemoteException e) {
+        if (e instanceof RemoteException.Unknown unknown && unknown.serverMessage().isPresent()) {
             return new JobFailed(
                     "Storage "
                             + storage
                             + " is running, but failed the job. "
-                            + unknown.said().get()
+                            + unknown.serverMessage().get()
                             + ". Fix that, then run the job again");
         }
         return new JobFailed(
@@ -191,66 +200,66 @@ final class JobTaskFactory {
     }
 
     /** Returns the names and versions of the methods that handle an input. */
-    private String versions(Identifier input) {
+    private String methodVersions(Identifier input) {
         return Source.methodsOf(input).stream()
                 .flatMap(name -> methods.named(name).stream())
                 .map(method -> method.name() + " " + method.version())
                 .collect(Collectors.joining(", "));
     }
 
-    private JobTask restore(UUID id, JobOrder order, RestoreOrder what, Epoch epoch) {
+    private JobTask restoreTask(UUID id, JobOrder order, RestoreOrder restoreOrder, Epoch epoch) {
         Identifier input = Identifier.parse(order.getInput());
         Identifier output = Identifier.parse(order.getOutput());
         requireDirection(input, "READ", "input of a restore");
         requireDirection(output, "WRITE", "output of a restore");
-        requireHere(output, "output");
+        requireThisAgent(output, "output");
         Endpoint storage = requireStorage(input, "input");
         Method method = methods.forTarget(output);
         Method.Restore restore =
                 new Method.Restore(
                         output,
                         id,
-                        WireCodec.uuid(what.getPiece(), "backup id"),
-                        WireCodec.chunkId(what.getPieceHeader()),
-                        key(what.hasGrant(), what.getGrant()),
-                        what);
+                        WireCodec.uuid(restoreOrder.getPiece(), "backup id"),
+                        WireCodec.chunkId(restoreOrder.getPieceHeader()),
+                        pieceKey(restoreOrder.hasGrant(), restoreOrder.getGrant()),
+                        restoreOrder);
         Method.Transfer transfer =
-                copies.around(
+                ownerRestores.wrap(
                         input,
                         restore,
-                        what.hasGrant()
-                                ? children.restore(method, methods.packageOf(method), restore)
+                        restoreOrder.hasGrant()
+                                ? childRunner.restore(method, methods.packageOf(method), restore)
                                 : new OmissionReportingRestore(method, restore));
-        TicketBody ticket = JobTickets.read(order.getTicket());
+        TicketBody ticket = JobTickets.parseUnverified(order.getTicket());
         long orderNanos = System.nanoTime();
         JobTask work =
                 monitor -> {
                     try (RemoteStorage session =
                             RemoteStorage.open(
-                                    storage(storage, ticket, epoch),
+                                    storageTarget(storage, ticket, epoch),
                                     id,
                                     order.getInput(),
                                     Purpose.RESTORE,
                                     order.getTicket())) {
                         long waited = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - orderNanos);
-                        if (what.hasTold()) {
-                            monitor.allow(what.getTold());
+                        if (restoreOrder.hasTold()) {
+                            monitor.allow(restoreOrder.getTold());
                         }
                         Outcome.Builder outcome = transfer.run(session, monitor);
-                        return what.getDryRun()
+                        return restoreOrder.getDryRun()
                                 ? outcome
                                 : outcome.setFirstByteMillis(waited + outcome.getFirstByteMillis());
                     }
                 };
-        return naming(storage, work);
+        return explainStorageErrors(storage, work);
     }
 
     /** Opens a storage session for reading the pieces named in the store's ticket. */
-    JobStorage session(FindStore store, Epoch epoch) throws IOException {
-        TicketBody ticket = JobTickets.read(store.getTicket());
+    JobStorage openSession(FindStore store, Epoch epoch) throws IOException {
+        TicketBody ticket = JobTickets.parseUnverified(store.getTicket());
         Endpoint storage = requireStorage(Identifier.parse(store.getInput()), "input");
         return RemoteStorage.open(
-                storage(storage, ticket, epoch),
+                storageTarget(storage, ticket, epoch),
                 WireCodec.uuid(ticket.getJob(), "job id"),
                 store.getInput(),
                 Purpose.RESTORE,
@@ -267,9 +276,10 @@ final class JobTaskFactory {
     }
 
     /** Opens the one piece that a ticket names. */
-    OwnPiece open(FindStore store, Epoch epoch, JobMonitor monitor) throws IOException {
-        ChunkId header = WireCodec.chunkId(JobTickets.read(store.getTicket()).getPieces());
-        JobStorage session = session(store, epoch);
+    OwnPiece openPiece(FindStore store, Epoch epoch, JobMonitor monitor) throws IOException {
+        ChunkId header =
+                WireCodec.chunkId(JobTickets.parseUnverified(store.getTicket()).getPieces());
+        JobStorage session = openSession(store, epoch);
         try {
             return new OwnPiece(
                     session,
@@ -285,30 +295,31 @@ final class JobTaskFactory {
     }
 
     /** Returns the key for a piece: from another client's grant if there is one, otherwise from this client's keys. */
-    PieceKey key(boolean granted, Grant grant) {
+    PieceKey pieceKey(boolean granted, Grant grant) {
         return granted
-                ? ReadGrantCrypto.key(grant, options.tls())
+                ? ReadGrantCrypto.pieceKey(grant, options.tls())
                 : piece -> piece.open(options.keys().get());
     }
 
-    StorageTarget storage(Endpoint named, TicketBody ticket, Epoch epoch) {
-        return StorageTarget.of(named, ticket, (endpoint, id) -> client(endpoint, id, epoch));
+    StorageTarget storageTarget(Endpoint named, TicketBody ticket, Epoch epoch) {
+        return StorageTarget.of(
+                named, ticket, (endpoint, id) -> storageClient(endpoint, id, epoch));
     }
 
-    private StorageClient client(Endpoint storage, String id, Epoch epoch) {
+    private StorageClient storageClient(Endpoint storage, String id, Epoch epoch) {
         return new StorageClient(
-                options.storage().apply(storage, id),
+                options.storageChannels().apply(storage, id),
                 WireCodec.contexts(options.identity().cluster(), () -> epoch),
                 StorageClient.Options.DEFAULT);
     }
 
-    static void requireDirection(Identifier identifier, String method, String place) {
+    static void requireDirection(Identifier identifier, String method, String role) {
         if (!identifier.method().equals(method)) {
             throw RpcErrors.refused(
                     "Refused "
                             + identifier
                             + ": the method of the "
-                            + place
+                            + role
                             + " is "
                             + method
                             + ", not '"
@@ -318,7 +329,7 @@ final class JobTaskFactory {
         }
     }
 
-    void requireHere(Identifier identifier, String place) {
+    void requireThisAgent(Identifier identifier, String role) {
         Endpoint here = options.listen().get();
         Endpoint named = identifier.endpoint();
         boolean anyHost = here.host().equals("0.0.0.0") || here.host().equals("::");
@@ -332,21 +343,21 @@ final class JobTaskFactory {
         if (!samePort || !sameHost) {
             throw RpcErrors.refused(
                     "Refused "
-                            + place
+                            + role
                             + " "
                             + identifier
                             + ": it names the agent at "
                             + named
                             + ", and this one listens at "
                             + here,
-                    "Send the order to the agent that its " + place + " names");
+                    "Send the order to the agent that its " + role + " names");
         }
     }
 
-    static Endpoint requireStorage(Identifier identifier, String place) {
+    static Endpoint requireStorage(Identifier identifier, String role) {
         if (identifier.endpoint().port().isEmpty()) {
             throw RpcErrors.refused(
-                    "Refused " + place + " " + identifier + ": it names no port of a storage",
+                    "Refused " + role + " " + identifier + ": it names no port of a storage",
                     "Write HOST:PORT");
         }
         return identifier.endpoint();

@@ -95,8 +95,8 @@ import org.slf4j.LoggerFactory;
  * <p>A job runs on its own threads and outlives the call that ordered it. Its outcome is made durable before it is reported,
  * and is kept until acknowledged. Repeating an order attaches to the job or returns its outcome, even after a restart.
  *
- * <p>At most {@value #RUNNING_JOBS} jobs run at once, plus as many restores of other clients' pieces, which might never end.
- * Further jobs queue, except for WAL shipping. Beyond {@value #OPEN_JOBS} open jobs, orders fail with UNAVAILABLE.
+ * <p>At most {@value #MAX_RUNNING_JOBS} jobs run at once, plus as many restores of other clients' pieces, which might never end.
+ * Further jobs queue, except for WAL shipping. Beyond {@value #MAX_OPEN_JOBS} open jobs, orders fail with UNAVAILABLE.
  *
  * <p>Orders are accepted only from peers of role {@code node} in the current epoch. A job passes its order's epoch to the
  * storage, which rejects it once it is stale.
@@ -105,24 +105,24 @@ public final class MediaAgentService extends MediaAgentGrpc.MediaAgentImplBase
         implements AutoCloseable {
     private static final Logger log = LoggerFactory.getLogger(MediaAgentService.class);
 
-    static final int RUNNING_JOBS = 2;
-    static final int OPEN_JOBS = 64;
-    private static final long EVENT_MILLIS = 250;
-    private static final long STOP_MILLIS = 5_000;
-    static final Set<String> SERVERS = Set.of(PeerIdentity.NODE);
+    static final int MAX_RUNNING_JOBS = 2;
+    static final int MAX_OPEN_JOBS = 64;
+    private static final long EVENT_INTERVAL_MILLIS = 250;
+    private static final long STOP_TIMEOUT_MILLIS = 5_000;
+    static final Set<String> ROLES = Set.of(PeerIdentity.NODE);
 
     private final Options options;
-    private final RequestContextCheck check;
-    private final JobStateStore book;
-    private final JobTaskFactory orders;
-    private final ChildProcessJobRunner children;
-    private final FileNameIndex names;
+    private final RequestContextCheck contextCheck;
+    private final JobStateStore jobStateStore;
+    private final JobTaskFactory taskFactory;
+    private final ChildProcessJobRunner childRunner;
+    private final FileNameIndex fileNameIndex;
 
     private final MethodRegistry methods;
-    private final PackageReceiver listener;
+    private final PackageReceiver packageReceiver;
     private final Map<UUID, AgentJob> jobs = new ConcurrentHashMap<>();
-    private final Semaphore running = new Semaphore(RUNNING_JOBS, true);
-    private final Semaphore runningGranted = new Semaphore(RUNNING_JOBS, true);
+    private final Semaphore jobPermits = new Semaphore(MAX_RUNNING_JOBS, true);
+    private final Semaphore grantedRestorePermits = new Semaphore(MAX_RUNNING_JOBS, true);
     private volatile boolean closed;
 
     /**
@@ -143,7 +143,7 @@ public final class MediaAgentService extends MediaAgentGrpc.MediaAgentImplBase
             SecurityAlarmSink alarms,
             TlsMaterial tls,
             Supplier<ClientKeys> keys,
-            BiFunction<Endpoint, String, Channel> storage,
+            BiFunction<Endpoint, String, Channel> storageChannels,
             Path dataDir,
             int workers,
             long childHeapBytes,
@@ -155,9 +155,9 @@ public final class MediaAgentService extends MediaAgentGrpc.MediaAgentImplBase
         this(options, List.of());
     }
 
-    public MediaAgentService(Options options, List<Method> others) throws IOException {
+    public MediaAgentService(Options options, List<Method> extraMethods) throws IOException {
         this.options = options;
-        this.check =
+        this.contextCheck =
                 new RequestContextCheck(
                         options.identity().cluster(), options.guard(), options.alarms());
         Files.createDirectories(cacheFolder());
@@ -167,43 +167,44 @@ public final class MediaAgentService extends MediaAgentGrpc.MediaAgentImplBase
         Path home = options.dataDir();
         Method snap = new SnapshotMethod(files, home.resolve("snapshots"), options.clock());
         List<Method> more = new ArrayList<>(List.of(new VolumeMethod(snap, files, home)));
-        more.addAll(others);
+        more.addAll(extraMethods);
         more.addAll(StreamMethods.builtIn(home, options.version()));
         VolumeMethod.clearLeftovers(home);
         this.methods = new MethodRegistry(new VolumeMethod(files, files, home), more);
-        this.names =
+        this.fileNameIndex =
                 new FileNameIndex(
                         options.dataDir().resolve("names"), options.keys(), options.clock());
-        this.book = JobStateStore.open(options.dataDir().resolve("jobs"));
+        this.jobStateStore = JobStateStore.open(options.dataDir().resolve("jobs"));
         MethodHost host =
                 new MethodHost(
                         options.version(), options.dataDir(), options.workers(), options.clock());
-        this.children =
+        this.childRunner =
                 new ChildProcessJobRunner(host, options.tls().folder(), options.childHeapBytes());
-        this.orders =
+        this.taskFactory =
                 new JobTaskFactory(
                         options,
                         methods,
                         new HookedBackupRunner(
-                                new HookRunner(options.dataDir().resolve("hooks")), book),
-                        children);
-        this.listener = new PackageReceiver(host, options.tls(), methods, new OpenJobs());
+                                new HookRunner(options.dataDir().resolve("hooks")), jobStateStore),
+                        childRunner);
+        this.packageReceiver = new PackageReceiver(host, options.tls(), methods, new OpenJobs());
     }
 
-    PackageReceiver listener() {
-        return listener;
+    PackageReceiver packageReceiver() {
+        return packageReceiver;
     }
 
     private final class OpenJobs implements PackageReceiver.Jobs {
         @Override
         public boolean isIdle() {
             synchronized (MediaAgentService.this) {
-                return jobs.values().stream().allMatch(job -> job.hasEnded() || job.isLog());
+                return jobs.values().stream()
+                        .allMatch(job -> job.hasEnded() || job.isLogShipping());
             }
         }
 
         @Override
-        public boolean retire() {
+        public boolean stopIfIdle() {
             synchronized (MediaAgentService.this) {
                 boolean idle = isIdle();
                 if (idle) {
@@ -220,11 +221,11 @@ public final class MediaAgentService extends MediaAgentGrpc.MediaAgentImplBase
 
     @Override
     public void describe(DescribeRequest request, StreamObserver<DescribeReply> reply) {
-        answer(
+        respond(
                 reply,
                 () -> {
-                    check.acceptStale(request.getContext());
-                    PeerIdentity.currentIn(SERVERS, "who an agent is");
+                    contextCheck.acceptStale(request.getContext());
+                    PeerIdentity.requireCallerRole(ROLES, "who an agent is");
                     DescribeReply.Builder agent = DescribeReply.newBuilder();
                     List.of("READ", "WRITE", "LIST")
                             .forEach(name ->
@@ -248,23 +249,23 @@ public final class MediaAgentService extends MediaAgentGrpc.MediaAgentImplBase
 
     @Override
     public void query(QueryRequest request, StreamObserver<QueryReply> reply) {
-        answer(
+        respond(
                 reply,
                 () -> {
-                    check.acceptStale(request.getContext());
-                    PeerIdentity.currentIn(SERVERS, "what an agent can do");
-                    return listener.query(request);
+                    contextCheck.acceptStale(request.getContext());
+                    PeerIdentity.requireCallerRole(ROLES, "what an agent can do");
+                    return packageReceiver.query(request);
                 });
     }
 
     @Override
     public void push(PushRequest request, StreamObserver<PushReply> reply) {
-        answer(
+        respond(
                 reply,
                 () -> {
-                    PeerIdentity.currentIn(SERVERS, "pushing a method");
-                    check.accept(request.getContext());
-                    return listener.push(request);
+                    PeerIdentity.requireCallerRole(ROLES, "pushing a method");
+                    contextCheck.accept(request.getContext());
+                    return packageReceiver.push(request);
                 });
     }
 
@@ -272,9 +273,9 @@ public final class MediaAgentService extends MediaAgentGrpc.MediaAgentImplBase
     public void run(JobOrder order, StreamObserver<JobEvent> events) {
         AgentJob job;
         try {
-            PeerIdentity.currentIn(SERVERS, "ordering a job");
-            Epoch epoch = check.accept(order.getContext()).epoch();
-            job = jobOf(order, epoch);
+            PeerIdentity.requireCallerRole(ROLES, "ordering a job");
+            Epoch epoch = contextCheck.accept(order.getContext()).epoch();
+            job = findOrStartJob(order, epoch);
         } catch (IOException | RuntimeException e) {
             events.onError(RpcErrors.fromHandler(e));
             return;
@@ -285,7 +286,7 @@ public final class MediaAgentService extends MediaAgentGrpc.MediaAgentImplBase
                 .name("watch-" + job.id())
                 .start(() -> {
                     try {
-                        job.watch(stream::send, EVENT_MILLIS);
+                        job.watch(stream::send, EVENT_INTERVAL_MILLIS);
                         stream.complete();
                     } catch (InterruptedException e) {
                         Thread.currentThread().interrupt();
@@ -294,13 +295,13 @@ public final class MediaAgentService extends MediaAgentGrpc.MediaAgentImplBase
     }
 
     /** Returns the running or finished job with the order's id, or starts a new one. */
-    private synchronized AgentJob jobOf(JobOrder order, Epoch epoch) throws IOException {
+    private synchronized AgentJob findOrStartJob(JobOrder order, Epoch epoch) throws IOException {
         UUID id = WireCodec.uuid(order.getJob(), "job id");
         AgentJob known = jobs.get(id);
         if (known != null) {
             return known;
         }
-        Optional<JobStateStore.Finished> finished = book.outcome(id);
+        Optional<JobStateStore.Finished> finished = jobStateStore.outcome(id);
         if (finished.isPresent()) {
             AgentJob job = new AgentJob(id, finished.get());
             jobs.put(id, job);
@@ -310,29 +311,29 @@ public final class MediaAgentService extends MediaAgentGrpc.MediaAgentImplBase
             throw RpcErrors.status(
                     ErrorDetail.Code.UNAVAILABLE, "This agent is stopping", "Try again", null);
         }
-        if (jobs.values().stream().filter(job -> !job.hasEnded()).count() >= OPEN_JOBS) {
+        if (jobs.values().stream().filter(job -> !job.hasEnded()).count() >= MAX_OPEN_JOBS) {
             throw RpcErrors.status(
                     ErrorDetail.Code.UNAVAILABLE,
-                    "This agent already has " + OPEN_JOBS + " jobs to do",
+                    "This agent already has " + MAX_OPEN_JOBS + " jobs to do",
                     "Try again when some have ended",
                     null);
         }
-        JobTask work = orders.work(id, order, epoch);
-        book.begin(id, HookedBackupRunner.owed(order));
+        JobTask work = taskFactory.create(id, order, epoch);
+        jobStateStore.begin(id, HookedBackupRunner.encodeCleanup(order));
         AgentJob job = new AgentJob(id);
         jobs.put(id, job);
-        Semaphore turns = order.getRestore().hasGrant() ? runningGranted : running;
+        Semaphore permits = order.getRestore().hasGrant() ? grantedRestorePermits : jobPermits;
         if (order.getBackup().getLevel().equals(WalSource.LEVEL)) {
-            job.shipsLog();
+            job.markLogShipping();
         }
         Thread.ofPlatform()
                 .name("job-" + id)
                 .daemon()
-                .start(() -> perform(job, work, job.isLog() ? new Semaphore(1) : turns));
+                .start(() -> runJob(job, work, job.isLogShipping() ? new Semaphore(1) : permits));
         return job;
     }
 
-    private void perform(AgentJob job, JobTask work, Semaphore turns) {
+    private void runJob(AgentJob job, JobTask work, Semaphore permits) {
         Outcome.Builder outcome;
         boolean mayRun = false;
         try {
@@ -340,14 +341,14 @@ public final class MediaAgentService extends MediaAgentGrpc.MediaAgentImplBase
                 if (job.monitor().isCancelled()) {
                     throw new CancellationException("cancelled before it began");
                 }
-                mayRun = turns.tryAcquire(200, TimeUnit.MILLISECONDS);
+                mayRun = permits.tryAcquire(200, TimeUnit.MILLISECONDS);
             }
             outcome = work.perform(job.monitor());
         } catch (Throwable e) {
             outcome = outcomeOf(job, e);
         } finally {
             if (mayRun) {
-                turns.release();
+                permits.release();
             }
         }
         Optional<ChunkId> part = job.monitor().partPiece();
@@ -357,7 +358,7 @@ public final class MediaAgentService extends MediaAgentGrpc.MediaAgentImplBase
         Outcome built = outcome.setTotals(job.monitor().progress()).build();
         log.info("job {} ended: {} {}", job.id(), built.getState(), built.getMessage());
         try {
-            book.finish(job.id(), job.closeLog(), built);
+            jobStateStore.finish(job.id(), job.closeLog(), built);
         } catch (IOException e) {
             // Still reported; after an agent restart the job would be reported as failed.
             log.error("outcome of job {} is not durable: {}", job.id(), e.getMessage());
@@ -369,7 +370,7 @@ public final class MediaAgentService extends MediaAgentGrpc.MediaAgentImplBase
         Outcome.Builder outcome = Outcome.newBuilder();
         outcome.setMessage(ErrorText.of(thrown)).setReason(EndReason.OTHER.word());
         if (job.isCheckpointing()) {
-            return checkpointed();
+            return checkpointOutcome();
         }
         if (job.isStopping()) {
             return outcome.setState(Outcome.State.FAILED)
@@ -399,7 +400,7 @@ public final class MediaAgentService extends MediaAgentGrpc.MediaAgentImplBase
         };
     }
 
-    private static Outcome.Builder checkpointed() {
+    private static Outcome.Builder checkpointOutcome() {
         return Outcome.newBuilder()
                 .setState(Outcome.State.CHECKPOINTED)
                 .setMessage("Stopped for a switchover; data already stored is kept");
@@ -407,11 +408,11 @@ public final class MediaAgentService extends MediaAgentGrpc.MediaAgentImplBase
 
     @Override
     public void acknowledge(AcknowledgeRequest request, StreamObserver<AcknowledgeReply> reply) {
-        answer(
+        respond(
                 reply,
                 () -> {
-                    PeerIdentity.currentIn(SERVERS, "acknowledging a job");
-                    check.accept(request.getContext());
+                    PeerIdentity.requireCallerRole(ROLES, "acknowledging a job");
+                    contextCheck.accept(request.getContext());
                     UUID id = WireCodec.uuid(request.getJob(), "job id");
                     synchronized (this) {
                         AgentJob job = jobs.get(id);
@@ -420,7 +421,7 @@ public final class MediaAgentService extends MediaAgentGrpc.MediaAgentImplBase
                                     "Refused to forget job " + id + ": it is still running",
                                     "Wait for its outcome, or cancel it");
                         }
-                        book.forget(id);
+                        jobStateStore.forget(id);
                         jobs.remove(id);
                     }
                     return AcknowledgeReply.getDefaultInstance();
@@ -429,11 +430,11 @@ public final class MediaAgentService extends MediaAgentGrpc.MediaAgentImplBase
 
     @Override
     public void cancel(CancelRequest request, StreamObserver<CancelReply> reply) {
-        answer(
+        respond(
                 reply,
                 () -> {
-                    PeerIdentity.currentIn(SERVERS, "cancelling a job");
-                    check.accept(request.getContext());
+                    PeerIdentity.requireCallerRole(ROLES, "cancelling a job");
+                    contextCheck.accept(request.getContext());
                     boolean wasRunning =
                             cancel(WireCodec.uuid(request.getJob(), "job id"), request.getReason());
                     return CancelReply.newBuilder().setWasRunning(wasRunning).build();
@@ -443,16 +444,16 @@ public final class MediaAgentService extends MediaAgentGrpc.MediaAgentImplBase
     /** Cancels a job, and returns whether it was running. */
     private synchronized boolean cancel(UUID id, CancelRequest.Reason reason) throws IOException {
         AgentJob job = jobs.get(id);
-        if (job == null && book.outcome(id).isEmpty()) {
+        if (job == null && jobStateStore.outcome(id).isEmpty()) {
             // The order may still be in flight or queued at the node; the outcome keeps it from
             // starting.
             Outcome.Builder over =
                     reason == CancelRequest.Reason.CHECKPOINT
-                            ? checkpointed()
+                            ? checkpointOutcome()
                             : Outcome.newBuilder()
                                     .setState(Outcome.State.CANCELLED)
                                     .setMessage("Cancelled before it began");
-            book.finish(id, List.of(), over.build());
+            jobStateStore.finish(id, List.of(), over.build());
             return false;
         }
         if (job == null || job.hasEnded()) {
@@ -468,14 +469,14 @@ public final class MediaAgentService extends MediaAgentGrpc.MediaAgentImplBase
                 new ReplyStream<>((ServerCallStreamObserver<ListEntry>) entries);
         Endpoint storage;
         Epoch epoch;
-        PieceKey key = orders.key(order.hasGrant(), order.getGrant());
+        PieceKey key = taskFactory.pieceKey(order.hasGrant(), order.getGrant());
         ChunkId header;
         UUID job;
 
         try {
-            PeerIdentity.currentIn(SERVERS, "listing a backup");
-            epoch = check.accept(order.getContext()).epoch();
-            TicketBody ticket = JobTickets.read(order.getTicket());
+            PeerIdentity.requireCallerRole(ROLES, "listing a backup");
+            epoch = contextCheck.accept(order.getContext()).epoch();
+            TicketBody ticket = JobTickets.parseUnverified(order.getTicket());
             job = WireCodec.uuid(ticket.getJob(), "job id");
 
             Identifier input = Identifier.parse(order.getInput());
@@ -491,46 +492,49 @@ public final class MediaAgentService extends MediaAgentGrpc.MediaAgentImplBase
                 .start(() -> {
                     try (RemoteStorage session =
                             RemoteStorage.open(
-                                    orders.storage(
-                                            storage, JobTickets.read(order.getTicket()), epoch),
+                                    taskFactory.storageTarget(
+                                            storage,
+                                            JobTickets.parseUnverified(order.getTicket()),
+                                            epoch),
                                     job,
                                     order.getInput(),
                                     Purpose.RESTORE,
                                     order.getTicket())) {
                         Consumer<ListEntry> each = entry -> sendEntry(stream, entry);
                         if (order.hasGrant()) {
-                            children.list(order, key, session, stream.monitor, each);
+                            childRunner.list(order, key, session, stream.monitor, each);
                         } else {
                             new PieceListingJob(key, session, each)
                                     .run(header, order.getPath(), order.getRecursive());
                         }
                         stream.complete();
                     } catch (IOException | RuntimeException e) {
-                        stream.fail(told(e));
+                        stream.fail(toRpcError(e));
                     }
                 });
     }
 
     @Override
     public void lend(LendOrder order, StreamObserver<Grant> reply) {
-        answer(
+        respond(
                 reply,
                 () -> {
-                    PeerIdentity.currentIn(SERVERS, "lending a backup");
-                    check.accept(order.getContext());
-                    return OwnerPermitCrypto.lend(order, options.keys().get(), options.tls());
+                    PeerIdentity.requireCallerRole(ROLES, "lending a backup");
+                    contextCheck.accept(order.getContext());
+                    return OwnerPermitCrypto.issueGrant(order, options.keys().get(), options.tls());
                 });
     }
 
     @Override
     public void find(FindOrder order, StreamObserver<FindReply> replies) {
-        stream(
+        respondWithStream(
                 "finding names",
                 order.getContext(),
                 replies,
                 (epoch, _, send) -> {
                     IndexSearch.Result found =
-                            names.find(order, store -> orders.session(store, epoch));
+                            fileNameIndex.find(
+                                    order, store -> taskFactory.openSession(store, epoch));
                     send.accept(FindReply.newBuilder().setSummary(found.summary()).build());
                     found.paths()
                             .forEach(path ->
@@ -540,13 +544,13 @@ public final class MediaAgentService extends MediaAgentGrpc.MediaAgentImplBase
 
     @Override
     public void compare(CompareOrder order, StreamObserver<CompareReply> replies) {
-        stream(
+        respondWithStream(
                 "comparing backups",
                 order.getContext(),
                 replies,
                 (epoch, monitor, send) -> {
-                    try (var older = orders.open(order.getOlder(), epoch, monitor);
-                            var newer = orders.open(order.getNewer(), epoch, monitor)) {
+                    try (var older = taskFactory.openPiece(order.getOlder(), epoch, monitor);
+                            var newer = taskFactory.openPiece(order.getNewer(), epoch, monitor)) {
                         ChangeLister.run(order, older.piece(), newer.piece(), send);
                     }
                 });
@@ -554,13 +558,13 @@ public final class MediaAgentService extends MediaAgentGrpc.MediaAgentImplBase
 
     @Override
     public void download(DownloadOrder order, StreamObserver<DownloadReply> replies) {
-        stream(
+        respondWithStream(
                 "downloading",
                 order.getContext(),
                 replies,
                 (epoch, monitor, send) -> {
                     DownloadPermit permit = DownloadPermit.verify(order, options.tls());
-                    try (var own = orders.open(order.getPiece(), epoch, monitor)) {
+                    try (var own = taskFactory.openPiece(order.getPiece(), epoch, monitor)) {
                         DownloadWriter.run(permit, own.piece(), send);
                     }
                 });
@@ -572,16 +576,16 @@ public final class MediaAgentService extends MediaAgentGrpc.MediaAgentImplBase
     }
 
     /** Authorizes a streaming call and serves it on a new thread. */
-    private <T> void stream(
-            String what,
+    private <T> void respondWithStream(
+            String operation,
             RequestContext context,
             StreamObserver<T> replies,
             StreamedAnswer<T> answer) {
         ReplyStream<T> stream = new ReplyStream<>((ServerCallStreamObserver<T>) replies);
         try {
-            PeerIdentity.currentIn(SERVERS, what);
-            Epoch epoch = check.accept(context).epoch();
-            Thread.ofVirtual().name(what).start(() -> send(answer, epoch, stream));
+            PeerIdentity.requireCallerRole(ROLES, operation);
+            Epoch epoch = contextCheck.accept(context).epoch();
+            Thread.ofVirtual().name(operation).start(() -> send(answer, epoch, stream));
         } catch (RuntimeException e) {
             stream.fail(e);
         }
@@ -592,7 +596,7 @@ public final class MediaAgentService extends MediaAgentGrpc.MediaAgentImplBase
             answer.send(epoch, stream.monitor, reply -> sendEntry(stream, reply));
             stream.complete();
         } catch (IOException | InterruptedException | RuntimeException e) {
-            stream.fail(told(e));
+            stream.fail(toRpcError(e));
         }
     }
 
@@ -608,7 +612,7 @@ public final class MediaAgentService extends MediaAgentGrpc.MediaAgentImplBase
     }
 
     /** Maps a storage or job failure to an error whose message reaches the caller. */
-    private static Throwable told(Exception e) {
+    private static Throwable toRpcError(Exception e) {
         return switch (e) {
             case RemoteException.Refused refused ->
                     RpcErrors.status(refused.code(), message(refused), "", null);
@@ -632,7 +636,7 @@ public final class MediaAgentService extends MediaAgentGrpc.MediaAgentImplBase
         T get() throws IOException;
     }
 
-    private static <T> void answer(StreamObserver<T> reply, Answer<T> answer) {
+    private static <T> void respond(StreamObserver<T> reply, Answer<T> answer) {
         T value;
         try {
             value = answer.get();
@@ -653,10 +657,10 @@ public final class MediaAgentService extends MediaAgentGrpc.MediaAgentImplBase
             open = jobs.values().stream().filter(job -> !job.hasEnded()).toList();
         }
         open.forEach(AgentJob::stop);
-        names.close();
+        fileNameIndex.close();
         try {
             for (AgentJob job : open) {
-                if (!job.awaitEnd(STOP_MILLIS)) {
+                if (!job.awaitEnd(STOP_TIMEOUT_MILLIS)) {
                     log.warn("job {} did not stop in time", job.id());
                 }
             }

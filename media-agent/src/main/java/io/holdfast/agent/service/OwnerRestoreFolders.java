@@ -50,21 +50,21 @@ import org.slf4j.LoggerFactory;
  * {@code start} after a successful comparison, and {@code remove} before deletion. Thread-safe.
  */
 final class OwnerRestoreFolders {
-    static final Duration KEPT = Duration.ofDays(7);
+    static final Duration RETENTION = Duration.ofDays(7);
 
     private static final Logger log = LoggerFactory.getLogger(OwnerRestoreFolders.class);
-    private static final Duration PROGRAM_LIMIT = Duration.ofHours(1);
-    private static final String TEST = "test";
+    private static final Duration HOOK_TIMEOUT = Duration.ofHours(1);
+    private static final String TEST_KIND = "test";
 
-    private final Path notes;
+    private final Path recordsDir;
     private final HookRunner hooks;
-    private final DumpLoadCheck dumps;
-    private final ChildProcessJobRunner children;
+    private final DumpLoadCheck dumpLoadCheck;
+    private final ChildProcessJobRunner childRunner;
     private final Supplier<ClientKeys> keys;
     private final InstantSource clock;
 
     /** Serializes restores, since each relies on the free space that it measured at its start. */
-    private final Semaphore turn = new Semaphore(1, true);
+    private final Semaphore restorePermit = new Semaphore(1, true);
 
     /**
      * A restored folder.
@@ -76,11 +76,11 @@ final class OwnerRestoreFolders {
     private record Copy(
             UUID job,
             String kind,
-            String of,
+            String source,
             String target,
             String program,
-            long madeMillis,
-            String inode) {
+            long createdMillis,
+            String parentInode) {
         static Copy parse(String text) {
             JsonView json = Json.parse(text).view();
             return new Copy(
@@ -93,7 +93,7 @@ final class OwnerRestoreFolders {
                     json.string("inode"));
         }
 
-        byte[] bytes() {
+        byte[] encode() {
             return Json.strings(
                             Map.of(
                                     "job",
@@ -101,28 +101,28 @@ final class OwnerRestoreFolders {
                                     "kind",
                                     kind,
                                     "of",
-                                    of,
+                                    source,
                                     "target",
                                     target,
                                     "program",
                                     program,
                                     "made",
-                                    Long.toString(madeMillis),
+                                    Long.toString(createdMillis),
                                     "inode",
-                                    inode))
+                                    parentInode))
                     .print()
                     .getBytes(StandardCharsets.UTF_8);
         }
 
         boolean isTest() {
-            return kind.equals(TEST);
+            return kind.equals(TEST_KIND);
         }
     }
 
-    OwnerRestoreFolders(MediaAgentService.Options options, ChildProcessJobRunner children) {
-        this.children = children;
-        this.dumps = new DumpLoadCheck(options.dataDir());
-        this.notes = options.dataDir().resolve("copies");
+    OwnerRestoreFolders(MediaAgentService.Options options, ChildProcessJobRunner childRunner) {
+        this.childRunner = childRunner;
+        this.dumpLoadCheck = new DumpLoadCheck(options.dataDir());
+        this.recordsDir = options.dataDir().resolve("copies");
         this.hooks =
                 new HookRunner(options.dataDir().resolve("hooks"), "agent", "owner's test program");
         this.keys = options.keys();
@@ -130,42 +130,42 @@ final class OwnerRestoreFolders {
     }
 
     /** Adds folder management and verification to an owner's restore. Returns any other restore unchanged. */
-    Method.Transfer around(Identifier input, Method.Restore restore, Method.Transfer writing) {
+    Method.Transfer wrap(Identifier input, Method.Restore restore, Method.Transfer transfer) {
         Optional<String> kind = restore.output().param("copy");
         if (kind.isEmpty()) {
-            return writing;
+            return transfer;
         }
         if (restore.order().getDryRun()) {
             return (storage, monitor) -> {
-                requirePossible(restore.output());
-                return writing.run(storage, monitor);
+                checkPreconditions(restore.output());
+                return transfer.run(storage, monitor);
             };
         }
         return (storage, monitor) -> {
-            await(monitor);
+            acquirePermit(monitor);
             try {
-                long began = System.nanoTime();
-                Copy copy = begin(kind.get(), input, restore, monitor);
-                return fill(copy, restore, writing, storage, monitor, began);
+                long startNanos = System.nanoTime();
+                Copy copy = registerCopy(kind.get(), input, restore, monitor);
+                return restoreAndVerify(copy, restore, transfer, storage, monitor, startNanos);
             } finally {
-                turn.release();
+                restorePermit.release();
             }
         };
     }
 
-    private void await(JobMonitor monitor) {
-        while (!Uninterruptibles.tryAcquireUninterruptibly(turn, Duration.ofMillis(200))) {
+    private void acquirePermit(JobMonitor monitor) {
+        while (!Uninterruptibles.tryAcquireUninterruptibly(restorePermit, Duration.ofMillis(200))) {
             monitor.checkCancelled();
         }
     }
 
     /** Refuses the restore, even in a dry run, if the target exists or its parent folder or hook is missing. */
-    private void requirePossible(Identifier output) throws IOException {
+    private void checkPreconditions(Identifier output) throws IOException {
         Path target = Path.of(output.location());
-        Path above = Objects.requireNonNullElse(target.getParent(), target);
-        if (!Files.isDirectory(above)) {
+        Path parent = Objects.requireNonNullElse(target.getParent(), target);
+        if (!Files.isDirectory(parent)) {
             throw JobFailed.refusal(
-                    "The folder for copies, " + above + ", does not exist; nothing was restored");
+                    "The folder for copies, " + parent + ", does not exist; nothing was restored");
         }
         if (!Files.notExists(target, LinkOption.NOFOLLOW_LINKS)) {
             throw JobFailed.refusal(
@@ -175,16 +175,17 @@ final class OwnerRestoreFolders {
         }
         Optional<String> program = output.param("program");
         if (program.isPresent()) {
-            hooks.requireOwn(program.get());
+            hooks.requireAllowed(program.get());
         }
     }
 
     /** Deletes obsolete copies, and records the new folder before it is created. */
-    private Copy begin(String kind, Identifier input, Method.Restore restore, JobMonitor monitor)
+    private Copy registerCopy(
+            String kind, Identifier input, Method.Restore restore, JobMonitor monitor)
             throws IOException {
-        requirePossible(restore.output());
+        checkPreconditions(restore.output());
         Path target = Path.of(restore.output().location());
-        Path above = Objects.requireNonNullElse(target.getParent(), target);
+        Path parent = Objects.requireNonNullElse(target.getParent(), target);
         Copy copy =
                 new Copy(
                         restore.job(),
@@ -193,37 +194,38 @@ final class OwnerRestoreFolders {
                         target.toString(),
                         restore.output().param("program").orElse(""),
                         clock.millis(),
-                        inode(above));
+                        inode(parent));
 
-        for (Copy old : noted()) {
-            if (copy.madeMillis() - old.madeMillis() > KEPT.toMillis()
-                    || (copy.isTest() && old.isTest() && old.of().equals(copy.of()))) {
+        for (Copy old : listCopies()) {
+            if (copy.createdMillis() - old.createdMillis() > RETENTION.toMillis()
+                    || (copy.isTest() && old.isTest() && old.source().equals(copy.source()))) {
                 remove(old, monitor);
             }
         }
-        DurableFile.write(note(copy), copy.bytes());
+        DurableFile.write(recordFile(copy), copy.encode());
         return copy;
     }
 
-    private Outcome.Builder fill(
+    private Outcome.Builder restoreAndVerify(
             Copy copy,
             Method.Restore restore,
-            Method.Transfer writing,
+            Method.Transfer transfer,
             JobStorage storage,
             JobMonitor monitor,
-            long began)
+            long startNanos)
             throws IOException {
         Path target = Path.of(copy.target());
         Outcome.Builder outcome;
         long worked;
         try {
-            run(copy, "prepare", monitor);
+            runHook(copy, "prepare", monitor);
             // The program may have mounted a disk there.
             Path disk =
                     Files.isDirectory(target) ? target : Objects.requireNonNull(target.getParent());
-            monitor.allowRoom(RestoreSpaceBudget.at(disk).bytes(), RestoreSpaceBudget.watch(disk));
+            monitor.allowRoom(
+                    RestoreSpaceBudget.of(disk).bytes(), RestoreSpaceBudget.reserveCheck(disk));
             long from = System.nanoTime();
-            outcome = writing.run(storage, monitor);
+            outcome = transfer.run(storage, monitor);
             worked = System.nanoTime() - from;
         } catch (IOException | RuntimeException e) {
             remove(copy, monitor);
@@ -233,7 +235,7 @@ final class OwnerRestoreFolders {
             monitor.phase("compare");
             int before = monitor.errors();
             if (restore.order().hasGrant()) {
-                children.compare(keys.get(), restore, target, storage, monitor);
+                childRunner.compare(keys.get(), restore, target, storage, monitor);
             } else {
                 RestoreVerifier.logDifferences(
                         keys.get(), restore.key(), restore.header(), target, storage, monitor);
@@ -245,10 +247,10 @@ final class OwnerRestoreFolders {
             }
             loadDumps(restore, target, storage, monitor, outcome);
             monitor.phase("program");
-            run(copy, "start", monitor);
+            runHook(copy, "start", monitor);
         }
         return outcome.setAsideMillis(
-                TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - began - worked));
+                TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - startNanos - worked));
     }
 
     /** Test-loads each database dump and logs the result. A dump that does not load fails the test. */
@@ -261,7 +263,8 @@ final class OwnerRestoreFolders {
             throws IOException {
         monitor.phase("load");
         try (PieceReader piece = PieceReader.open(storage, restore.key(), restore.header())) {
-            for (DumpCheck dump : dumps.run(piece, target, restore.order().hasGrant(), monitor)) {
+            for (DumpCheck dump :
+                    dumpLoadCheck.run(piece, target, restore.order().hasGrant(), monitor)) {
                 switch (dump.getResult()) {
                     case FAILED -> throw new JobFailed(dump.getSource() + " " + dump.getText());
                     case LOADED_IN_PART -> {
@@ -275,11 +278,11 @@ final class OwnerRestoreFolders {
         }
     }
 
-    private void run(Copy copy, String step, JobMonitor monitor) throws IOException {
+    private void runHook(Copy copy, String step, JobMonitor monitor) throws IOException {
         if (!copy.program().isEmpty()) {
             hooks.run(
                     copy.program(),
-                    PROGRAM_LIMIT,
+                    HOOK_TIMEOUT,
                     Map.of(
                             "HOLDFAST_STEP",
                             step,
@@ -296,13 +299,16 @@ final class OwnerRestoreFolders {
     private void remove(Copy copy, JobMonitor monitor) {
         try {
             // Keep the hook's output out of the job's log: an earlier test may be another owner's.
-            run(copy, "remove", new JobMonitor((_, who, what) -> log.info("{}: {}", who, what)));
+            runHook(
+                    copy,
+                    "remove",
+                    new JobMonitor((_, who, what) -> log.info("{}: {}", who, what)));
             Path target = Path.of(copy.target());
-            Path above = Objects.requireNonNull(target.getParent());
-            if (Files.isDirectory(above) && inode(above).equals(copy.inode())) {
+            Path parent = Objects.requireNonNull(target.getParent());
+            if (Files.isDirectory(parent) && inode(parent).equals(copy.parentInode())) {
                 TreeRemoval.remove(target);
             }
-            Files.delete(note(copy));
+            Files.delete(recordFile(copy));
         } catch (IOException e) {
             log.warn("Cannot delete the copy in {}: {}", copy.target(), e.getMessage());
             monitor.warn(
@@ -316,19 +322,22 @@ final class OwnerRestoreFolders {
         return Files.getAttribute(folder, "unix:ino") + " " + folder.toRealPath();
     }
 
-    private Path note(Copy copy) {
-        return notes.resolve(copy.job() + ".json");
+    private Path recordFile(Copy copy) {
+        return recordsDir.resolve(copy.job() + ".json");
     }
 
-    private List<Copy> noted() throws IOException {
+    private List<Copy> listCopies() throws IOException {
         List<Copy> all = new ArrayList<>();
         try (DirectoryStream<Path> files =
-                Files.newDirectoryStream(Files.createDirectories(notes), "*.json")) {
+                Files.newDirectoryStream(Files.createDirectories(recordsDir), "*.json")) {
             for (Path file : files) {
                 try {
                     all.add(Copy.parse(Files.readString(file)));
                 } catch (FormatException | NumberFormatException e) {
-                    log.warn("{} cannot be read, so its copy is not deleted: {}", file, e.getMessage());
+                    log.warn(
+                            "{} cannot be read, so its copy is not deleted: {}",
+                            file,
+                            e.getMessage());
                 }
             }
         }

@@ -65,10 +65,10 @@ public final class RehearsalService extends RehearsalGrpc.RehearsalImplBase {
     private static final int MAX_PROBLEMS = 20;
 
     /** The estimated disk overhead of a file or folder: one block plus its inode's share. */
-    private static final int ENTRY_BYTES = 8192;
+    private static final int ENTRY_OVERHEAD_BYTES = 8192;
 
     private final Options options;
-    private final Semaphore one = new Semaphore(1);
+    private final Semaphore samplePermit = new Semaphore(1);
 
     /**
      * The agent's identity and settings.
@@ -80,7 +80,7 @@ public final class RehearsalService extends RehearsalGrpc.RehearsalImplBase {
     public record Options(
             PeerIdentity identity,
             Supplier<ClientKeys> keys,
-            BiFunction<Endpoint, String, Channel> storage,
+            BiFunction<Endpoint, String, Channel> storageChannels,
             Path folder,
             int workers) {}
 
@@ -90,14 +90,17 @@ public final class RehearsalService extends RehearsalGrpc.RehearsalImplBase {
         try {
             TreeRemoval.remove(options.folder().toAbsolutePath());
         } catch (IOException e) {
-            log.warn("Cannot delete a rehearsal's leftover files in {}: {}", options.folder(), e.getMessage());
+            log.warn(
+                    "Cannot delete a rehearsal's leftover files in {}: {}",
+                    options.folder(),
+                    e.getMessage());
         }
     }
 
     @Override
     public void hello(HelloRequest request, StreamObserver<HelloReply> reply) {
         try {
-            fitting(request.getContext());
+            authorize(request.getContext());
         } catch (RuntimeException e) {
             reply.onError(RpcErrors.fromHandler(e));
             return;
@@ -106,9 +109,9 @@ public final class RehearsalService extends RehearsalGrpc.RehearsalImplBase {
         reply.onCompleted();
     }
 
-    private void fitting(RequestContext context) {
-        PeerIdentity.currentIn(ROLES, "a rehearsal");
-        RequestContextCheck.requireFitting(
+    private void authorize(RequestContext context) {
+        PeerIdentity.requireCallerRole(ROLES, "a rehearsal");
+        RequestContextCheck.requireCompatible(
                 context, options.identity().cluster(), EpochNamespace.DRILL);
     }
 
@@ -126,8 +129,8 @@ public final class RehearsalService extends RehearsalGrpc.RehearsalImplBase {
                                 .wrap(() -> {
                                     SampleReply done;
                                     try {
-                                        fitting(order.getContext());
-                                        done = guarded(order, sample);
+                                        authorize(order.getContext());
+                                        done = runWithLimits(order, sample);
                                     } catch (IOException | RuntimeException e) {
                                         fail(call, e);
                                         return;
@@ -148,7 +151,7 @@ public final class RehearsalService extends RehearsalGrpc.RehearsalImplBase {
                     RpcErrors.status(
                             storage.code(),
                             String.valueOf(storage.getMessage()),
-                            storage.next(),
+                            storage.advice(),
                             null));
         } else if (e instanceof JobFailed) {
             call.onError(
@@ -160,8 +163,8 @@ public final class RehearsalService extends RehearsalGrpc.RehearsalImplBase {
         }
     }
 
-    private SampleReply guarded(SampleOrder order, Sample sample) throws IOException {
-        if (!one.tryAcquire()) {
+    private SampleReply runWithLimits(SampleOrder order, Sample sample) throws IOException {
+        if (!samplePermit.tryAcquire()) {
             throw RpcErrors.status(
                     ErrorDetail.Code.UNAVAILABLE,
                     "This agent restores another sample of a rehearsal",
@@ -176,13 +179,13 @@ public final class RehearsalService extends RehearsalGrpc.RehearsalImplBase {
                     PosixFilePermissions.asFileAttribute(
                             PosixFilePermissions.fromString("rwx------")));
             sample.monitor.allow(order.getTold());
-            sample.monitor.allowEntries(roomForEntries(order.getTold(), folder));
+            sample.monitor.allowEntries(maxEntries(order.getTold(), folder));
             long quarter = folder.toFile().getUsableSpace() / 4;
             sample.monitor.allowRoom(
                     Long.MAX_VALUE,
                     coming ->
                             folder.toFile().getUsableSpace() - coming < quarter
-                                    || RestoreSpaceBudget.at(folder).inodes() < 0);
+                                    || RestoreSpaceBudget.of(folder).inodes() < 0);
             // Use a subfolder: the target gets the backup's permissions, and this folder must stay
             // private.
             return sample.run(order, folder.resolve("sample"));
@@ -190,7 +193,7 @@ public final class RehearsalService extends RehearsalGrpc.RehearsalImplBase {
             try {
                 TreeRemoval.remove(folder);
             } finally {
-                one.release();
+                samplePermit.release();
             }
         }
     }
@@ -199,15 +202,18 @@ public final class RehearsalService extends RehearsalGrpc.RehearsalImplBase {
      * Returns how many files and folders a sample may create. Half of the free space is reserved, since stand-ins may share a
      * machine and a backup's size is only declared by its client.
      */
-    private static long roomForEntries(Told told, Path folder) throws IOException {
+    private static long maxEntries(Told declared, Path folder) throws IOException {
         long free = Files.getFileStore(folder).getUsableSpace();
-        long room = free / 2 - JobMonitor.MORE_BYTES;
-        long entries = told.getBytes() > room ? 0 : (room - told.getBytes()) / ENTRY_BYTES;
-        if (entries / 2 <= told.getFiles()) { // folders are not declared
+        long budgetBytes = free / 2 - JobMonitor.MORE_BYTES;
+        long entries =
+                declared.getBytes() > budgetBytes
+                        ? 0
+                        : (budgetBytes - declared.getBytes()) / ENTRY_OVERHEAD_BYTES;
+        if (entries / 2 <= declared.getFiles()) { // folders are not declared
             throw RpcErrors.status(
                     ErrorDetail.Code.FULL,
                     "A sample of %d bytes in %d files does not fit into half of the %d bytes that are free at %s"
-                            .formatted(told.getBytes(), told.getFiles(), free, folder),
+                            .formatted(declared.getBytes(), declared.getFiles(), free, folder),
                     "Free space there, or let the rehearsal choose smaller samples",
                     null);
         }
@@ -217,22 +223,22 @@ public final class RehearsalService extends RehearsalGrpc.RehearsalImplBase {
     /** One sample restore. */
     private final class Sample {
         private final List<String> problems = new ArrayList<>();
-        private final JobMonitor monitor = new JobMonitor(this::line);
+        private final JobMonitor monitor = new JobMonitor(this::onLogLine);
         private final long startNanos = System.nanoTime();
 
         void cancel() {
             monitor.cancel();
         }
 
-        private void line(LogLine.Level level, String path, String message) {
+        private void onLogLine(LogLine.Level level, String path, String message) {
             if (level == LogLine.Level.ERROR) {
-                problem(path + ": " + message);
+                addProblem(path + ": " + message);
             }
         }
 
-        private synchronized void problem(String what) {
+        private synchronized void addProblem(String problem) {
             if (problems.size() < MAX_PROBLEMS) {
-                problems.add(what);
+                problems.add(problem);
             }
         }
 
@@ -245,11 +251,11 @@ public final class RehearsalService extends RehearsalGrpc.RehearsalImplBase {
             ChunkId header = WireCodec.chunkId(order.getPieceHeader());
             Identifier input = Identifier.parse(order.getInput());
             Epoch epoch = Epoch.decode(order.getContext().getEpoch());
-            String storageId = JobTickets.read(order.getTicket()).getStorage();
+            String storageId = JobTickets.parseUnverified(order.getTicket()).getStorage();
             StorageClient client =
                     new StorageClient(
-                            options.storage().apply(input.endpoint(), storageId),
-                            () -> WireCodec.rehearsal(options.identity().cluster(), epoch),
+                            options.storageChannels().apply(input.endpoint(), storageId),
+                            () -> WireCodec.rehearsalContext(options.identity().cluster(), epoch),
                             StorageClient.Options.DEFAULT);
             ClientKeys keys = options.keys().get();
             try (RemoteStorage storage =
@@ -267,7 +273,7 @@ public final class RehearsalService extends RehearsalGrpc.RehearsalImplBase {
                 RestoreJob.Result restored =
                         new RestoreJob(spec, piece -> piece.open(keys), storage, monitor).run();
                 long chunks =
-                        new RestoreVerifier(keys, storage, monitor, this::problem)
+                        new RestoreVerifier(keys, storage, monitor, this::addProblem)
                                 .run(header, folder);
                 List<DumpCheck> dumps = List.of();
                 if (problems().isEmpty()) {

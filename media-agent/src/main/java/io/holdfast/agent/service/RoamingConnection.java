@@ -27,36 +27,37 @@ import org.slf4j.LoggerFactory;
 final class RoamingConnection implements AutoCloseable {
     private static final Logger log = LoggerFactory.getLogger(RoamingConnection.class);
 
-    private static final Duration WATCH = Duration.ofSeconds(2);
+    private static final Duration CHECK_INTERVAL = Duration.ofSeconds(2);
 
     /** A longer gap between two checks means that the machine has slept. */
-    private static final Duration SLEPT = Duration.ofSeconds(20);
+    private static final Duration SLEEP_THRESHOLD = Duration.ofSeconds(20);
 
     private final Path serversFile;
     private final AgentDialer dialer;
-    private final Thread watcher = Thread.ofVirtual().name("network-watch").unstarted(this::watch);
-    private final Runnable cutOthers;
-    private List<Endpoint> saved;
+    private final Thread watcher =
+            Thread.ofVirtual().name("network-watch").unstarted(this::watchNetwork);
+    private final Runnable closeStorageChannels;
+    private List<Endpoint> savedServers;
 
     /** The local addresses from which the nodes are reached. */
-    private volatile Set<InetAddress> sources = Set.of();
+    private volatile Set<InetAddress> sourceAddresses = Set.of();
 
     /**
      * @param port the agent's loopback port
      * @param closeStorageChannels run before redialling, since the connections to storages are then dead too
      */
-    RoamingConnection(AgentConfig config, TlsMaterial tls, int port, Runnable cutOthers)
+    RoamingConnection(AgentConfig config, TlsMaterial tls, int port, Runnable closeStorageChannels)
             throws IOException {
-        this.cutOthers = cutOthers;
+        this.closeStorageChannels = closeStorageChannels;
         this.serversFile = config.dataDir().resolve("servers");
-        this.saved = load();
-        this.dialer = new AgentDialer(tls, AgentConfig.loopback(port), this::follow);
+        this.savedServers = loadServers();
+        this.dialer = new AgentDialer(tls, AgentConfig.loopback(port), this::updateServers);
         Files.writeString(config.portFile(), port + "\n");
-        dialer.dial(Stream.concat(config.servers().stream(), saved.stream()).toList());
+        dialer.dial(Stream.concat(config.servers().stream(), savedServers.stream()).toList());
         watcher.start();
     }
 
-    private List<Endpoint> load() {
+    private List<Endpoint> loadServers() {
         try {
             return Files.readAllLines(serversFile).stream().map(Endpoint::parse).toList();
         } catch (IOException | FormatException e) {
@@ -64,27 +65,29 @@ final class RoamingConnection implements AutoCloseable {
         }
     }
 
-    private synchronized void follow(List<Endpoint> servers) {
-        sources =
-                servers.stream().flatMap(RoamingConnection::sourceFor).collect(Collectors.toSet());
-        if (!servers.equals(saved)) {
-            save(servers);
+    private synchronized void updateServers(List<Endpoint> servers) {
+        sourceAddresses =
+                servers.stream()
+                        .flatMap(RoamingConnection::sourceAddressFor)
+                        .collect(Collectors.toSet());
+        if (!servers.equals(savedServers)) {
+            saveServers(servers);
         }
         dialer.dial(servers); // last: it may interrupt this thread
     }
 
-    private void save(List<Endpoint> servers) {
+    private void saveServers(List<Endpoint> servers) {
         String lines = servers.stream().map(one -> one + "\n").collect(Collectors.joining());
         try {
             DurableFile.write(serversFile, lines.getBytes(StandardCharsets.UTF_8));
-            saved = servers;
+            savedServers = servers;
         } catch (IOException e) {
             log.warn("cannot save the nodes' addresses in {}: {}", serversFile, e.getMessage());
         }
     }
 
     /** Looks up the source address in the routing table, without sending a packet. */
-    private static Stream<InetAddress> sourceFor(Endpoint server) {
+    private static Stream<InetAddress> sourceAddressFor(Endpoint server) {
         try (DatagramSocket probe = new DatagramSocket()) {
             probe.connect(new InetSocketAddress(server.host(), server.requirePort()));
             return Stream.of(probe.getLocalAddress());
@@ -93,17 +96,17 @@ final class RoamingConnection implements AutoCloseable {
         }
     }
 
-    private void watch() {
+    private void watchNetwork() {
         try {
             while (true) {
                 // The wall clock, because the monotonic one stands still during a sleep.
                 long before = System.currentTimeMillis();
-                Thread.sleep(WATCH);
-                if (System.currentTimeMillis() - before > SLEPT.toMillis()
-                        || sources.stream().anyMatch(RoamingConnection::isGone)) {
+                Thread.sleep(CHECK_INTERVAL);
+                if (System.currentTimeMillis() - before > SLEEP_THRESHOLD.toMillis()
+                        || sourceAddresses.stream().anyMatch(RoamingConnection::isUnassigned)) {
                     log.info("this machine has slept or lost its address, so it connects again");
-                    sources = Set.of();
-                    cutOthers.run();
+                    sourceAddresses = Set.of();
+                    closeStorageChannels.run();
                     dialer.redial();
                 }
             }
@@ -112,11 +115,11 @@ final class RoamingConnection implements AutoCloseable {
         }
     }
 
-    private static boolean isGone(InetAddress own) {
+    private static boolean isUnassigned(InetAddress localAddress) {
         try {
-            return !own.isLoopbackAddress()
-                    && !own.isAnyLocalAddress()
-                    && NetworkInterface.getByInetAddress(own) == null;
+            return !localAddress.isLoopbackAddress()
+                    && !localAddress.isAnyLocalAddress()
+                    && NetworkInterface.getByInetAddress(localAddress) == null;
         } catch (SocketException e) {
             return false;
         }

@@ -44,11 +44,11 @@ import java.util.function.Supplier;
 public final class DeviceSettingsHandler {
 
     /** How far ahead the operator's clock may be. Without a limit, one future-dated order would block all later ones. */
-    private static final Duration AHEAD = Duration.ofDays(1);
+    private static final Duration MAX_CLOCK_SKEW = Duration.ofDays(1);
 
     private final Supplier<ClientKeys> keys;
     private final Trust trust;
-    private final OrderStore memory;
+    private final OrderStore orderStore;
     private final InstantSource clock;
 
     /** The device's identity and key, and the verification of operators' signatures. */
@@ -75,7 +75,7 @@ public final class DeviceSettingsHandler {
         /** Returns the last accepted order, if any. */
         Optional<Obeyed> last() throws IOException;
 
-        void keep(Obeyed order) throws IOException;
+        void save(Obeyed order) throws IOException;
     }
 
     /**
@@ -83,20 +83,20 @@ public final class DeviceSettingsHandler {
      *
      * @param changed whether the order changed the settings
      */
-    public record Obeyed(UUID job, Instant end, boolean changed) {}
+    public record Obeyed(UUID job, Instant expiry, boolean changed) {}
 
     public DeviceSettingsHandler(
-            Supplier<ClientKeys> keys, Trust trust, OrderStore memory, InstantSource clock) {
+            Supplier<ClientKeys> keys, Trust trust, OrderStore orderStore, InstantSource clock) {
         this.keys = keys;
         this.trust = trust;
-        this.memory = memory;
+        this.orderStore = orderStore;
         this.clock = clock;
     }
 
     /** Returns the device's tag and, for a backup, its sealed settings. */
     public ReadSettingsReply read(ReadSettingsRequest request, SettingsAdapter adapter)
             throws IOException {
-        require(request.getIdentifier(), "READ");
+        requireIdentifier(request.getIdentifier(), "READ");
         String tag = TagRule.requireTag(adapter.tag());
         ReadSettingsReply.Builder reply = ReadSettingsReply.newBuilder().setTag(tag);
         if (request.hasFields()) {
@@ -121,7 +121,7 @@ public final class DeviceSettingsHandler {
     /** Writes the settings if they are authorized (see the class comment) and differ from the current ones. */
     public WriteSettingsReply write(WriteSettingsRequest request, SettingsAdapter adapter)
             throws IOException {
-        require(request.getIdentifier(), "WRITE");
+        requireIdentifier(request.getIdentifier(), "WRITE");
         return switch (request.getByCase()) {
             case BY_NOT_SET ->
                     apply(
@@ -129,12 +129,12 @@ public final class DeviceSettingsHandler {
                             adapter,
                             SettingsPieceCodec.open(
                                     request.getPiece(), own -> own.open(keys.get())));
-            case GRANT -> granted(request, adapter);
-            case GROUP -> ordered(request, adapter);
+            case GRANT -> writeByGrant(request, adapter);
+            case GROUP -> writeByGroupOrder(request, adapter);
         };
     }
 
-    private WriteSettingsReply granted(WriteSettingsRequest request, SettingsAdapter adapter)
+    private WriteSettingsReply writeByGrant(WriteSettingsRequest request, SettingsAdapter adapter)
             throws IOException {
         SettingsDocument document =
                 SettingsPieceCodec.open(request.getPiece(), trust.open(request.getGrant()));
@@ -147,14 +147,14 @@ public final class DeviceSettingsHandler {
         return apply(request, adapter, document);
     }
 
-    private WriteSettingsReply ordered(WriteSettingsRequest request, SettingsAdapter adapter)
-            throws IOException {
+    private WriteSettingsReply writeByGroupOrder(
+            WriteSettingsRequest request, SettingsAdapter adapter) throws IOException {
         GroupRestoreOrderCrypto.Terms order;
         Reference root;
         try {
             order = trust.verify(request.getGroup().getOrder());
             root =
-                    order.root(
+                    order.openRoot(
                             adapter.tag(),
                             trust.client(),
                             trust.key(),
@@ -163,11 +163,13 @@ public final class DeviceSettingsHandler {
             throw new IOException("This device rejects " + e.getMessage(), e);
         }
         Instant now = clock.instant();
-        if (now.isAfter(order.end())
-                || order.end().isAfter(now.plus(GroupRestoreOrderCrypto.LIFE).plus(AHEAD))) {
+        if (now.isAfter(order.expiry())
+                || order.expiry()
+                        .isAfter(
+                                now.plus(GroupRestoreOrderCrypto.ORDER_TTL).plus(MAX_CLOCK_SKEW))) {
             throw new IOException(
                     "The request is valid for the seven days until %s, and this device's clock says %s"
-                            .formatted(order.end(), now));
+                            .formatted(order.expiry(), now));
         }
         SettingsDocument document =
                 SettingsPieceCodec.open(
@@ -179,17 +181,17 @@ public final class DeviceSettingsHandler {
                             }
                             return root;
                         });
-        Optional<Obeyed> last = memory.last();
+        Optional<Obeyed> last = orderStore.last();
         if (last.isPresent() && last.get().job().equals(order.job())) {
             return reply(last.get().changed(), document);
         }
-        if (last.isPresent() && !order.end().isAfter(last.get().end())) {
+        if (last.isPresent() && !order.expiry().isAfter(last.get().expiry())) {
             throw new IOException(
                     "This device has applied a later group restore, " + last.get().job());
         }
         WriteSettingsReply reply = apply(request, adapter, document);
         if (!request.getDryRun()) {
-            memory.keep(new Obeyed(order.job(), order.end(), reply.getChanged()));
+            orderStore.save(new Obeyed(order.job(), order.expiry(), reply.getChanged()));
         }
         return reply;
     }
@@ -197,14 +199,15 @@ public final class DeviceSettingsHandler {
     private static WriteSettingsReply apply(
             WriteSettingsRequest request, SettingsAdapter adapter, SettingsDocument document)
             throws IOException {
-        boolean differs = !has(adapter, document.getSettingsList());
+        boolean differs = !hasSettings(adapter, document.getSettingsList());
         if (differs && !request.getDryRun()) {
             adapter.write(document.getSettingsList());
         }
         return reply(differs, document);
     }
 
-    private static boolean has(SettingsAdapter adapter, List<Setting> settings) throws IOException {
+    private static boolean hasSettings(SettingsAdapter adapter, List<Setting> settings)
+            throws IOException {
         try {
             return adapter.read().equals(settings);
         } catch (RemoteException e) {
@@ -222,10 +225,10 @@ public final class DeviceSettingsHandler {
                 .build();
     }
 
-    private static void require(String text, String direction) throws IOException {
+    private static void requireIdentifier(String text, String direction) throws IOException {
         Identifier identifier = Identifier.parse(text);
         if (!identifier.method().equals(direction)
-                || !SettingsPieceCodec.isNamedBy(identifier)
+                || !SettingsPieceCodec.isSettingsIdentifier(identifier)
                 || !List.of(SettingsPieceCodec.TAG, SettingsPieceCodec.TAG_AND_SETTINGS)
                         .contains(identifier.location())) {
             throw new IOException(

@@ -49,22 +49,22 @@ public final class DeviceSettingsService extends SettingsGrpc.SettingsImplBase {
     /** The roles that may call this service. */
     public static final Set<String> ROLES = Set.of(PeerIdentity.NODE);
 
-    private static final int TURN_SECONDS = 10;
+    private static final int LOCK_TIMEOUT_SECONDS = 10;
 
-    private final RequestContextCheck check;
-    private final DeviceSettingsHandler device;
-    private final Path config;
-    private final ReentrantLock turn = new ReentrantLock(true);
+    private final RequestContextCheck contextCheck;
+    private final DeviceSettingsHandler handler;
+    private final Path configFile;
+    private final ReentrantLock deviceLock = new ReentrantLock(true);
 
     public DeviceSettingsService(
             TlsMaterial tls,
             Supplier<ClientKeys> keys,
-            RequestContextCheck check,
+            RequestContextCheck contextCheck,
             Path dataDir,
             InstantSource clock) {
-        this.check = check;
-        this.config = dataDir.resolve(SettingsAdapterFactory.FILE);
-        this.device =
+        this.contextCheck = contextCheck;
+        this.configFile = dataDir.resolve(SettingsAdapterFactory.FILE_NAME);
+        this.handler =
                 new DeviceSettingsHandler(
                         keys,
                         new Certified(keys.get().client(), tls),
@@ -85,7 +85,7 @@ public final class DeviceSettingsService extends SettingsGrpc.SettingsImplBase {
 
         @Override
         public PieceKey open(Grant grant) {
-            return ReadGrantCrypto.operatorsKey(grant, tls);
+            return ReadGrantCrypto.operatorGrantedKey(grant, tls);
         }
     }
 
@@ -108,11 +108,11 @@ public final class DeviceSettingsService extends SettingsGrpc.SettingsImplBase {
         }
 
         @Override
-        public void keep(DeviceSettingsHandler.Obeyed order) throws RemoteException {
+        public void save(DeviceSettingsHandler.Obeyed order) throws RemoteException {
             Json note =
                     Json.object()
                             .put("job", order.job())
-                            .put("end", order.end().toString())
+                            .put("end", order.expiry().toString())
                             .put("changed", order.changed())
                             .build();
             try {
@@ -126,34 +126,34 @@ public final class DeviceSettingsService extends SettingsGrpc.SettingsImplBase {
 
     @Override
     public void read(ReadSettingsRequest request, StreamObserver<ReadSettingsReply> reply) {
-        answer(request.getContext(), reply, adapter -> device.read(request, adapter));
+        respond(request.getContext(), reply, adapter -> handler.read(request, adapter));
     }
 
     @Override
     public void write(WriteSettingsRequest request, StreamObserver<WriteSettingsReply> reply) {
-        answer(request.getContext(), reply, adapter -> device.write(request, adapter));
+        respond(request.getContext(), reply, adapter -> handler.write(request, adapter));
     }
 
     private interface Call<T> {
-        T on(SettingsAdapter adapter) throws IOException;
+        T apply(SettingsAdapter adapter) throws IOException;
     }
 
-    private <T> void answer(RequestContext context, StreamObserver<T> reply, Call<T> call) {
+    private <T> void respond(RequestContext context, StreamObserver<T> reply, Call<T> call) {
         T answer;
         try {
-            PeerIdentity.currentIn(ROLES, "a device's settings");
-            answer = inTurn(context, call);
+            PeerIdentity.requireCallerRole(ROLES, "a device's settings");
+            answer = withDeviceLock(context, call);
         } catch (IOException | RuntimeException e) {
-            reply.onError(told(e));
+            reply.onError(toRpcError(e));
             return;
         }
         reply.onNext(answer);
         reply.onCompleted();
     }
 
-    private <T> T inTurn(RequestContext context, Call<T> call) throws IOException {
+    private <T> T withDeviceLock(RequestContext context, Call<T> call) throws IOException {
         try {
-            if (!turn.tryLock(TURN_SECONDS, TimeUnit.SECONDS)) {
+            if (!deviceLock.tryLock(LOCK_TIMEOUT_SECONDS, TimeUnit.SECONDS)) {
                 throw new RemoteException.Unavailable("The device is busy with another call", null);
             }
         } catch (InterruptedException e) {
@@ -163,15 +163,15 @@ public final class DeviceSettingsService extends SettingsGrpc.SettingsImplBase {
         try {
             // Checked under the lock, so that a waiting call cannot write after one of a later
             // epoch.
-            check.accept(context);
-            return call.on(SettingsAdapterFactory.load(config));
+            contextCheck.accept(context);
+            return call.apply(SettingsAdapterFactory.load(configFile));
         } finally {
-            turn.unlock();
+            deviceLock.unlock();
         }
     }
 
     /** Maps a {@link DeviceSettingsHandler} failure to a gRPC status: unavailable, outcome unknown, or refused. */
-    public static StatusRuntimeException told(Exception e) {
+    public static StatusRuntimeException toRpcError(Exception e) {
         String message = String.valueOf(e.getMessage());
         return switch (e) {
             case RemoteException.Unavailable _ ->

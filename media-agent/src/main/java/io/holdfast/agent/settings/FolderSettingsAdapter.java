@@ -46,41 +46,45 @@ import java.util.stream.Stream;
  *
  * @param keepRules match device-specific top-level files, such as keys, which are neither backed up nor replaced
  */
-record FolderSettingsAdapter(Path folder, List<TagRule> keep, SettingsAdapterFactory.Tag finder)
+record FolderSettingsAdapter(
+        Path folder, List<TagRule> keepRules, SettingsAdapterFactory.Tag tagSource)
         implements SettingsAdapter {
-    private static final int DEEPEST = 16;
+    private static final int MAX_DEPTH = 16;
 
     /** Ordered from the highest mode bit to the lowest. */
-    private static final List<PosixFilePermission> BITS = List.of(PosixFilePermission.values());
+    private static final List<PosixFilePermission> PERMISSION_BITS =
+            List.of(PosixFilePermission.values());
 
-    private Path work() {
+    private Path workDir() {
         return folder.resolveSibling("." + folder.getFileName() + ".holdfast");
     }
 
     @Override
     public String tag() throws IOException {
-        settle();
-        return finder.get();
+        recover();
+        return tagSource.get();
     }
 
     /** Completes an interrupted swap and deletes the work folder. If the old folder was moved away, the new one is complete. */
-    private void settle() throws IOException {
-        if (Files.exists(work().resolve("old"), NOFOLLOW_LINKS)
-                && Files.exists(work().resolve("new"), NOFOLLOW_LINKS)
+    private void recover() throws IOException {
+        if (Files.exists(workDir().resolve("old"), NOFOLLOW_LINKS)
+                && Files.exists(workDir().resolve("new"), NOFOLLOW_LINKS)
                 && Files.notExists(folder, NOFOLLOW_LINKS)) {
-            Files.move(work().resolve("new"), folder, StandardCopyOption.ATOMIC_MOVE);
+            Files.move(workDir().resolve("new"), folder, StandardCopyOption.ATOMIC_MOVE);
             DurableFile.syncParent(folder);
         }
-        TreeRemoval.remove(work());
+        TreeRemoval.remove(workDir());
     }
 
     private boolean isKept(String name) {
-        return !name.isEmpty() && !name.contains("/") && TagRule.choose(keep, name).isPresent();
+        return !name.isEmpty()
+                && !name.contains("/")
+                && TagRule.choose(keepRules, name).isPresent();
     }
 
     @Override
     public List<Setting> read() throws IOException {
-        settle();
+        recover();
         try (DirectoryStream<Path> parent =
                 Files.newDirectoryStream(Objects.requireNonNull(folder.getParent()))) {
             Walk walk = new Walk();
@@ -99,32 +103,32 @@ record FolderSettingsAdapter(Path folder, List<TagRule> keep, SettingsAdapterFac
         void add(SecureDirectoryStream<Path> parent, Path path, String name, int depth)
                 throws IOException {
             Path last = Objects.requireNonNull(path.getFileName());
-            PosixFileAttributes is =
+            PosixFileAttributes attributes =
                     parent.getFileAttributeView(last, PosixFileAttributeView.class, NOFOLLOW_LINKS)
                             .readAttributes();
-            if (depth > DEEPEST
-                    || is.isOther()
+            if (depth > MAX_DEPTH
+                    || attributes.isOther()
                     || name.contains("\uFFFD")
-                    || (depth == 0 && !is.isDirectory())) {
+                    || (depth == 0 && !attributes.isDirectory())) {
                 throw new IOException(
                         path
                                 + " is not a setting: expected a folder with files, symlinks and folders, named in UTF-8, at most "
-                                + DEEPEST
+                                + MAX_DEPTH
                                 + " deep");
             }
             Setting.Builder setting = Setting.newBuilder().setName(name);
-            if (is.isSymbolicLink()) {
+            if (attributes.isSymbolicLink()) {
                 setting.setKind(Setting.Kind.LINK)
                         .setValue(ByteString.copyFromUtf8(Files.readSymbolicLink(path).toString()));
             } else {
-                setting.setUser(is.owner().getName())
-                        .setGroup(is.group().getName())
+                setting.setUser(attributes.owner().getName())
+                        .setGroup(attributes.group().getName())
                         .setMode(
-                                is.permissions().stream()
-                                        .mapToInt(bit -> 0400 >> BITS.indexOf(bit))
+                                attributes.permissions().stream()
+                                        .mapToInt(bit -> 0400 >> PERMISSION_BITS.indexOf(bit))
                                         .sum());
             }
-            if (is.isRegularFile()) {
+            if (attributes.isRegularFile()) {
                 try (InputStream in =
                         Channels.newInputStream(
                                 parent.newByteChannel(
@@ -135,16 +139,17 @@ record FolderSettingsAdapter(Path folder, List<TagRule> keep, SettingsAdapterFac
             }
             found.put(
                     name,
-                    (is.isDirectory() ? setting.setKind(Setting.Kind.FOLDER) : setting).build());
+                    (attributes.isDirectory() ? setting.setKind(Setting.Kind.FOLDER) : setting)
+                            .build());
             bytes += setting.getValue().size();
-            SettingsPieceCodec.requireSmall(found.size(), bytes);
-            if (is.isDirectory()) {
+            SettingsPieceCodec.requireWithinLimits(found.size(), bytes);
+            if (attributes.isDirectory()) {
                 try (SecureDirectoryStream<Path> below =
                         parent.newDirectoryStream(last, NOFOLLOW_LINKS)) {
                     for (Path child : below) {
-                        String its = (name.isEmpty() ? "" : name + "/") + child.getFileName();
-                        if (!isKept(its)) {
-                            add(below, child, its, depth + 1);
+                        String childName = (name.isEmpty() ? "" : name + "/") + child.getFileName();
+                        if (!isKept(childName)) {
+                            add(below, child, childName, depth + 1);
                         }
                     }
                 }
@@ -159,29 +164,29 @@ record FolderSettingsAdapter(Path folder, List<TagRule> keep, SettingsAdapterFac
                         .filter(setting -> !isKept(setting.getName().split("/", 2)[0]))
                         .toList();
         requireTree(settings);
-        settle();
+        recover();
         boolean exists = Files.exists(folder, NOFOLLOW_LINKS);
         if (exists && !Files.isDirectory(folder, NOFOLLOW_LINKS)) {
             throw new IOException(
                     folder
                             + " is not a folder; name the real one in "
-                            + SettingsAdapterFactory.FILE);
+                            + SettingsAdapterFactory.FILE_NAME);
         }
-        Files.createDirectory(work(), PosixFilePermissions.asFileAttribute(permissions(0700)));
+        Files.createDirectory(workDir(), PosixFilePermissions.asFileAttribute(permissions(0700)));
         try {
-            Path next = work().resolve("new");
+            Path next = workDir().resolve("new");
             for (Setting setting : settings) {
-                make(next.resolve(setting.getName()), setting);
+                createEntry(next.resolve(setting.getName()), setting);
             }
             if (exists) {
-                linkKept(next);
+                linkKeptFiles(next);
             }
             for (Setting setting : settings.reversed()) {
-                finish(next.resolve(setting.getName()), setting);
+                applyAttributes(next.resolve(setting.getName()), setting);
             }
-            DurableFile.syncFolder(work());
+            DurableFile.syncFolder(workDir());
             if (exists) {
-                Files.move(folder, work().resolve("old"), StandardCopyOption.ATOMIC_MOVE);
+                Files.move(folder, workDir().resolve("old"), StandardCopyOption.ATOMIC_MOVE);
             }
             Files.move(next, folder, StandardCopyOption.ATOMIC_MOVE);
             DurableFile.syncParent(folder);
@@ -189,7 +194,7 @@ record FolderSettingsAdapter(Path folder, List<TagRule> keep, SettingsAdapterFac
             throw new IOException(
                     "The backup has a name or a symlink that no file system takes", e);
         } finally {
-            settle();
+            recover();
         }
     }
 
@@ -204,7 +209,7 @@ record FolderSettingsAdapter(Path folder, List<TagRule> keep, SettingsAdapterFac
         for (Setting setting : settings.subList(1, settings.size())) {
             String name = setting.getName();
             String[] steps = name.split("/", -1);
-            if (steps.length > DEEPEST
+            if (steps.length > MAX_DEPTH
                     || Stream.of(steps).anyMatch(step -> step.matches("\\.{0,2}"))
                     || before.get(name.substring(0, Math.max(0, name.lastIndexOf('/'))))
                             != Setting.Kind.FOLDER
@@ -215,7 +220,7 @@ record FolderSettingsAdapter(Path folder, List<TagRule> keep, SettingsAdapterFac
         }
     }
 
-    private static void make(Path path, Setting setting) throws IOException {
+    private static void createEntry(Path path, Setting setting) throws IOException {
         switch (setting.getKind()) {
             case FOLDER -> Files.createDirectory(path);
             case LINK -> Files.createSymbolicLink(path, Path.of(setting.getValue().toStringUtf8()));
@@ -228,7 +233,7 @@ record FolderSettingsAdapter(Path folder, List<TagRule> keep, SettingsAdapterFac
         }
     }
 
-    private void linkKept(Path next) throws IOException {
+    private void linkKeptFiles(Path next) throws IOException {
         try (DirectoryStream<Path> own =
                 Files.newDirectoryStream(
                         folder, path -> isKept(String.valueOf(path.getFileName())))) {
@@ -242,7 +247,7 @@ record FolderSettingsAdapter(Path folder, List<TagRule> keep, SettingsAdapterFac
     }
 
     /** Sets the owner and mode of a file or folder, and syncs it to disk. */
-    private static void finish(Path path, Setting setting) throws IOException {
+    private static void applyAttributes(Path path, Setting setting) throws IOException {
         if (setting.getKind() == Setting.Kind.LINK) {
             return;
         }
@@ -262,8 +267,8 @@ record FolderSettingsAdapter(Path folder, List<TagRule> keep, SettingsAdapterFac
     }
 
     private static Set<PosixFilePermission> permissions(int mode) {
-        return BITS.stream()
-                .filter(bit -> (mode & (0400 >> BITS.indexOf(bit))) != 0)
+        return PERMISSION_BITS.stream()
+                .filter(bit -> (mode & (0400 >> PERMISSION_BITS.indexOf(bit))) != 0)
                 .collect(Collectors.toSet());
     }
 }

@@ -33,14 +33,14 @@ import org.jspecify.annotations.Nullable;
  *     the device's current values
  */
 record HttpSettingsAdapter(
-        Transport line,
+        Transport transport,
         SortedMap<String, URI> urls,
-        List<String> keep,
-        SettingsAdapterFactory.Tag finder)
+        List<String> keepFields,
+        SettingsAdapterFactory.Tag tagSource)
         implements SettingsAdapter {
     /** Sends HTTP requests to the device. */
     record Transport(String verb, Map<String, String> headers) {
-        private static final int PATIENCE_MILLIS = 5_000;
+        private static final int TIMEOUT_MILLIS = 5_000;
 
         byte[] get(URI url) throws IOException {
             return call(url, null);
@@ -52,8 +52,8 @@ record HttpSettingsAdapter(
 
         private byte[] call(URI url, byte @Nullable [] body) throws IOException {
             HttpURLConnection http = (HttpURLConnection) url.toURL().openConnection(Proxy.NO_PROXY);
-            http.setConnectTimeout(PATIENCE_MILLIS);
-            http.setReadTimeout(PATIENCE_MILLIS);
+            http.setConnectTimeout(TIMEOUT_MILLIS);
+            http.setReadTimeout(TIMEOUT_MILLIS);
             http.setInstanceFollowRedirects(false);
             http.setRequestMethod(body == null ? "GET" : verb);
             http.setRequestProperty("Accept", "application/json, */*");
@@ -81,22 +81,23 @@ record HttpSettingsAdapter(
                                 ? read(http.getInputStream())
                                 : new byte[0];
             } catch (IOException e) {
-                throw later(sent, "The device does not answer " + what + ": " + e.getMessage());
+                throw retryableError(
+                        sent, "The device does not answer " + what + ": " + e.getMessage());
             } finally {
                 http.disconnect();
             }
-            String said = "The device answers " + what + " with status " + status;
+            String message = "The device answers " + what + " with status " + status;
             if (status >= 500 || status == 429) {
-                throw later(sent, said);
+                throw retryableError(sent, message);
             }
             if (status / 100 != 2) {
-                throw new IOException(said);
+                throw new IOException(message);
             }
-            SettingsPieceCodec.requireSmall(1, answer.length);
+            SettingsPieceCodec.requireWithinLimits(1, answer.length);
             return answer;
         }
 
-        private static RemoteException later(boolean sent, String message) {
+        private static RemoteException retryableError(boolean sent, String message) {
             return sent
                     ? new RemoteException.Unknown(message, null)
                     : new RemoteException.Unavailable(message, null);
@@ -104,7 +105,7 @@ record HttpSettingsAdapter(
 
         /** Reads a response until it ends or exceeds the size limit. An overall timeout guards against a very slow sender. */
         private static byte[] read(InputStream in) throws IOException {
-            long end = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(PATIENCE_MILLIS);
+            long end = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(TIMEOUT_MILLIS);
             ByteArrayOutputStream all = new ByteArrayOutputStream();
             byte[] buffer = new byte[8192];
             for (int count;
@@ -120,13 +121,13 @@ record HttpSettingsAdapter(
     }
 
     /** Returns a reader of the tag at a URL: the whole body, or the given JSON fields joined by spaces. */
-    static SettingsAdapterFactory.Tag tagAt(Transport line, URI url, List<String> fields) {
+    static SettingsAdapterFactory.Tag tagAt(Transport transport, URI url, List<String> fields) {
         return () -> {
-            byte[] body = line.get(url);
+            byte[] body = transport.get(url);
             if (fields.isEmpty()) {
                 return new String(body, StandardCharsets.UTF_8).strip();
             }
-            SortedMap<String, Json> all = object("tagUrl", body);
+            SortedMap<String, Json> all = parseObject("tagUrl", body);
             StringJoiner tag = new StringJoiner(" ");
             for (String field : fields) {
                 tag.add(
@@ -144,14 +145,14 @@ record HttpSettingsAdapter(
 
     @Override
     public String tag() throws IOException {
-        return finder.get();
+        return tagSource.get();
     }
 
     @Override
     public List<Setting> read() throws IOException {
         List<Setting> settings = new ArrayList<>();
         for (Map.Entry<String, URI> url : urls.entrySet()) {
-            byte[] body = withOwn(url.getKey(), line.get(url.getValue()), Map.of());
+            byte[] body = withDeviceFields(url.getKey(), transport.get(url.getValue()), Map.of());
             settings.add(
                     Setting.newBuilder()
                             .setName(url.getKey())
@@ -172,13 +173,14 @@ record HttpSettingsAdapter(
         for (Setting setting : settings) {
             String name = setting.getName();
             URI url = Objects.requireNonNull(urls.get(name));
-            Map<String, Json> own = keep.isEmpty() ? Map.of() : object(name, line.get(url));
-            bodies.put(url, withOwn(name, setting.getValue().toByteArray(), own));
+            Map<String, Json> deviceFields =
+                    keepFields.isEmpty() ? Map.of() : parseObject(name, transport.get(url));
+            bodies.put(url, withDeviceFields(name, setting.getValue().toByteArray(), deviceFields));
         }
         int written = 0;
         for (Map.Entry<URI, byte[]> body : bodies.entrySet()) {
             try {
-                line.put(body.getKey(), body.getValue());
+                transport.put(body.getKey(), body.getValue());
             } catch (IOException e) {
                 throw written == 0
                         ? e
@@ -195,18 +197,20 @@ record HttpSettingsAdapter(
     }
 
     /** Returns the body with its device-specific fields replaced by those in {@code deviceFields}. */
-    private byte[] withOwn(String name, byte[] body, Map<String, Json> own) throws IOException {
-        if (keep.isEmpty()) {
+    private byte[] withDeviceFields(String name, byte[] body, Map<String, Json> deviceFields)
+            throws IOException {
+        if (keepFields.isEmpty()) {
             return body;
         }
-        SortedMap<String, Json> fields = object(name, body);
-        for (String field : keep) {
-            fields.compute(field, (_, _) -> own.get(field));
+        SortedMap<String, Json> fields = parseObject(name, body);
+        for (String field : keepFields) {
+            fields.compute(field, (_, _) -> deviceFields.get(field));
         }
         return new Json.Obj(fields).print().getBytes(StandardCharsets.UTF_8);
     }
 
-    private static SortedMap<String, Json> object(String name, byte[] body) throws IOException {
+    private static SortedMap<String, Json> parseObject(String name, byte[] body)
+            throws IOException {
         try {
             if (Json.parse(new String(body, StandardCharsets.UTF_8)) instanceof Json.Obj object) {
                 return new TreeMap<>(object.fields());
@@ -214,6 +218,7 @@ record HttpSettingsAdapter(
         } catch (FormatException e) {
             // Its message would quote settings, which no server may read.
         }
-        throw new IOException("'" + name + "' is not a JSON object, so its fields cannot be selected");
+        throw new IOException(
+                "'" + name + "' is not a JSON object, so its fields cannot be selected");
     }
 }

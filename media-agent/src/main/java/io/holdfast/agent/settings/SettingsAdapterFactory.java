@@ -31,12 +31,12 @@ import java.util.stream.Stream;
  * </pre>
  */
 public final class SettingsAdapterFactory {
-    static final String FILE = "settings.json";
+    static final String FILE_NAME = "settings.json";
 
     private static final int MAX_BYTES = 1 << 16;
-    private static final int MOST_URLS = 8;
-    private static final List<String> OF_FOLDER = List.of("folder", "keep", "tag", "tagFile");
-    private static final List<String> OF_URLS =
+    private static final int MAX_URLS = 8;
+    private static final List<String> FOLDER_KEYS = List.of("folder", "keep", "tag", "tagFile");
+    private static final List<String> HTTP_KEYS =
             List.of("urls", "verb", "headers", "keep", "tag", "tagFile", "tagUrl", "tagFields");
 
     private SettingsAdapterFactory() {}
@@ -53,7 +53,7 @@ public final class SettingsAdapterFactory {
      */
     static SettingsAdapter load(Path file) throws IOException {
         try {
-            return parse(text(file));
+            return parse(readText(file));
 
         } catch (NoSuchFileException e) {
             // No inline example: nodes turn double quotes in an agent's message into single ones.
@@ -65,15 +65,16 @@ public final class SettingsAdapterFactory {
                     e);
         } catch (FormatException e) {
             // Its message would quote the file, which may hold a password.
-            throw new IOException(file + " is wrong: expected " + e.expected() + where(e), e);
+            throw new IOException(
+                    file + " is wrong: expected " + e.expected() + errorLocation(e), e);
         }
     }
 
-    private static String where(FormatException e) {
+    private static String errorLocation(FormatException e) {
         return e.text().matches("[A-Za-z.]{1,40}") ? " at " + e.text() : "";
     }
 
-    private static String text(Path file) throws IOException {
+    private static String readText(Path file) throws IOException {
         try (InputStream in = Files.newInputStream(file)) {
             return TextFiles.decode(in.readNBytes(MAX_BYTES));
         }
@@ -89,15 +90,15 @@ public final class SettingsAdapterFactory {
         if (config.has("folder") == config.has("urls")) {
             throw config.refuse("either 'folder' or 'urls'");
         }
-        config.requireOnly(config.has("folder") ? OF_FOLDER : OF_URLS);
+        config.requireOnly(config.has("folder") ? FOLDER_KEYS : HTTP_KEYS);
         if (Stream.of("tag", "tagFile", "tagUrl").filter(config::has).count() != 1) {
             throw config.refuse("one of 'tag', 'tagFile' and 'tagUrl'");
         }
-        return config.has("folder") ? folder(config) : http(config);
+        return config.has("folder") ? folderAdapter(config) : httpAdapter(config);
     }
 
-    private static SettingsAdapter folder(JsonView config) {
-        Path folder = path(config.get("folder"));
+    private static SettingsAdapter folderAdapter(JsonView config) {
+        Path folder = parsePath(config.get("folder"));
         if (folder.getNameCount() < 2) {
             throw config.get("folder")
                     .refuse("a folder in another one, as /etc/app: it is replaced as a whole");
@@ -105,7 +106,7 @@ public final class SettingsAdapterFactory {
         List<String> keep = new ArrayList<>(strings(config, "keep"));
         Optional<Path> tag =
                 config.optional("tagFile")
-                        .map(SettingsAdapterFactory::path)
+                        .map(SettingsAdapterFactory::parsePath)
                         .filter(f -> f.startsWith(folder));
         if (tag.isPresent()) {
             if (!folder.equals(tag.get().getParent())) {
@@ -116,14 +117,14 @@ public final class SettingsAdapterFactory {
         return new FolderSettingsAdapter(
                 folder,
                 keep.stream().map(name -> new TagRule(name, true, 0)).toList(),
-                tag(config));
+                tagSource(config));
     }
 
-    private static SettingsAdapter http(JsonView config) {
+    private static SettingsAdapter httpAdapter(JsonView config) {
         SortedMap<String, URI> urls = new TreeMap<>();
-        config.get("urls").entries().forEach((name, url) -> urls.put(name, url(url)));
-        if (urls.isEmpty() || urls.size() > MOST_URLS) {
-            throw config.get("urls").refuse("1 to " + MOST_URLS + " names, each with its URL");
+        config.get("urls").entries().forEach((name, url) -> urls.put(name, parseUrl(url)));
+        if (urls.isEmpty() || urls.size() > MAX_URLS) {
+            throw config.get("urls").refuse("1 to " + MAX_URLS + " names, each with its URL");
         }
         String verb = config.optional("verb").map(JsonView::string).orElse("PUT");
         if (!List.of("PUT", "POST").contains(verb)) {
@@ -135,21 +136,23 @@ public final class SettingsAdapterFactory {
                 .allMatch(h -> h.getKey().matches("[\\w-]+") && h.getValue().matches("[ -~]*"))) {
             throw config.get("headers").refuse("names and values of HTTP headers");
         }
-        HttpSettingsAdapter.Transport line = new HttpSettingsAdapter.Transport(verb, headers);
+        HttpSettingsAdapter.Transport transport = new HttpSettingsAdapter.Transport(verb, headers);
         Tag tag =
                 config.has("tagUrl")
                         ? HttpSettingsAdapter.tagAt(
-                                line, url(config.get("tagUrl")), strings(config, "tagFields"))
-                        : tag(config);
-        return new HttpSettingsAdapter(line, urls, strings(config, "keep"), tag);
+                                transport,
+                                parseUrl(config.get("tagUrl")),
+                                strings(config, "tagFields"))
+                        : tagSource(config);
+        return new HttpSettingsAdapter(transport, urls, strings(config, "keep"), tag);
     }
 
-    private static Tag tag(JsonView config) {
+    private static Tag tagSource(JsonView config) {
         if (config.has("tag")) {
             String tag = TagRule.requireTag(config.string("tag"));
             return () -> tag;
         }
-        Path file = path(config.get("tagFile"));
+        Path file = parsePath(config.get("tagFile"));
         return () -> {
             // Tags are public, so a symlink must not trick root into reading a secret file.
             try (InputStream in = Files.newInputStream(file, LinkOption.NOFOLLOW_LINKS)) {
@@ -165,7 +168,7 @@ public final class SettingsAdapterFactory {
                 .toList();
     }
 
-    private static Path path(JsonView value) {
+    private static Path parsePath(JsonView value) {
         try {
             Path path = Path.of(value.string());
             if (path.isAbsolute()) {
@@ -177,7 +180,7 @@ public final class SettingsAdapterFactory {
         throw value.refuse("an absolute path");
     }
 
-    private static URI url(JsonView value) {
+    private static URI parseUrl(JsonView value) {
         try {
             URI url = new URI(value.string());
             if (String.valueOf(url.getScheme()).matches("https?")

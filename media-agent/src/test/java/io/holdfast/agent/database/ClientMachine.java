@@ -127,7 +127,9 @@ final class ClientMachine implements AutoCloseable {
         order.getBackupBuilder().setBefore(piece);
         order.setTicket(
                 JobTickets.sign(
-                        JobTickets.read(order.getTicket()).toBuilder().setPieces(piece).build(),
+                        JobTickets.parseUnverified(order.getTicket()).toBuilder()
+                                .setPieces(piece)
+                                .build(),
                         fixture.nodeTls));
         return new Backup(order.build(), fixture.run(order.build()));
     }

@@ -54,8 +54,8 @@ class MariaDbRestoreIT extends MariaDbFamilyContract {
                         "mariadb", "--no-defaults", "-nNS", client.dir + "/maria.sock", "busy");
 
         try (RunningProgram application = session.start(new JobMonitor((_, _, _) -> {}))) {
-            application.tell("BEGIN; SELECT COUNT(*) FROM child;\n");
-            assertThat(application.line()).isEqualTo("0");
+            application.send("BEGIN; SELECT COUNT(*) FROM child;\n");
+            assertThat(application.readLine()).isEqualTo("0");
             assertThat(
                             failed(
                                     client.restore(

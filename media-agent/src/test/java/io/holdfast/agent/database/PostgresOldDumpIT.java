@@ -27,9 +27,9 @@ class PostgresOldDumpIT {
         @Override
         public Dumper dump(Identifier input) {
             return dump -> {
-                dump.note("encoding", "UTF8");
-                dump.note("collate", "C.UTF-8");
-                dump.note("ctype", "C.UTF-8");
+                dump.addNote("encoding", "UTF8");
+                dump.addNote("collate", "C.UTF-8");
+                dump.addNote("ctype", "C.UTF-8");
                 dump.add(
                         "dump.pgdump",
                         ExternalProgram.of(

@@ -42,7 +42,7 @@ class RestoreOmissionsIT {
 
         @Override
         public Parameters targetParameters() {
-            return StreamMethod.restoring(List.of(), List.of());
+            return StreamMethod.restoreParameters(List.of(), List.of());
         }
 
         @Override

@@ -49,7 +49,7 @@ class TreeBackupIT {
 
         @Override
         public Parameters targetParameters() {
-            return StreamMethod.restoring(List.of(), List.of());
+            return StreamMethod.restoreParameters(List.of(), List.of());
         }
 
         @Override
@@ -65,7 +65,7 @@ class TreeBackupIT {
 
         private void fetch(List<String> paths, TreeSource.Receiver receiver) throws IOException {
             for (String path : paths) {
-                receiver.next(
+                receiver.accept(
                         Optional.ofNullable(content.get(path))
                                 .map(text -> new ByteArrayInputStream(text.getBytes(UTF_8))));
             }
@@ -73,7 +73,7 @@ class TreeBackupIT {
 
         @Override
         public Loader load(Identifier output) {
-            return stored -> new String(stored.bytes("a", 9), UTF_8);
+            return stored -> new String(stored.readBytes("a", 9), UTF_8);
         }
     }
 

@@ -81,7 +81,8 @@ abstract class WalServers extends DatabaseServers {
                 .setType("pgwal/log");
         order.setTicket(
                 JobTickets.sign(
-                        JobTickets.read(client.fixture.ticket(order, client.fixture.storageTls))
+                        JobTickets.parseUnverified(
+                                        client.fixture.ticket(order, client.fixture.storageTls))
                                 .toBuilder()
                                 .setPieces(pieces)
                                 .build(),

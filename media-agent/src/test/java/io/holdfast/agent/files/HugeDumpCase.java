@@ -124,9 +124,9 @@ final class HugeDumpCase implements SizeBenchmark.Case, StreamMethod {
     @Override
     public Dumper dump(Identifier input) {
         return dump -> {
-            var before = dump.before();
+            var before = dump.previousDump();
             if (before.isPresent()) {
-                dump.folder("before").keep(before.get());
+                dump.folder("before").reuseStreams(before.get());
             } else {
                 dump.add("stream", generated());
             }

@@ -99,7 +99,7 @@ final class HugeFolderCase extends SizeBenchmark.Checkpoints implements SizeBenc
                                             byte[] name = name(next[0]++);
                                             check(
                                                     Arrays.equals(
-                                                                    RestoreFolderManager.last(
+                                                                    RestoreFolderManager.fileName(
                                                                             entry.getPath()
                                                                                     .toByteArray()),
                                                                     name)

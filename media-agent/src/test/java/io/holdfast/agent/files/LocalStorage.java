@@ -41,7 +41,7 @@ final class LocalStorage implements JobStorage {
 
     @Override
     public Set<ChunkId> knows(List<ChunkId> pieces) throws IOException {
-        return view.add(pieces, _ -> true).stream()
+        return view.addPieces(pieces, _ -> true).stream()
                 .mapToObj(pieces::get)
                 .collect(Collectors.toSet());
     }

@@ -138,7 +138,7 @@ class OldLinuxIT {
                                             "syscall", JAVA_LONG, JAVA_LONG, JAVA_LONG, JAVA_LONG,
                                             ADDRESS)
                                     .invokeExact(
-                                            arena.allocate(Posix.STATE),
+                                            arena.allocate(Posix.CALL_STATE_LAYOUT),
                                             317L,
                                             1L,
                                             1L,

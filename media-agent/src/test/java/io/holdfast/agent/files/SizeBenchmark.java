@@ -186,7 +186,7 @@ final class SizeBenchmark {
         public void beforeRead(Path path) {}
 
         @Override
-        public Duration partEvery() {
+        public Duration partInterval() {
             return Duration.ofSeconds(8);
         }
     }

@@ -13,7 +13,9 @@ import org.junit.jupiter.api.Test;
 /** What needs no cluster. */
 class AgentJoinCommandTest {
     private static String listen(String dialled, String door) {
-        return AgentJoinCommand.listen(Endpoint.of(dialled, 3456), Endpoint.of(door, 8445)).host();
+        return AgentJoinCommand.chooseListenAddress(
+                        Endpoint.of(dialled, 3456), Endpoint.of(door, 8445))
+                .host();
     }
 
     @Test

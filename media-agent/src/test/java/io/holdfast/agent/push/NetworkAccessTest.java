@@ -24,7 +24,7 @@ class NetworkAccessTest {
         Files.createSymbolicLink(certs.resolve("ca-bundle.crt"), bundle);
         Files.createSymbolicLink(certs.resolve("dangling"), etc.resolve("gone"));
         Files.createSymbolicLink(certs.resolve("folder"), etc);
-        assertThat(NetworkAccess.authorities(etc))
+        assertThat(NetworkAccess.caCertificatePaths(etc))
                 .containsExactly(certs.toString(), bundle.toString());
     }
 

@@ -139,7 +139,8 @@ class PushTest {
                     .hasSize(2);
         }
         SignedAdminStatement honest =
-                SignedAdminStatement.sign(MethodRollout.none("x").at(Instant.EPOCH), admin);
+                SignedAdminStatement.sign(
+                        MethodRollout.none("x").withTimestamp(Instant.EPOCH), admin);
         assertThat(
                         tell(SignedAdminStatement.of(
                                         honest.wire().toBuilder()
@@ -151,7 +152,8 @@ class PushTest {
                 .contains("its signature is not that of");
         assertThat(
                         tell(SignedAdminStatement.sign(
-                                        forAll(tar).at(Instant.now().plusSeconds(3600)), admin))
+                                        forAll(tar).withTimestamp(Instant.now().plusSeconds(3600)),
+                                        admin))
                                 .getRefused(0))
                 .contains("compare the clocks");
 
@@ -163,7 +165,7 @@ class PushTest {
         Files.write(other.file(), new byte[(int) tar.item().bytes()]);
         assertRefused(new Packed("x", tar.item(), other.file()), "are not package");
 
-        fixture.agentTls.obey(
+        fixture.agentTls.setRevocations(
                 who -> Optional.of(Instant.MAX).filter(_ -> who.equals("operator/ada")));
         assertRefused(tar, "revoked");
         assertThat(ask("x").getPresent()).isFalse();
@@ -199,7 +201,7 @@ class PushTest {
     void onlyAnAdministratorTakesAnAgentBack() throws Exception {
         Packed one = script("1.0", "", "echo 1");
         Packed two = script("2.0", "", "echo 2");
-        MethodRollout first = forAll(one).with(two.item());
+        MethodRollout first = forAll(one).withPackage(two.item());
         SignedAdminStatement old = say(first);
         say(trust(acme));
         assertRefused(two, "not meant for this client");
@@ -211,7 +213,7 @@ class PushTest {
 
         assertThat(tell(old).getRefused(0)).contains("knows a later statement");
         assertRefused(one, "has 2.0, and no administrator has rolled that back");
-        say(second.rolledBack(second.previous()));
+        say(second.rolledBack(second.previousVersion()));
         push(one);
         assertThat(ask("x").getVersion()).isEqualTo("1.0");
         assertRefused(two, "not meant for this client");
@@ -529,7 +531,7 @@ class PushTest {
 
     private static MethodRollout forAll(Packed packed) {
         return MethodRollout.none(packed.name())
-                .with(packed.item())
+                .withPackage(packed.item())
                 .staged(packed.item().version(), 100, List.of());
     }
 
@@ -537,7 +539,7 @@ class PushTest {
         SignedAdminStatement signed =
                 SignedAdminStatement.sign(
                         statement instanceof MethodRollout r
-                                ? r.at(Instant.ofEpochMilli(++millis))
+                                ? r.withTimestamp(Instant.ofEpochMilli(++millis))
                                 : statement,
                         admin);
         assertThat(tell(signed).getRefusedList()).isEmpty();
@@ -576,7 +578,7 @@ class PushTest {
                                             .setOffset(reply.getReceived())
                                             .setArchive(
                                                     ByteString.copyFrom(
-                                                            PackageFileStore.part(
+                                                            PackageFileStore.readPart(
                                                                     packed.file(),
                                                                     reply.getReceived())))
                                             .build());

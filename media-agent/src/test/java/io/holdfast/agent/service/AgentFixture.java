@@ -197,7 +197,7 @@ public final class AgentFixture implements AutoCloseable {
                         .setAgent(client.toString())
                         .setStorage(storage.identity().id())
                         .setDomain(WireCodec.bytes(keys.domain()))
-                        .setEndMicros(JobTickets.endMicros(InstantSource.system()));
+                        .setEndMicros(JobTickets.expiryMicros(InstantSource.system()));
         if (order.hasBackup()) {
             body.setPurpose(Purpose.BACKUP)
                     .setMaxBytes(1L << 40)
@@ -213,7 +213,7 @@ public final class AgentFixture implements AutoCloseable {
     public Grant grant(ByteString header) {
         try {
             PieceHeader piece = PieceHeader.parse(store.read(WireCodec.chunkId(header)));
-            return ReadGrantCrypto.make(
+            return ReadGrantCrypto.create(
                     piece,
                     piece.open(keys),
                     List.of(agentTls.chain().getFirst().getPublicKey()),

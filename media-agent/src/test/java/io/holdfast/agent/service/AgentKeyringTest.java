@@ -46,7 +46,7 @@ class AgentKeyringTest {
                 number == 1
                         ? Optional.empty()
                         : Optional.of(move(whose, number - 1, domain, recipient, signer));
-        return DomainMoveOrderCrypto.make(
+        return DomainMoveOrderCrypto.create(
                 whose,
                 previous,
                 domain,
@@ -61,7 +61,7 @@ class AgentKeyringTest {
             Optional<DomainMove> previous,
             TlsMaterial recipient,
             Optional<DomainMoveOrderCrypto.NewSecret> next) {
-        return DomainMoveOrderCrypto.make(
+        return DomainMoveOrderCrypto.create(
                 client,
                 previous,
                 UUID.randomUUID(),
@@ -96,7 +96,7 @@ class AgentKeyringTest {
                         agent,
                         Optional.of(new DomainMoveOrderCrypto.NewSecret(3, third)));
 
-        keys.follow(after(Optional.of(two), agent, Optional.empty()), agent);
+        keys.applyMove(after(Optional.of(two), agent, Optional.empty()), agent);
 
         assertThat(keys.get().epoch()).isEqualTo(3);
         assertThat(ownSecret(keys.get()))
@@ -127,7 +127,8 @@ class AgentKeyringTest {
                         Optional.of(new DomainMoveOrderCrypto.NewSecret(2, secret)));
 
         assertThatThrownBy(() ->
-                        keys.follow(after(Optional.of(rotation), agent, Optional.empty()), agent))
+                        keys.applyMove(
+                                after(Optional.of(rotation), agent, Optional.empty()), agent))
                 .hasMessageContaining("from before the keys were rotated");
     }
 
@@ -140,7 +141,7 @@ class AgentKeyringTest {
                         KeySlot.Content.CLIENT_SECRET,
                         KeySlot.subject(client));
 
-        keys.follow(move(client, 1, PAYROLL, agent, administrator), agent);
+        keys.applyMove(move(client, 1, PAYROLL, agent, administrator), agent);
 
         ClientKeys restarted = new AgentKeyring(identity).get();
         assertThat(restarted.encoded()).isEqualTo(keys.get().encoded());
@@ -163,36 +164,36 @@ class AgentKeyringTest {
                         agent,
                         pki.operator("restore-operator"),
                         new TestPki().operator("administrator"))) {
-            assertThatThrownBy(() -> keys.follow(move(client, 1, PAYROLL, agent, signer), agent))
+            assertThatThrownBy(() -> keys.applyMove(move(client, 1, PAYROLL, agent, signer), agent))
                     .isInstanceOf(GeneralSecurityException.class);
         }
         DomainMove altered =
                 move(client, 1, PAYROLL, agent, administrator).toBuilder()
                         .setTerms(move(client, 2, PAYROLL, agent, administrator).getTerms())
                         .build();
-        assertThatThrownBy(() -> keys.follow(altered, agent)).hasMessageContaining("signature");
+        assertThatThrownBy(() -> keys.applyMove(altered, agent)).hasMessageContaining("signature");
         assertThat(keys.get().domain()).isEqualTo(TestKeys.DOMAIN);
     }
 
     @Test
     void aMoveForAnotherClientOrAgentIsRefused() {
         assertThatThrownBy(() ->
-                        keys.follow(
+                        keys.applyMove(
                                 move(UUID.randomUUID(), 1, PAYROLL, agent, administrator), agent))
                 .hasMessageContaining("another client's");
         TlsMaterial earlier = pki.member("agent", client.toString());
-        assertThatThrownBy(
-                        () -> keys.follow(move(client, 1, PAYROLL, earlier, administrator), agent))
+        assertThatThrownBy(() ->
+                        keys.applyMove(move(client, 1, PAYROLL, earlier, administrator), agent))
                 .hasMessageContaining("joined after the move");
     }
 
     @Test
     void anEarlierMoveCannotUndoALaterOne() throws Exception {
         DomainMove first = move(client, 1, new UUID(6, 6), agent, administrator);
-        keys.follow(move(client, 2, PAYROLL, agent, administrator), agent);
+        keys.applyMove(move(client, 2, PAYROLL, agent, administrator), agent);
 
         AgentKeyring restarted = new AgentKeyring(identity);
-        assertThatThrownBy(() -> restarted.follow(first, agent))
+        assertThatThrownBy(() -> restarted.applyMove(first, agent))
                 .hasMessageContaining("a later move");
         assertThat(restarted.get().domain()).isEqualTo(PAYROLL);
     }

@@ -11,10 +11,10 @@ class HeapTrimmerTest {
     @Test
     void collectsWhenTheHeapHasGrownByAQuarter() {
         HeapTrimmer trimmer = new HeapTrimmer(100 * MB, 50 * MB);
-        assertThat(trimmer.isDue(124 * MB, 80 * MB)).isFalse();
-        assertThat(trimmer.isDue(125 * MB, 90 * MB)).isTrue();
-        trimmer.collected(200 * MB, 140 * MB);
-        assertThat(trimmer.isDue(240 * MB, 180 * MB)).isFalse();
+        assertThat(trimmer.shouldCollect(124 * MB, 80 * MB)).isFalse();
+        assertThat(trimmer.shouldCollect(125 * MB, 90 * MB)).isTrue();
+        trimmer.recordCollection(200 * MB, 140 * MB);
+        assertThat(trimmer.shouldCollect(240 * MB, 180 * MB)).isFalse();
     }
 
     @Test
@@ -22,10 +22,12 @@ class HeapTrimmerTest {
         HeapTrimmer trimmer = new HeapTrimmer(60 * MB, 20 * MB);
         for (int job = 0; job < 2; job++) {
             for (int check = 1; check < 100; check++) {
-                assertThat(trimmer.isDue(60 * MB, (21 + check % 7) * MB)).isFalse();
+                assertThat(trimmer.shouldCollect(60 * MB, (21 + check % 7) * MB)).isFalse();
             }
-            assertThat(trimmer.isDue(60 * MB, 10 * MB)).isFalse();
-            assertThat(IntStream.range(1, 1000).filter(_ -> trimmer.isDue(60 * MB, 10 * MB)))
+            assertThat(trimmer.shouldCollect(60 * MB, 10 * MB)).isFalse();
+            assertThat(
+                            IntStream.range(1, 1000)
+                                    .filter(_ -> trimmer.shouldCollect(60 * MB, 10 * MB)))
                     .containsExactly(HeapTrimmer.IDLE_CHECKS);
         }
     }

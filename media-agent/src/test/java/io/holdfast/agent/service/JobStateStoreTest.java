@@ -22,11 +22,11 @@ class JobStateStoreTest {
     void whatIsOwedToAJobStaysUntilItIsDone(@TempDir Path folder) throws Exception {
         UUID job = UUID.randomUUID();
         JobStateStore.open(folder).begin(job, new byte[] {7});
-        assertThat(JobStateStore.open(folder).cutOff()).containsOnlyKeys(job);
+        assertThat(JobStateStore.open(folder).pendingCleanups()).containsOnlyKeys(job);
         JobStateStore again = JobStateStore.open(folder);
-        assertThat(again.cutOff().get(job)).containsExactly(7);
-        again.settled(job);
-        assertThat(JobStateStore.open(folder).cutOff()).isEmpty();
+        assertThat(again.pendingCleanups().get(job)).containsExactly(7);
+        again.markCleanedUp(job);
+        assertThat(JobStateStore.open(folder).pendingCleanups()).isEmpty();
     }
 
     @Test
@@ -38,7 +38,7 @@ class JobStateStoreTest {
         book.finish(job, List.of(line), outcome);
         JobStateStore again = JobStateStore.open(dir);
         assertThat(again.outcome(job)).contains(new JobStateStore.Finished(List.of(line), outcome));
-        assertThat(again.finished()).containsExactly(job);
+        assertThat(again.unacknowledgedJobs()).containsExactly(job);
         again.forget(job);
         again.forget(job);
         assertThat(JobStateStore.open(dir).outcome(job)).isEmpty();

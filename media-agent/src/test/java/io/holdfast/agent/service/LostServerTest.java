@@ -192,7 +192,7 @@ class LostServerTest {
         assertThat(jobFiles()).singleElement().asString().endsWith(".running");
         // The site is gone: the storage, and the node that ordered and listened.
         local.storageHost.abort();
-        l1.forget(agent.endpoint());
+        l1.evict(agent.endpoint());
         assertThat(catchThrowable(() -> AgentFixture.collect(events))).isNotNull();
         Waits.await(Duration.ofSeconds(30))
                 .alias("the job ends by itself")

@@ -140,7 +140,8 @@ class OwnerRestoreFoldersTest {
         try (Stream<Path> notes = Files.list(dir.resolve("cluster/agent/copies"))) {
             Path note = notes.findFirst().orElseThrow();
             long made =
-                    AgentFixture.AHEAD.instant().minus(OwnerRestoreFolders.KEPT).toEpochMilli() - 1;
+                    AgentFixture.AHEAD.instant().minus(OwnerRestoreFolders.RETENTION).toEpochMilli()
+                            - 1;
             Files.writeString(
                     note, Files.readString(note).replaceAll("(\"made\": ?\")\\d+", "$1" + made));
         }

@@ -130,7 +130,7 @@ class RehearsalServiceTest {
     }
 
     private RequestContext drill() {
-        return WireCodec.rehearsal(fixture.pki.cluster, DRILL);
+        return WireCodec.rehearsalContext(fixture.pki.cluster, DRILL);
     }
 
     private SampleOrder.Builder order() {
@@ -146,7 +146,7 @@ class RehearsalServiceTest {
                         .setStorage("d1")
                         .setPurpose(Purpose.RESTORE)
                         .setPieces(backup.outcome.getPieceHeader())
-                        .setEndMicros(JobTickets.endMicros(InstantSource.system()))
+                        .setEndMicros(JobTickets.expiryMicros(InstantSource.system()))
                         .build();
         return SampleOrder.newBuilder()
                 .setContext(drill())
@@ -254,7 +254,10 @@ class RehearsalServiceTest {
                             StorageClient.Options.DEFAULT);
             assertThat(refusal(catchThrowable(storage::status)))
                     .isEqualTo(ErrorDetail.Code.REHEARSAL);
-            assertThat(refusal(catchThrowable(() -> storage.replicate(UUID.randomUUID()))))
+            assertThat(
+                            refusal(
+                                    catchThrowable(() ->
+                                            storage.openReplicationSession(UUID.randomUUID()))))
                     .isEqualTo(ErrorDetail.Code.REHEARSAL);
         }
         assertThat(fixture.agentGuard.max()).isEqualTo(fixture.epoch);

@@ -249,7 +249,7 @@ class DeviceSettingsHandlerTest {
         return WriteSettingsRequest.newBuilder()
                 .setPiece(piece)
                 .setGrant(
-                        ReadGrantCrypto.make(
+                        ReadGrantCrypto.create(
                                 header(piece),
                                 root(piece),
                                 List.of(house.tls.chain().getFirst().getPublicKey()),
@@ -261,7 +261,7 @@ class DeviceSettingsHandlerTest {
         CatalogRecord ordered = WireCodec.record(house.id, house.backup().getFields());
         SettingsPiece good = house.piece();
         assertThat(
-                        SettingsPieceCodec.requireOrdered(
+                        SettingsPieceCodec.requireMatchesOrder(
                                         good, house.tag, ordered, house.id, TestKeys.DOMAIN)
                                 .record()
                                 .optional())
@@ -290,7 +290,7 @@ class DeviceSettingsHandlerTest {
                                 house.id,
                                 house.keys))) {
             assertThatThrownBy(() ->
-                            SettingsPieceCodec.requireOrdered(
+                            SettingsPieceCodec.requireMatchesOrder(
                                     wrong, house.tag, ordered, house.id, TestKeys.DOMAIN))
                     .isInstanceOf(StoreException.Corrupt.class);
         }

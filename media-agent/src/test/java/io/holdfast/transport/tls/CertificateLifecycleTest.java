@@ -92,7 +92,7 @@ class CertificateLifecycleTest {
     }
 
     private PeerIdentity judge(MemberCredentials peer) throws CertificateException {
-        return pki.member("node", "l1").judge(peer.chain());
+        return pki.member("node", "l1").verifyPeer(peer.chain());
     }
 
     private RevocationList list(String name, TlsMaterial tls) throws IOException {
@@ -145,7 +145,7 @@ class CertificateLifecycleTest {
                         .hasMessageContaining("agents of cluster");
             }
         }
-        assertThatThrownBy(() -> pki.member("node", "l1").judge(agents.chain()))
+        assertThatThrownBy(() -> pki.member("node", "l1").verifyPeer(agents.chain()))
                 .isInstanceOf(CertificateException.class);
         assertThatThrownBy(() -> agents.createAgentIssuer("x", DAY))
                 .isInstanceOf(IllegalStateException.class);
@@ -233,38 +233,38 @@ class CertificateLifecycleTest {
         TlsMaterial node = pki.member("node", "l1");
         TlsMaterial operator = pki.member("operator", "ada");
         RevocationList list = list("r", node);
-        node.obey(list);
+        node.setRevocations(list);
         MemberCredentials agent = agents.enrol("agent", "c1", DAY, List.of());
         String good = revoke(operator, "agent/c1");
-        assertThat(list.learn(List.of(revoke(node, "agent/c1")))).isFalse();
-        assertThat(list.learn(List.of(good.replace("agent/c1", "agent/c2")))).isFalse();
-        assertThat(list.learn(List.of(good.replace(pki.cluster.toString(), "x"), "", "junk")))
+        assertThat(list.addAll(List.of(revoke(node, "agent/c1")))).isFalse();
+        assertThat(list.addAll(List.of(good.replace("agent/c1", "agent/c2")))).isFalse();
+        assertThat(list.addAll(List.of(good.replace(pki.cluster.toString(), "x"), "", "junk")))
                 .isFalse();
         InstantSource later = InstantSource.fixed(Instant.now().plus(DAY));
         String ahead = Revocation.sign(operator, List.of("agent/c1"), later).text();
-        assertThat(list.learn(List.of(ahead))).as("it would hold for ever").isFalse();
+        assertThat(list.addAll(List.of(ahead))).as("it would hold for ever").isFalse();
         assertThat(judgedBy(node, agent)).isNull();
 
-        assertThat(list.learn(List.of(good))).isTrue();
-        assertThat(list.learn(List.of(good))).isFalse();
+        assertThat(list.addAll(List.of(good))).isTrue();
+        assertThat(list.addAll(List.of(good))).isFalse();
         assertThat(judgedBy(node, agent))
                 .hasMessageContaining("agent/c1")
                 .hasMessageContaining("revoked");
         TlsMaterial restarted = pki.member("node", "l1");
-        restarted.obey(list("r", restarted));
+        restarted.setRevocations(list("r", restarted));
         assertThat(judgedBy(restarted, agent)).hasMessageContaining("revoked");
         assertThat(list("r", restarted).digest()).isEqualTo(list.digest());
 
         // The same client is enrolled anew: its certificate begins after the revocation.
         var pair = CertificateAuthority.generateKeyPair(new SecureRandom());
-        Instant begins = list.until("agent/c1").orElseThrow().plusSeconds(1);
+        Instant begins = list.revokedUntil("agent/c1").orElseThrow().plusSeconds(1);
         var anew =
                 agents.issue("agent", "c1", pair.getPublic(), begins, begins.plus(DAY), List.of());
         list.check(anew.get(0));
     }
 
     private static Throwable judgedBy(TlsMaterial judge, MemberCredentials peer) {
-        return catchThrowable(() -> judge.judge(peer.chain()));
+        return catchThrowable(() -> judge.verifyPeer(peer.chain()));
     }
 
     /** Also long after: else whoever has a revoked key need only have it renewed. */
@@ -288,9 +288,9 @@ class CertificateLifecycleTest {
     void withANodeGoesWhatItsIssuerHasCertified() throws Exception {
         TlsMaterial node = pki.member("node", "l2");
         RevocationList list = list("r", node);
-        node.obey(list);
+        node.setRevocations(list);
         MemberCredentials agent = agents.enrol("agent", "c1", DAY, List.of());
-        list.learn(List.of(revoke(pki.member("operator", "ada"), "issuer/l1", "node/l1")));
+        list.addAll(List.of(revoke(pki.member("operator", "ada"), "issuer/l1", "node/l1")));
         assertThat(judgedBy(node, agent)).hasMessageContaining("issuer/l1");
         assertThat(judgedBy(node, members.enrol("agent", "c1", DAY, List.of()))).isNull();
     }
@@ -357,7 +357,7 @@ class CertificateLifecycleTest {
 
     private ManagedChannel agentOfNodeThatObeys(RevocationList list) throws Exception {
         TlsMaterial node = pki.member("node", "l1");
-        node.obey(list);
+        node.setRevocations(list);
         GrpcServerHost host = serve(node);
         TlsMaterial agent = of(agents.enrol("agent", "c1", DAY, List.of()));
         ManagedChannel channel =
@@ -371,7 +371,7 @@ class CertificateLifecycleTest {
         RevocationList list = list("r", pki.member("node", "l1"));
         ManagedChannel channel = agentOfNodeThatObeys(list);
         LongCall put = new LongCall(channel);
-        list.learn(List.of(revoke(pki.member("operator", "ada"), "agent/c1")));
+        list.addAll(List.of(revoke(pki.member("operator", "ada"), "agent/c1")));
         assertThat(put.ended()).hasMessageContaining("revoked");
         assertThat(refused(channel)).hasMessageContaining("revoked");
     }
@@ -385,7 +385,7 @@ class CertificateLifecycleTest {
         put.requests.onCompleted();
         CompletableFuture<Void> cut = new CompletableFuture<>();
         channel.notifyWhenStateChanged(ConnectivityState.READY, () -> cut.complete(null));
-        list.learn(List.of(revoke(pki.member("operator", "ada"), "agent/c1")));
+        list.addAll(List.of(revoke(pki.member("operator", "ada"), "agent/c1")));
         assertThat(cut).succeedsWithin(Duration.ofSeconds(60));
     }
 
@@ -428,7 +428,7 @@ class CertificateLifecycleTest {
         GrpcServerHost host = serve(pki.member("storage", "s1"));
         TlsMaterial agent = pki.member("agent", "c1");
         RevocationList list = list("r", agent);
-        agent.obey(list);
+        agent.setRevocations(list);
         ManagedChannel channel =
                 GrpcTls.channel(Endpoint.of("127.0.0.1", host.port()), agent, Set.of("storage"));
         open.add(channel::shutdownNow);
@@ -438,7 +438,7 @@ class CertificateLifecycleTest {
                                 .getId())
                 .isEqualTo("c1");
         LongCall put = new LongCall(channel);
-        list.learn(List.of(revoke(pki.member("operator", "ada"), "storage/s1")));
+        list.addAll(List.of(revoke(pki.member("operator", "ada"), "storage/s1")));
         assertThat(put.ended()).hasMessageContaining("revoked");
         assertThat(refused(channel)).hasMessageContaining("storage/s1");
     }
@@ -449,7 +449,7 @@ class CertificateLifecycleTest {
         GrpcServerHost host = serve(pki.member("agent", "c1"));
         TlsMaterial node = pki.member("node", "l1");
         RevocationList list = list("r", node);
-        node.obey(list);
+        node.setRevocations(list);
         ManagedChannel channel =
                 GrpcTls.channel(Endpoint.of("127.0.0.1", host.port()), node, Set.of("agent"));
         open.add(channel::shutdownNow);
@@ -458,7 +458,7 @@ class CertificateLifecycleTest {
                         .withDeadlineAfter(10, TimeUnit.SECONDS)
                         .run(JobOrder.getDefaultInstance());
         events.next();
-        list.learn(List.of(revoke(pki.member("operator", "ada"), "agent/c1")));
+        list.addAll(List.of(revoke(pki.member("operator", "ada"), "agent/c1")));
         assertThatThrownBy(() -> events.forEachRemaining(_ -> {})).hasMessageContaining("revoked");
     }
 
@@ -466,8 +466,8 @@ class CertificateLifecycleTest {
     void agentsWaitUntilTheRecordWasRead() throws Exception {
         TlsMaterial node = pki.member("node", "l1");
         RevocationList list = list("r", node);
-        list.current(false);
-        node.obey(list);
+        list.setCurrent(false);
+        node.setRevocations(list);
         GrpcServerHost host = serve(node);
         for (String role : List.of("agent", "node")) {
             ManagedChannel channel =
@@ -480,7 +480,7 @@ class CertificateLifecycleTest {
                 RemoteException refusal = refused(channel);
                 assertThat(refusal).isInstanceOf(RemoteException.Unavailable.class);
                 assertThat(refusal).hasMessageContaining("has not read the cluster state");
-                list.current(true);
+                list.setCurrent(true);
             }
             assertThat(
                             MediaAgentGrpc.newBlockingStub(channel)
@@ -494,8 +494,8 @@ class CertificateLifecycleTest {
     void errorCodeOfARevokedPeerIsUnauthorized() throws Exception {
         TlsMaterial node = pki.member("node", "l1");
         RevocationList list = list("r", node);
-        node.obey(list);
-        list.learn(List.of(revoke(pki.member("operator", "ada"), "agent/c1")));
+        node.setRevocations(list);
+        list.addAll(List.of(revoke(pki.member("operator", "ada"), "agent/c1")));
         GrpcServerHost host = serve(node);
         ManagedChannel channel =
                 GrpcTls.channel(

@@ -44,15 +44,15 @@ public record AccountView(
         /** An API token. */
         TOKEN("token");
 
-        private final String words;
+        private final String displayText;
 
-        Way(String words) {
-            this.words = words;
+        Way(String displayText) {
+            this.displayText = displayText;
         }
 
         /** The display text. */
         public String words() {
-            return words;
+            return displayText;
         }
 
         public boolean hasPassword() {

@@ -87,8 +87,8 @@ public record AdminReport(
     }
 
     /** Counts the clients that match the filter. */
-    public long count(Predicate<Client> which) {
-        return clients.stream().filter(which).count();
+    public long count(Predicate<Client> filter) {
+        return clients.stream().filter(filter).count();
     }
 
     /** The newest rehearsal, if the report is about the cluster and there was one. */

@@ -7,7 +7,7 @@ import org.jspecify.annotations.Nullable;
 
 /** An {@link AdminReport} as CSV, one row for each client. What is unknown is empty. Pure. */
 public final class AdminReportCsv {
-    private static final String HEAD =
+    private static final String HEADER =
             "client,group,owner,from,until,good,at_both_sites,with_warnings,failed,missed,cancelled,"
                     + "success_percent,newest_good_backup,mark,rpo,rpo_met,certification,last_restore_test,"
                     + "stored_bytes,size_bytes,all_backups_bytes\n";
@@ -17,15 +17,15 @@ public final class AdminReportCsv {
     public static String of(AdminReport report) {
         return report.clients().stream()
                 .map(client -> row(report, client))
-                .collect(Collectors.joining("", HEAD, ""));
+                .collect(Collectors.joining("", HEADER, ""));
     }
 
     private static String row(AdminReport report, AdminReport.Client client) {
         Outcomes outcomes = client.outcomes();
         return Stream.<@Nullable Object>of(
-                        text(client.name()),
-                        text(client.group()),
-                        text(client.owner()),
+                        quote(client.name()),
+                        quote(client.group()),
+                        quote(client.owner()),
                         report.from(),
                         report.until(),
                         outcomes.good(),
@@ -49,7 +49,7 @@ public final class AdminReportCsv {
     }
 
     /** The apostrophe keeps a spreadsheet from running a name as a formula. */
-    private static String text(String name) {
+    private static String quote(String name) {
         return (name.matches("(?s)\\s*[=+@-].*") ? "\"'" : "\"") + name.replace("\"", "\"\"") + '"';
     }
 }

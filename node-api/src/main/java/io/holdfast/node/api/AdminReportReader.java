@@ -19,8 +19,8 @@ import org.jspecify.annotations.Nullable;
 
 /** Makes an {@link AdminReport} from a node's answers, so that it has only what the caller may see. */
 public final class AdminReportReader {
-    private static final String CLIENT = "client ";
-    private static final Map<String, BackupMark> MARKS =
+    private static final String CLIENT_SUBJECT_PREFIX = "client ";
+    private static final Map<String, BackupMark> MARKS_BY_PROBLEM_KIND =
             Map.of("suspect-backup", BackupMark.SUSPECT, "bad-backup", BackupMark.BAD);
 
     private static final Comparator<AdminReport.Client> WORST_FIRST =
@@ -41,9 +41,9 @@ public final class AdminReportReader {
             return group == null && owner == null;
         }
 
-        private boolean has(String itsGroup, String itsOwner) {
-            return (group == null || group.equals(itsGroup))
-                    && (owner == null || owner.equals(itsOwner));
+        private boolean includes(String clientGroup, String clientOwner) {
+            return (group == null || group.equals(clientGroup))
+                    && (owner == null || owner.equals(clientOwner));
         }
     }
 
@@ -65,9 +65,11 @@ public final class AdminReportReader {
                     "See: holdfast status");
         }
         StatusView status = api.status();
-        List<AdminReport.Client> clients = clients(api, scope, history, status.needs(), now);
+        List<AdminReport.Client> clients = readClients(api, scope, history, status.needs(), now);
         Set<String> subjects =
-                clients.stream().map(c -> CLIENT + c.name()).collect(Collectors.toSet());
+                clients.stream()
+                        .map(c -> CLIENT_SUBJECT_PREFIX + c.name())
+                        .collect(Collectors.toSet());
         boolean rolling = scope.days() == 1;
         return new AdminReport(
                 moment(
@@ -84,39 +86,39 @@ public final class AdminReportReader {
                 status.needs().stream()
                         .filter(need -> scope.hasAllClients() || subjects.contains(need.subject()))
                         .toList(),
-                scope.hasAllClients() ? cluster(api, history, status.activeSite()) : null);
+                scope.hasAllClients() ? readCluster(api, history, status.activeSite()) : null);
     }
 
-    private static List<AdminReport.Client> clients(
+    private static List<AdminReport.Client> readClients(
             NodeApi api,
             Scope scope,
             HistoryView history,
             List<StatusView.Need> needs,
             Instant now) {
-        Map<UUID, Rpo> targets = targets(api, history, now);
+        Map<UUID, Rpo> targets = rpoByClient(api, history, now);
         Map<UUID, OwnerApi.Owned> systems =
                 api.systems().stream().collect(Collectors.toMap(OwnerApi.Owned::id, s -> s));
         Map<String, BackupMark> marks = new HashMap<>();
         needs.stream()
-                .filter(need -> MARKS.containsKey(need.kind()))
-                .forEach(need -> marks.put(need.subject(), MARKS.get(need.kind())));
+                .filter(need -> MARKS_BY_PROBLEM_KIND.containsKey(need.kind()))
+                .forEach(need -> marks.put(need.subject(), MARKS_BY_PROBLEM_KIND.get(need.kind())));
         return history.clients().stream()
                 .filter(c -> systems.containsKey(c.id())) // skips clients removed meanwhile
                 .filter(c -> !c.retired() || outcomes(c, scope).due() > 0)
                 .map(c ->
-                        client(
+                        toClientRow(
                                 c,
                                 outcomes(c, scope),
                                 Objects.requireNonNull(systems.get(c.id())),
                                 targets.get(c.id()),
-                                marks.get(CLIENT + c.name())))
-                .filter(c -> scope.has(c.group(), c.owner()))
+                                marks.get(CLIENT_SUBJECT_PREFIX + c.name())))
+                .filter(c -> scope.includes(c.group(), c.owner()))
                 .sorted(WORST_FIRST)
                 .toList();
     }
 
     /** Nodes track no RPO for suspended clients and give new ones a grace period. The report rates both by their newest backup. */
-    private static Map<UUID, Rpo> targets(NodeApi api, HistoryView history, Instant now) {
+    private static Map<UUID, Rpo> rpoByClient(NodeApi api, HistoryView history, Instant now) {
         Map<String, Duration> policies = new HashMap<>();
         for (ResourceView view : api.resources(Resource.Type.POLICY.word())) {
             PolicyResource.of(view.toResource())
@@ -147,7 +149,7 @@ public final class AdminReportReader {
         return scope.days() == 1 ? client.last24h() : client.total();
     }
 
-    private static AdminReport.Client client(
+    private static AdminReport.Client toClientRow(
             HistoryView.Client client,
             Outcomes outcomes,
             OwnerApi.Owned system,
@@ -171,7 +173,7 @@ public final class AdminReportReader {
                 client.backupBytes());
     }
 
-    private static AdminReport.@Nullable Cluster cluster(
+    private static AdminReport.@Nullable Cluster readCluster(
             NodeApi api, HistoryView history, String site) {
         List<StoreForecast> stores;
         try {

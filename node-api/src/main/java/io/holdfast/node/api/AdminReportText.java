@@ -12,7 +12,7 @@ import java.util.stream.Collectors;
 
 /** Formats an {@link AdminReport} for the command line, the console and mail. Includes no text supplied by a client. */
 public final class AdminReportText {
-    private static final DateTimeFormatter TIME =
+    private static final DateTimeFormatter TIME_FORMAT =
             DateTimeFormatter.ofPattern("d MMM uuuu, HH:mm", Locale.ENGLISH)
                     .withZone(ZoneOffset.UTC);
 
@@ -39,11 +39,11 @@ public final class AdminReportText {
     }
 
     public static String period(AdminReport report) {
-        return time(report.from()) + " to " + time(report.until()) + " UTC";
+        return formatTime(report.from()) + " to " + formatTime(report.until()) + " UTC";
     }
 
-    private static String time(Moment at) {
-        return TIME.format(Instant.ofEpochMilli(at.micros() / 1000));
+    private static String formatTime(Moment at) {
+        return TIME_FORMAT.format(Instant.ofEpochMilli(at.micros() / 1000));
     }
 
     /** What is wrong with a client; empty when nothing is. */
@@ -75,18 +75,18 @@ public final class AdminReportText {
     public static String losses(Outcomes outcomes) {
         List<String> parts = new ArrayList<>();
         if (outcomes.failed() > 0) {
-            parts.add(number(outcomes.failed()) + " failed");
+            parts.add(formatCount(outcomes.failed()) + " failed");
         }
         if (outcomes.missed() > 0) {
-            parts.add(number(outcomes.missed()) + " missed");
+            parts.add(formatCount(outcomes.missed()) + " missed");
         }
         if (outcomes.cancelled() > 0) {
-            parts.add(number(outcomes.cancelled()) + " cancelled");
+            parts.add(formatCount(outcomes.cancelled()) + " cancelled");
         }
         return parts.isEmpty() ? "none failed or missed" : String.join(", ", parts);
     }
 
-    private static String number(long count) {
+    private static String formatCount(long count) {
         return String.format(Locale.ROOT, "%,d", count);
     }
 
@@ -97,14 +97,18 @@ public final class AdminReportText {
                         c -> c.tested() != null && c.tested().micros() >= report.from().micros());
         return "%s of %s certified by a restore test, %s rejected; %s tested in this period"
                 .formatted(
-                        number(certified(report, OwnerApi.Certification.CERTIFIED)),
+                        formatCount(
+                                countWithCertification(report, OwnerApi.Certification.CERTIFIED)),
                         Counts.of(report.clients().size(), "client"),
-                        number(certified(report, OwnerApi.Certification.NOT_CERTIFIED)),
-                        number(tested));
+                        formatCount(
+                                countWithCertification(
+                                        report, OwnerApi.Certification.NOT_CERTIFIED)),
+                        formatCount(tested));
     }
 
-    private static long certified(AdminReport report, OwnerApi.Certification as) {
-        return report.count(c -> c.certification() == as);
+    private static long countWithCertification(
+            AdminReport report, OwnerApi.Certification certification) {
+        return report.count(c -> c.certification() == certification);
     }
 
     /** A rehearsal's result, without its findings. */
@@ -120,7 +124,7 @@ public final class AdminReportText {
                     case GAPS -> "passed with gaps";
                     case FAILED -> "failed";
                 };
-        return time(started) + " UTC, " + verdict + " at DR: " + coverage.text();
+        return formatTime(started) + " UTC, " + verdict + " at DR: " + coverage.text();
     }
 
     /** Formats the deduplication ratio, as in {@code 12.5 to 1}; a dash if it is unknown. */
@@ -141,7 +145,7 @@ public final class AdminReportText {
     }
 
     /** Formats the whole report, listing at most {@code maxClients} clients with problems. */
-    public static List<String> lines(AdminReport report, int mostClients) {
+    public static List<String> lines(AdminReport report, int maxClients) {
         Outcomes total = report.total();
         List<String> lines = new ArrayList<>();
         lines.add(headline(report) + ".");
@@ -154,9 +158,9 @@ public final class AdminReportText {
         lines.add(
                 "Backups: %s good (%s at both sites, %s with warnings); %s."
                         .formatted(
-                                number(total.good()),
-                                number(total.atBoth()),
-                                number(total.warned()),
+                                formatCount(total.good()),
+                                formatCount(total.atBoth()),
+                                formatCount(total.warned()),
                                 losses(total)));
         long targets = report.count(c -> c.rpo() != null);
         lines.add(
@@ -164,7 +168,7 @@ public final class AdminReportText {
                         ? "RPO: no client has a target."
                         : "RPO: met now by %s of %s with a target."
                                 .formatted(
-                                        number(
+                                        formatCount(
                                                 targets
                                                         - report.count(
                                                                 AdminReport.Client::missesRpo)),
@@ -179,7 +183,7 @@ public final class AdminReportText {
         }
         lines.add("Uploaded: " + Sizes.of(total.storedBytes()) + ".");
         if (cluster != null) {
-            cluster.stores().forEach(store -> lines.add(store(store)));
+            cluster.stores().forEach(store -> lines.add(storeLine(store)));
             lines.add(
                     "Dedup ratio: "
                             + (cluster.dedupRatio() == null
@@ -188,12 +192,12 @@ public final class AdminReportText {
                             + savings(cluster)
                             + ".");
         }
-        lines.add(problems(report));
-        lines.addAll(troubled(report, mostClients));
+        lines.add(problemsLine(report));
+        lines.addAll(problemClientLines(report, maxClients));
         return lines;
     }
 
-    private static String store(StoreForecast store) {
+    private static String storeLine(StoreForecast store) {
         return "Store %s at %s: %s%s."
                 .formatted(
                         store.endpoint(),
@@ -202,7 +206,7 @@ public final class AdminReportText {
                         store.sentence());
     }
 
-    private static String problems(AdminReport report) {
+    private static String problemsLine(AdminReport report) {
         Map<String, Long> kinds =
                 report.problems().stream()
                         .collect(
@@ -213,18 +217,18 @@ public final class AdminReportText {
         return kinds.isEmpty()
                 ? "Open problems: none."
                 : kinds.entrySet().stream()
-                        .map(kind -> number(kind.getValue()) + " " + kind.getKey())
+                        .map(kind -> formatCount(kind.getValue()) + " " + kind.getKey())
                         .collect(
                                 Collectors.joining(
                                         ", ", "Open problems: ", ". See: holdfast status"));
     }
 
-    private static List<String> troubled(AdminReport report, int most) {
+    private static List<String> problemClientLines(AdminReport report, int maxClients) {
         List<AdminReport.Client> troubled =
                 report.clients().stream().filter(c -> !findings(c).isEmpty()).toList();
         List<String> lines = new ArrayList<>();
         troubled.stream()
-                .limit(most)
+                .limit(maxClients)
                 .forEach(c ->
                         lines.add(
                                 "Client "
@@ -232,9 +236,11 @@ public final class AdminReportText {
                                         + ": "
                                         + String.join("; ", findings(c))
                                         + "."));
-        if (troubled.size() > most) {
+        if (troubled.size() > maxClients) {
             lines.add(
-                    "And " + number(troubled.size() - (long) most) + " more. See: holdfast report");
+                    "And "
+                            + formatCount(troubled.size() - (long) maxClients)
+                            + " more. See: holdfast report");
         }
         return lines;
     }

@@ -8,10 +8,10 @@ import org.jspecify.annotations.Nullable;
  * {@link #next()} suggests what to do.
  */
 public final class ApiException extends RuntimeException {
-    private static final String FORBIDDEN = "forbidden";
-    private static final String WAITING = "awaits-approval";
+    private static final String FORBIDDEN_CODE = "forbidden";
+    private static final String AWAITS_APPROVAL_CODE = "awaits-approval";
 
-    private final String word;
+    private final String errorCode;
     private final Kind kind;
     private final String next;
     private final @Nullable String epoch;
@@ -41,7 +41,7 @@ public final class ApiException extends RuntimeException {
     /** Recreates the exception from an error response. */
     public ApiException(ErrorView view, @Nullable Throwable cause) {
         super(view.message(), cause);
-        this.word = view.error();
+        this.errorCode = view.error();
         this.kind = view.kind();
         this.next = view.next();
         this.epoch = view.epoch();
@@ -51,23 +51,23 @@ public final class ApiException extends RuntimeException {
     /** Returns a REFUSED error for missing permissions. */
     public static ApiException forbidden(String message, String next) {
         return new ApiException(
-                new ErrorView(FORBIDDEN, Kind.REFUSED, message, next, null, null), null);
+                new ErrorView(FORBIDDEN_CODE, Kind.REFUSED, message, next, null, null), null);
     }
 
     /** Returns a REFUSED error for a call that is stored until a second administrator approves it. */
     public static ApiException waiting(String message, String next) {
         return new ApiException(
-                new ErrorView(WAITING, Kind.REFUSED, message, next, null, null), null);
+                new ErrorView(AWAITS_APPROVAL_CODE, Kind.REFUSED, message, next, null, null), null);
     }
 
     /** Whether the caller lacks permission. */
     public boolean isForbidden() {
-        return FORBIDDEN.equals(word);
+        return FORBIDDEN_CODE.equals(errorCode);
     }
 
     /** Whether the call awaits approval. */
     public boolean isWaiting() {
-        return WAITING.equals(word);
+        return AWAITS_APPROVAL_CODE.equals(errorCode);
     }
 
     public int httpStatus() {
@@ -134,6 +134,6 @@ public final class ApiException extends RuntimeException {
 
     /** Converts this to an error response. */
     public ErrorView view() {
-        return new ErrorView(word, kind, getMessage(), next, epoch, mode);
+        return new ErrorView(errorCode, kind, getMessage(), next, epoch, mode);
     }
 }

@@ -62,7 +62,7 @@ public final class Apis {
     }
 
     /** Dispatches every call to one function. */
-    public static NodeApi answering(Function<Call, Object> answer) {
+    public static NodeApi answering(Function<Call, Object> handler) {
         return (NodeApi)
                 Proxy.newProxyInstance(
                         NodeApi.class.getClassLoader(),
@@ -79,7 +79,7 @@ public final class Apis {
                                                                             args[0]));
                                     case "toString" -> "the API of a node";
                                     default ->
-                                            answer.apply(
+                                            handler.apply(
                                                     new Call(
                                                             method, args == null ? null : args[0]));
                                 });

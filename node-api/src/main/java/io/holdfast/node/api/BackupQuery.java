@@ -39,7 +39,7 @@ public final class BackupQuery {
         /** The backup has a pending expiry. */
         ENDING;
 
-        private boolean excludes() {
+        private boolean isDisqualifying() {
             return compareTo(NOT_CLEAN) >= 0;
         }
     }
@@ -55,18 +55,22 @@ public final class BackupQuery {
     public static final BackupQuery UNDATED = at(Long.MAX_VALUE / 2);
 
     private final long nowMicros;
-    private final String wanted;
+    private final String requestedPath;
     private final long untilMicros;
-    private final boolean clean;
-    private final boolean whole;
+    private final boolean cleanOnly;
+    private final boolean preferWhole;
 
     private BackupQuery(
-            long nowMicros, String wanted, long untilMicros, boolean clean, boolean whole) {
+            long nowMicros,
+            String requestedPath,
+            long untilMicros,
+            boolean cleanOnly,
+            boolean preferWhole) {
         this.nowMicros = nowMicros;
-        this.wanted = wanted;
+        this.requestedPath = requestedPath;
         this.untilMicros = untilMicros;
-        this.clean = clean;
-        this.whole = whole;
+        this.cleanOnly = cleanOnly;
+        this.preferWhole = preferWhole;
     }
 
     /** Returns an unrestricted query. {@code now} is used to detect backups dated in the future. */
@@ -81,22 +85,22 @@ public final class BackupQuery {
 
     /** Restricts the query to an absolute path or a named source; an empty string means everything. */
     public BackupQuery containing(String pathOrSource) {
-        return new BackupQuery(nowMicros, pathOrSource, untilMicros, clean, whole);
+        return new BackupQuery(nowMicros, pathOrSource, untilMicros, cleanOnly, preferWhole);
     }
 
     /** Leaves out the backups that began after a time, in epoch microseconds. */
     public BackupQuery until(long micros) {
-        return new BackupQuery(nowMicros, wanted, micros, clean, whole);
+        return new BackupQuery(nowMicros, requestedPath, micros, cleanOnly, preferWhole);
     }
 
     /** Leaves out suspect and bad backups, and prefers those that were checked. */
     public BackupQuery clean() {
-        return new BackupQuery(nowMicros, wanted, untilMicros, true, whole);
+        return new BackupQuery(nowMicros, requestedPath, untilMicros, true, preferWhole);
     }
 
     /** Prefers a backup that lacks no source, for a reader who chooses the path afterwards. */
     public BackupQuery whole() {
-        return new BackupQuery(nowMicros, wanted, untilMicros, clean, true);
+        return new BackupQuery(nowMicros, requestedPath, untilMicros, cleanOnly, true);
     }
 
     /** The place of a path or named source in a backup's tree. */
@@ -110,22 +114,24 @@ public final class BackupQuery {
     public boolean matches(BackupFacts backup) {
         return !backup.isGone()
                 && backup.timeMicros() <= untilMicros
-                && (!backup.isLog() || WalSource.isWal(wanted))
-                && (wanted.isEmpty()
-                        || ClientResource.isIn(pathOf(wanted), Source.path(backup.dataPiece())))
+                && (!backup.isLog() || WalSource.isWal(requestedPath))
+                && (requestedPath.isEmpty()
+                        || ClientResource.isIn(
+                                pathOf(requestedPath), Source.path(backup.dataPiece())))
                 && backup.sources().stream().anyMatch(this::overlaps);
     }
 
     /** Whether a backup matches, and may be chosen. */
     public boolean allows(BackupFacts backup) {
-        return matches(backup) && objection(backup).filter(Objection::excludes).isEmpty();
+        return matches(backup)
+                && strongestObjection(backup).filter(Objection::isDisqualifying).isEmpty();
     }
 
     /** Whether the backup covers only a subfolder of the requested path, and may be chosen for that subfolder. */
     public boolean allowsForPart(BackupFacts backup) {
         return !matches(backup)
                 && !backup.isLog()
-                && !wanted.isEmpty()
+                && !requestedPath.isEmpty()
                 && backup.sources().stream().anyMatch(this::overlaps)
                 && containing(backup.dataPiece()).allows(backup);
     }
@@ -137,30 +143,31 @@ public final class BackupQuery {
 
     /** Whether the source overlaps the requested path. A file source, even {@code /}, never contains a named source. */
     private boolean overlaps(String source) {
-        String path = pathOf(wanted);
+        String path = pathOf(requestedPath);
         return ClientResource.isIn(Source.path(source), path)
                 || (ClientResource.isIn(path, Source.path(source))
                         && (Source.isNamed(source) || !Source.isInFolder(path)));
     }
 
-    private Optional<Objection> objection(BackupFacts backup) {
-        String path = wanted.isEmpty() ? Source.path(backup.dataPiece()) : pathOf(wanted);
+    private Optional<Objection> strongestObjection(BackupFacts backup) {
+        String path =
+                requestedPath.isEmpty() ? Source.path(backup.dataPiece()) : pathOf(requestedPath);
         return Stream.of(Objection.values())
                 .filter(objection ->
                         switch (objection) {
                             case ENDING -> backup.isEnding();
                             case UNCONFIRMED -> isUnconfirmed(backup);
-                            case NOT_CLEAN -> clean && !backup.isClean();
-                            case PARTIAL -> wanted.isEmpty() && backup.isPartial();
+                            case NOT_CLEAN -> cleanOnly && !backup.isClean();
+                            case PARTIAL -> requestedPath.isEmpty() && backup.isPartial();
                             case INCOMPLETE ->
                                     backup.lacks().stream()
                                             .anyMatch(source ->
-                                                    whole
+                                                    preferWhole
                                                             ? overlaps(source)
                                                             : ClientResource.isIn(
                                                                     path, Source.path(source)));
                             case FUTURE -> Moment.isToCome(backup.timeMicros(), nowMicros);
-                            case NOT_CHECKED -> clean && !backup.isChecked();
+                            case NOT_CHECKED -> cleanOnly && !backup.isChecked();
                         })
                 .max(Comparator.naturalOrder());
     }
@@ -180,11 +187,11 @@ public final class BackupQuery {
             if (!matches(facts)) {
                 continue;
             }
-            Optional<Objection> objection = objection(facts);
+            Optional<Objection> objection = strongestObjection(facts);
             if (objection.isEmpty()) {
                 return new Choice<>(Optional.of(backup), skipped);
             }
-            if (!objection.get().excludes()) {
+            if (!objection.get().isDisqualifying()) {
                 fallbacks.putIfAbsent(
                         objection.get(), new Choice<>(Optional.of(backup), new TreeMap<>(skipped)));
             }

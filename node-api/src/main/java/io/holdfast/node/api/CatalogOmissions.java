@@ -13,29 +13,29 @@ import java.util.Optional;
 public record CatalogOmissions(String type, Map<String, String> fields) {
     /** A warning, if files were left out. The row does not say which. */
     public Optional<String> warning() {
-        return count("leftOut")
+        return nonZeroCount("leftOut")
                 .map(count ->
                         "The backup is incomplete: its job left out "
                                 + count
                                 + " of its files and folders, which may be among those asked for"
-                                + seeJob());
+                                + jobHint());
     }
 
     /** Returns a note if the job had other warnings. WAL jobs are exempt: their warnings only say how they ended. */
     public Optional<String> note() {
-        return count("warnings")
+        return nonZeroCount("warnings")
                 .filter(_ ->
                         warning().isEmpty()
                                 && !fields.containsKey("lacks")
                                 && !WalSource.isType(type))
-                .map(_ -> "The backup was made with warnings" + seeJob());
+                .map(_ -> "The backup was made with warnings" + jobHint());
     }
 
-    private Optional<String> count(String field) {
+    private Optional<String> nonZeroCount(String field) {
         return Optional.ofNullable(fields.get(field)).filter(count -> !count.equals("0"));
     }
 
-    private String seeJob() {
+    private String jobHint() {
         return fields.containsKey("job") ? "; see: holdfast jobs " + fields.get("job") : "";
     }
 }

@@ -64,15 +64,15 @@ public record ClientView(
         this(id, name, lastBackup, nextBackup, idle, rpo, rto, quota, facts, null, null);
     }
 
-    public ClientView withConnected(boolean now) {
+    public ClientView withConnected(boolean isConnected) {
         return new ClientView(
-                id, name, lastBackup, nextBackup, idle, rpo, rto, quota, facts, now, wal);
+                id, name, lastBackup, nextBackup, idle, rpo, rto, quota, facts, isConnected, wal);
     }
 
     /** Returns a copy for a roaming client whose agent is refused for the given reason. */
-    public ClientView withRefused(String why) {
+    public ClientView withRefused(String reason) {
         return new ClientView(
-                id, name, lastBackup, nextBackup, idle, rpo, rto, quota, facts, false, wal, why);
+                id, name, lastBackup, nextBackup, idle, rpo, rto, quota, facts, false, wal, reason);
     }
 
     public ClientView withWal(List<Wal> shipped) {
@@ -135,8 +135,8 @@ public record ClientView(
             }
             return (problem == null ? "" : "STOPPED, ")
                     + (protectedSeconds == null
-                            ? span(storedSeconds) + " at one site"
-                            : span(protectedSeconds));
+                            ? formatSeconds(storedSeconds) + " at one site"
+                            : formatSeconds(protectedSeconds));
         }
 
         /** Describes the lag and any problem in a sentence. */
@@ -145,14 +145,14 @@ public record ClientView(
                 return "none is stored" + (problem == null ? " yet" : ": " + problem);
             }
             return "losing the machine would cost at most "
-                    + span(storedSeconds)
+                    + formatSeconds(storedSeconds)
                     + (protectedSeconds == null
                             ? "; none is known to be at another site"
-                            : ", and losing the site " + span(protectedSeconds))
+                            : ", and losing the site " + formatSeconds(protectedSeconds))
                     + (problem == null ? "" : ". Stopped: " + problem);
         }
 
-        private static String span(double seconds) {
+        private static String formatSeconds(double seconds) {
             long whole = (long) Math.ceil(seconds);
             return whole < 120
                     ? whole + " s"

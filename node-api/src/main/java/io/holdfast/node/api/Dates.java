@@ -26,13 +26,14 @@ public enum Dates {
     ISO("ISO 8601", "en", "uuuu-MM-dd", " HH:mm");
 
     private final String title;
-    private final DateTimeFormatter day;
-    private final DateTimeFormatter time;
+    private final DateTimeFormatter dateFormat;
+    private final DateTimeFormatter dateTimeFormat;
 
-    Dates(String title, String language, String day, String clock) {
+    Dates(String title, String language, String datePattern, String timePattern) {
         this.title = title;
-        this.day = DateTimeFormatter.ofPattern(day, Locale.of(language));
-        this.time = DateTimeFormatter.ofPattern(day + clock, Locale.of(language));
+        this.dateFormat = DateTimeFormatter.ofPattern(datePattern, Locale.of(language));
+        this.dateTimeFormat =
+                DateTimeFormatter.ofPattern(datePattern + timePattern, Locale.of(language));
     }
 
     /** The language's name in that language. */
@@ -42,11 +43,11 @@ public enum Dates {
 
     /** Formats a date. */
     public String day(LocalDate date) {
-        return day.format(date);
+        return dateFormat.format(date);
     }
 
     /** Formats a date and time. */
     public String time(Moment at, ZoneId zone) {
-        return time.format(Instant.ofEpochMilli(at.micros() / 1000).atZone(zone));
+        return dateTimeFormat.format(Instant.ofEpochMilli(at.micros() / 1000).atZone(zone));
     }
 }

@@ -19,12 +19,12 @@ public record FileChanges(
     public static final String FIELD = "changes";
 
     private static final String FORMAT = "added=%d changed=%d renamed=%d deleted=%d encrypted=%d";
-    private static final Pattern TEXT =
+    private static final Pattern TEXT_PATTERN =
             Pattern.compile(FORMAT.replace("%d", "([0-9]{1,16})") + "( partial)?");
 
     /** Parses the counts from a catalog row's optional fields; empty if the backup was not compared. */
     public static Optional<FileChanges> of(Map<String, String> optional) {
-        return Optional.of(TEXT.matcher(optional.getOrDefault(FIELD, "")))
+        return Optional.of(TEXT_PATTERN.matcher(optional.getOrDefault(FIELD, "")))
                 .filter(Matcher::lookingAt)
                 .map(text ->
                         new FileChanges(
@@ -47,16 +47,16 @@ public record FileChanges(
         StringJoiner words =
                 new StringJoiner(", ", partial ? "at least " : "", "")
                         .setEmptyValue(partial ? "unknown" : "none");
-        add(words, added, "added");
-        add(words, changed, "changed");
-        add(words, renamed, "renamed");
-        add(words, deleted, "deleted");
+        addIfPositive(words, added, "added");
+        addIfPositive(words, changed, "changed");
+        addIfPositive(words, renamed, "renamed");
+        addIfPositive(words, deleted, "deleted");
         return words.toString();
     }
 
-    private static void add(StringJoiner words, long count, String how) {
+    private static void addIfPositive(StringJoiner words, long count, String label) {
         if (count > 0) {
-            words.add(String.format(Locale.ROOT, "%,d %s", count, how));
+            words.add(String.format(Locale.ROOT, "%,d %s", count, label));
         }
     }
 }

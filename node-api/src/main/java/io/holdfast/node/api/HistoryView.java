@@ -33,8 +33,8 @@ public record HistoryView(@Nullable String unknown, List<Client> clients, List<D
         return sum(Client::total);
     }
 
-    private Outcomes sum(Function<Client, Outcomes> which) {
-        return clients.stream().map(which).reduce(Outcomes.NONE, Outcomes::plus);
+    private Outcomes sum(Function<Client, Outcomes> selector) {
+        return clients.stream().map(selector).reduce(Outcomes.NONE, Outcomes::plus);
     }
 
     /** One day of UTC, as in {@code 2026-12-24}. */

@@ -13,15 +13,15 @@ import java.util.Locale;
  * @param micros microseconds since the epoch of 1970
  */
 public record Moment(String iso, long micros) {
-    private static final DateTimeFormatter ISO =
+    private static final DateTimeFormatter ISO_FORMAT =
             DateTimeFormatter.ofPattern("uuuu-MM-dd'T'HH:mm:ss.SSSSSS'Z'", Locale.ROOT)
                     .withZone(ZoneOffset.UTC);
 
     /** The maximum clock skew between nodes; beyond it, signatures are rejected. */
-    private static final long CLOCKS_MICROS = 5 * 60 * 1_000_000L;
+    private static final long MAX_CLOCK_SKEW_MICROS = 5 * 60 * 1_000_000L;
 
     public static Moment of(long micros) {
-        return new Moment(ISO.format(Instant.EPOCH.plus(micros, ChronoUnit.MICROS)), micros);
+        return new Moment(ISO_FORMAT.format(Instant.EPOCH.plus(micros, ChronoUnit.MICROS)), micros);
     }
 
     public static Moment at(Instant instant) {
@@ -33,7 +33,7 @@ public record Moment(String iso, long micros) {
      * nothing would happen until then.
      */
     public static boolean isToCome(long micros, long nowMicros) {
-        return micros > nowMicros + CLOCKS_MICROS;
+        return micros > nowMicros + MAX_CLOCK_SKEW_MICROS;
     }
 
     @Override

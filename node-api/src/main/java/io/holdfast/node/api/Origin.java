@@ -19,7 +19,7 @@ public record Origin(String address, String said) {
 
     private static final ScopedValue<Origin> CURRENT = ScopedValue.newInstance();
     private static final Pattern ADDRESS = Pattern.compile("[0-9a-fA-F.:]{2,45}");
-    private static final int MOST_SAID = 3;
+    private static final int MAX_FORWARDED_ADDRESSES = 3;
 
     /** The origin of a node's own actions. */
     public static final Origin NONE = new Origin("", "");
@@ -31,7 +31,7 @@ public record Origin(String address, String said) {
 
     /** Returns the origin of a connection, keeping only the last three addresses from its {@link #HEADER}. */
     public static Origin of(InetSocketAddress peer, @Nullable String header) {
-        List<String> said =
+        List<String> forwarded =
                 header == null
                         ? List.of()
                         : Arrays.stream(header.split(" ", -1))
@@ -41,7 +41,11 @@ public record Origin(String address, String said) {
                 peer.isUnresolved() ? peer.getHostString() : peer.getAddress().getHostAddress();
         return new Origin(
                 address.split("%", 2)[0],
-                String.join(" ", said.subList(Math.max(0, said.size() - MOST_SAID), said.size())));
+                String.join(
+                        " ",
+                        forwarded.subList(
+                                Math.max(0, forwarded.size() - MAX_FORWARDED_ADDRESSES),
+                                forwarded.size())));
     }
 
     /** The origin of the request that this thread serves. */

@@ -285,14 +285,15 @@ public interface OwnerApi {
             @Nullable String flaw) {
         /** Converts the verdict to a message in its client's thread; empty if its signature is invalid. */
         public Optional<Message> asMessage() {
-            String said =
+            String summary =
                     judgement.satisfied()
                             ? "Satisfied with the restore test."
                             : "Not satisfied with the restore test.";
             return flaw != null
                     ? Optional.empty()
                     : Optional.of(
-                            new Message(by, true, at, (said + " " + judgement.comment()).strip()));
+                            new Message(
+                                    by, true, at, (summary + " " + judgement.comment()).strip()));
         }
     }
 

@@ -100,16 +100,16 @@ public record ReconcileView(
      * @throws ApiException REFUSED while a revocation of the returned site is not in force here
      */
     public void requireRevocationsApplied() {
-        for (Setting one : settings) {
-            if (one.type().equals(Resource.Type.REVOCATION.word())
-                    && one.classification().equals("ADDITIVE")) {
+        for (Setting setting : settings) {
+            if (setting.type().equals(Resource.Type.REVOCATION.word())
+                    && setting.classification().equals("ADDITIVE")) {
                 throw new ApiException(
                         ApiException.Kind.REFUSED,
                         "The returned site has revoked "
-                                + one.resource()
+                                + setting.resource()
                                 + ", and that is not in force here; nothing was signed.",
                         "Apply it: holdfast reconcile apply "
-                                + one.item()
+                                + setting.item()
                                 + ". If that site was compromised: holdfast reconcile sign --drop-revocations");
             }
         }
@@ -165,9 +165,9 @@ public record ReconcileView(
                     .map(f ->
                             new Difference(
                                     f,
-                                    shown(all.get(0).get(f)),
-                                    shown(all.get(1).get(f)),
-                                    shown(all.get(2).get(f))))
+                                    abbreviate(all.get(0).get(f)),
+                                    abbreviate(all.get(1).get(f)),
+                                    abbreviate(all.get(2).get(f))))
                     .toList();
         }
 
@@ -182,7 +182,7 @@ public record ReconcileView(
             return fields;
         }
 
-        private static String shown(@Nullable String value) {
+        private static String abbreviate(@Nullable String value) {
             return value == null
                     ? "-"
                     : value.length() > 60 ? value.substring(0, 60) + "..." : value;

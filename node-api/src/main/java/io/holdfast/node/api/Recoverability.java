@@ -24,7 +24,7 @@ public record Recoverability(List<String> parts) {
 
     /** Describes a client, with dates in the given locale. */
     public static Recoverability of(HistoryView.Client client, ZonedDateTime now, Dates dates) {
-        return new Recoverability(List.of(marked(client, now, dates).split("\\*", -1)));
+        return new Recoverability(List.of(textWithEmphasis(client, now, dates).split("\\*", -1)));
     }
 
     /** The complete text. */
@@ -32,14 +32,15 @@ public record Recoverability(List<String> parts) {
         return String.join("", parts);
     }
 
-    private static String marked(HistoryView.Client client, ZonedDateTime now, Dates dates) {
+    private static String textWithEmphasis(
+            HistoryView.Client client, ZonedDateTime now, Dates dates) {
         Moment newest = client.newest();
         if (newest == null) {
             return client.points() > 0
                     ? "*Can be restored only in part*: no backup is known to have all of its sources."
                     : "*Cannot be restored*: it has no good backup.";
         }
-        String when = format("HH:mm z ", newest, now) + day(newest, now, dates);
+        String when = format("HH:mm z ", newest, now) + formatDay(newest, now, dates);
         String points =
                 client.points() > 1
                         ? String.format(
@@ -53,42 +54,42 @@ public record Recoverability(List<String> parts) {
         HistoryView.Restore restore = client.restore();
         return "Can be restored "
                 + points
-                + where(client)
+                + describeSites(client)
                 + (restore == null
                         ? " The time for a full restore has not been measured recently."
                         : " A full restore takes about *"
-                                + span(restore.seconds())
+                                + formatDuration(restore.seconds())
                                 + "*, measured "
-                                + day(restore.measured(), now, dates)
+                                + formatDay(restore.measured(), now, dates)
                                 + ".");
     }
 
-    private static String where(HistoryView.Client client) {
-        long alone = client.pointsAtOneSite();
+    private static String describeSites(HistoryView.Client client) {
+        long atOneSite = client.pointsAtOneSite();
         if (client.silentSite() != null) {
             return (client.silentSite().equals("dr")
                             ? ", now at *the local site only*: DR does not answer."
                             : ", now at *DR only*: the local site does not answer.")
-                    + (alone == 0
+                    + (atOneSite == 0
                             ? ""
                             : " "
-                                    + Counts.of(alone, "backup")
-                                    + (alone == 1 ? " has" : " have")
+                                    + Counts.of(atOneSite, "backup")
+                                    + (atOneSite == 1 ? " has" : " have")
                                     + " no second copy.");
         }
         if (client.atBoth()) {
-            return alone == 0
+            return atOneSite == 0
                     ? ", at *both sites*."
-                    : ", at *both sites* except for " + Counts.of(alone, "backup") + ".";
+                    : ", at *both sites* except for " + Counts.of(atOneSite, "backup") + ".";
         }
-        return alone >= client.points()
+        return atOneSite >= client.points()
                 ? ", at *one site only*."
                 : "; *the newest is at one site only*, "
-                        + Counts.of(client.points() - Math.max(1, alone), "backup")
+                        + Counts.of(client.points() - Math.max(1, atOneSite), "backup")
                         + " at both.";
     }
 
-    private static String day(Moment at, ZonedDateTime now, Dates dates) {
+    private static String formatDay(Moment at, ZonedDateTime now, Dates dates) {
         LocalDate day = zoned(at, now).toLocalDate();
         if (day.equals(now.toLocalDate())) {
             return "today";
@@ -107,7 +108,7 @@ public record Recoverability(List<String> parts) {
         return Instant.ofEpochMilli(at.micros() / 1000).atZone(now.getZone());
     }
 
-    private static String span(double seconds) {
+    private static String formatDuration(double seconds) {
         if (seconds < 120) {
             return Counts.of(Math.max(1, Math.round(seconds)), "second");
         }

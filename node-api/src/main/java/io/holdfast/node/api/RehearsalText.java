@@ -7,66 +7,69 @@ import org.jspecify.annotations.Nullable;
 
 /** A rehearsal's report as one page of text. Pure. */
 public final class RehearsalText {
-    private static final int MOST = 12;
+    private static final int MAX_LIST_ITEMS = 12;
 
     private RehearsalText() {}
 
     public static String of(RehearsalView view) {
         StringBuilder page = new StringBuilder();
-        line(page, "REHEARSAL %s   %s", view.verdict(), view.id());
-        line(
+        appendLine(page, "REHEARSAL %s   %s", view.verdict(), view.id());
+        appendLine(
                 page,
                 "  at node %s of site %s, %s, %s",
                 view.node(),
                 view.site(),
                 view.started().iso(),
-                seconds(view.seconds()));
-        line(
+                formatSeconds(view.seconds()));
+        appendLine(
                 page,
                 "  production: %s",
                 view.productionUntouched() ? "untouched" : "CHANGED MEANWHILE");
-        RehearsalView.Snapshot of = view.snapshot();
-        line(
+        RehearsalView.Snapshot snapshot = view.snapshot();
+        appendLine(
                 page,
                 "  snapshot: log entry %d, replication %s, %d resources,"
                         + " %d backups catalogued, %d protected, %d jobs at risk",
-                of.entries(),
-                of.replication(),
-                of.resources(),
-                of.pieces(),
-                of.protectedPieces(),
-                of.atRisk());
-        line(page, "  site %s: %s", view.site(), RehearsalCoverage.of(view).text());
-        line(page, "Recovery time, from the command");
-        line(page, "  writable                     %s", millis(view.rto().writable()));
-        line(page, "  first critical backup ready  %s", millis(view.rto().firstCritical()));
-        line(page, "  first restored byte          %s", millis(view.rto().firstByte()));
-        line(page, "  all samples compared         %s", millis(view.rto().samples()));
-        clients(page, view.clients());
-        samples(page, view.samples());
-        list(page, "Problems", view.problems());
-        list(page, "Gaps", view.gaps());
-        line(page, "Steps");
+                snapshot.entries(),
+                snapshot.replication(),
+                snapshot.resources(),
+                snapshot.pieces(),
+                snapshot.protectedPieces(),
+                snapshot.atRisk());
+        appendLine(page, "  site %s: %s", view.site(), RehearsalCoverage.of(view).text());
+        appendLine(page, "Recovery time, from the command");
+        appendLine(page, "  writable                     %s", formatMillis(view.rto().writable()));
+        appendLine(
+                page,
+                "  first critical backup ready  %s",
+                formatMillis(view.rto().firstCritical()));
+        appendLine(page, "  first restored byte          %s", formatMillis(view.rto().firstByte()));
+        appendLine(page, "  all samples compared         %s", formatMillis(view.rto().samples()));
+        appendClients(page, view.clients());
+        appendSamples(page, view.samples());
+        appendList(page, "Problems", view.problems());
+        appendList(page, "Gaps", view.gaps());
+        appendLine(page, "Steps");
         view.steps()
                 .forEach(s ->
-                        line(
+                        appendLine(
                                 page,
                                 "  %-16s %8s  %s",
                                 s.name(),
-                                millis(s.millis()),
-                                shorter(s.detail())));
+                                formatMillis(s.millis()),
+                                abbreviate(s.detail())));
         if (view.notStored() != null) {
-            line(page, "This report is NOT in the configuration: %s", view.notStored());
+            appendLine(page, "This report is NOT in the configuration: %s", view.notStored());
         }
         return page.toString();
     }
 
-    private static void clients(StringBuilder page, List<RehearsalView.Client> clients) {
-        line(page, "Clients");
+    private static void appendClients(StringBuilder page, List<RehearsalView.Client> clients) {
+        appendLine(page, "Clients");
         clients.stream()
-                .limit(MOST)
+                .limit(MAX_LIST_ITEMS)
                 .forEach(c -> {
-                    line(
+                    appendLine(
                             page,
                             "  %-20s %-12s %-9s %s",
                             c.name(),
@@ -74,58 +77,62 @@ public final class RehearsalText {
                             c.fate(),
                             c.reason().isEmpty()
                                     ? "agent "
-                                            + dash(c.agent())
+                                            + orDash(c.agent())
                                             + (c.agentAnswers() ? " answers" : " does not answer")
-                                    : shorter(c.reason()));
+                                    : abbreviate(c.reason()));
                     c.identifiers()
                             .forEach(i ->
-                                    line(
+                                    appendLine(
                                             page,
                                             "      %s -> %s",
                                             i.logical(),
                                             i.physical() == null
-                                                    ? "REFUSED: " + shorter(dash(i.refusal()))
+                                                    ? "REFUSED: " + abbreviate(orDash(i.refusal()))
                                                     : i.physical()));
                 });
-        more(page, clients.size());
+        appendOmittedCount(page, clients.size());
     }
 
-    private static void samples(StringBuilder page, List<RehearsalView.Sample> samples) {
-        line(page, "Sample restores");
+    private static void appendSamples(StringBuilder page, List<RehearsalView.Sample> samples) {
+        appendLine(page, "Sample restores");
         if (samples.isEmpty()) {
-            line(page, "  none: there is no protected backup yet");
+            appendLine(page, "  none: there is no protected backup yet");
         }
         samples.stream()
-                .limit(MOST)
+                .limit(MAX_LIST_ITEMS)
                 .forEach(s -> {
-                    line(
+                    appendLine(
                             page,
                             "  %s %-12s %s",
                             s.problems().isEmpty() ? "intact " : "BROKEN ",
                             s.client(),
-                            shorter(s.dataPiece()));
-                    line(
+                            abbreviate(s.dataPiece()));
+                    appendLine(
                             page,
                             "          %s; %d bytes, %d hashes verified, %s",
                             s.how().equals("RESTORED")
                                     ? "restored by agent "
-                                            + dash(s.agent())
+                                            + orDash(s.agent())
                                             + ", "
                                             + s.files()
                                             + " files read back and discarded"
                                     : "no agent with its key: encrypted chunks and manifest checked",
                             s.bytes(),
                             s.hashes(),
-                            millis(s.millis()));
+                            formatMillis(s.millis()));
                     Objects.requireNonNullElse(s.databases(), List.<RehearsalView.Database>of())
                             .forEach(d ->
-                                    line(page, "          %s: %s", shorter(d.source()), proved(d)));
-                    s.problems().forEach(p -> line(page, "          ! %s", shorter(p)));
+                                    appendLine(
+                                            page,
+                                            "          %s: %s",
+                                            abbreviate(d.source()),
+                                            describeResult(d)));
+                    s.problems().forEach(p -> appendLine(page, "          ! %s", abbreviate(p)));
                 });
-        more(page, samples.size());
+        appendOmittedCount(page, samples.size());
     }
 
-    private static String proved(RehearsalView.Database database) {
+    private static String describeResult(RehearsalView.Database database) {
         return switch (database.result()) {
             case "LOADED" -> "loaded into a scratch server";
             case "LOADED_IN_PART" -> "loaded into a scratch server, without some objects";
@@ -135,41 +142,45 @@ public final class RehearsalText {
         };
     }
 
-    private static void list(StringBuilder page, String title, List<String> items) {
+    private static void appendList(StringBuilder page, String title, List<String> items) {
         if (items.isEmpty()) {
-            line(page, "%s: none", title);
+            appendLine(page, "%s: none", title);
             return;
         }
-        line(page, "%s", title);
-        items.stream().limit(MOST).forEach(i -> line(page, "  - %s", i.replace('\n', ' ')));
-        more(page, items.size());
+        appendLine(page, "%s", title);
+        items.stream()
+                .limit(MAX_LIST_ITEMS)
+                .forEach(i -> appendLine(page, "  - %s", i.replace('\n', ' ')));
+        appendOmittedCount(page, items.size());
     }
 
-    private static void more(StringBuilder page, int size) {
-        if (size > MOST) {
-            line(page, "  ... and %d more: see --json", size - MOST);
+    private static void appendOmittedCount(StringBuilder page, int size) {
+        if (size > MAX_LIST_ITEMS) {
+            appendLine(page, "  ... and %d more: see --json", size - MAX_LIST_ITEMS);
         }
     }
 
-    private static String shorter(String text) {
+    private static String abbreviate(String text) {
         String one = text.replace('\n', ' ');
         return one.length() <= 160 ? one : one.substring(0, 159) + "…";
     }
 
-    private static String dash(@Nullable Object value) {
+    private static String orDash(@Nullable Object value) {
         return value == null ? "-" : value.toString();
     }
 
-    private static String millis(@Nullable Long millis) {
-        return millis == null ? "never" : millis < 1000 ? millis + " ms" : seconds(millis / 1000.0);
+    private static String formatMillis(@Nullable Long millis) {
+        return millis == null
+                ? "never"
+                : millis < 1000 ? millis + " ms" : formatSeconds(millis / 1000.0);
     }
 
-    private static String seconds(double seconds) {
+    private static String formatSeconds(double seconds) {
         return String.format(Locale.ROOT, "%.1f s", seconds);
     }
 
     @SuppressWarnings("AnnotateFormatMethod") // all format strings are in this class
-    private static void line(StringBuilder page, String format, Object... values) {
+    private static void appendLine(StringBuilder page, String format, Object... values) {
         page.append(String.format(Locale.ROOT, format, values).stripTrailing()).append('\n');
     }
 }

@@ -55,7 +55,7 @@ public record RehearsalView(
     }
 
     /** Returns a copy that records why the report could not be stored. */
-    public RehearsalView notStored(String why) {
+    public RehearsalView notStored(String reason) {
         return new RehearsalView(
                 id,
                 node,
@@ -74,7 +74,7 @@ public record RehearsalView(
                 problems,
                 gaps,
                 productionUntouched,
-                why);
+                reason);
     }
 
     /** The overall result of a rehearsal. */

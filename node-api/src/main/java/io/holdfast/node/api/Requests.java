@@ -174,27 +174,28 @@ public final class Requests {
             @Nullable Integer drainSeconds,
             @Nullable Integer barrierSeconds) {
         public Switchover {
-            inBounds("drain", drainSeconds, 0, MAX_DRAIN_SECONDS);
-            inBounds("barrier", barrierSeconds, 1, MAX_BARRIER_SECONDS);
+            requireInRange("drain", drainSeconds, 0, MAX_DRAIN_SECONDS);
+            requireInRange("barrier", barrierSeconds, 1, MAX_BARRIER_SECONDS);
         }
 
-        private static void inBounds(String what, @Nullable Integer seconds, int least, int most) {
-            if (seconds != null && (seconds < least || seconds > most)) {
+        private static void requireInRange(
+                String what, @Nullable Integer seconds, int min, int max) {
+            if (seconds != null && (seconds < min || seconds > max)) {
                 throw new ApiException(
                         ApiException.Kind.USAGE,
                         "A "
                                 + what
                                 + " of "
-                                + time(seconds)
-                                + (seconds > most ? " is longer than " : " is shorter than ")
-                                + time(seconds > most ? most : least)
-                                + (seconds > most ? ", the longest" : ", the shortest")
+                                + formatSeconds(seconds)
+                                + (seconds > max ? " is longer than " : " is shorter than ")
+                                + formatSeconds(seconds > max ? max : min)
+                                + (seconds > max ? ", the longest" : ", the shortest")
                                 + " that a switchover accepts; nothing was started",
                         "See: holdfast switchover --help");
             }
         }
 
-        private static String time(int seconds) {
+        private static String formatSeconds(int seconds) {
             return seconds >= 60 && seconds % 60 == 0 ? seconds / 60 + " min" : seconds + " s";
         }
     }

@@ -20,13 +20,13 @@ public final class RehearsalReports {
     public static List<OutlookView.Rehearsal> inShort(Stream<Resource> reports) {
         return reports.sorted(Comparator.comparing(Resource::name).reversed())
                 .limit(OutlookView.MOST_REHEARSALS)
-                .map(RehearsalReports::rehearsal)
+                .map(RehearsalReports::summarize)
                 .toList();
     }
 
     /** Summarizes an unreadable report as FAILED rather than throwing, so that the others are still listed. */
-    private static OutlookView.Rehearsal rehearsal(Resource resource) {
-        return report(resource)
+    private static OutlookView.Rehearsal summarize(Resource resource) {
+        return parseReport(resource)
                 .map(r ->
                         new OutlookView.Rehearsal(
                                 resource.id(),
@@ -34,7 +34,7 @@ public final class RehearsalReports {
                                 r.verdict(),
                                 r.rto(),
                                 r.gaps().size(),
-                                finding(r),
+                                mainFinding(r),
                                 RehearsalCoverage.of(r)))
                 .orElseGet(() ->
                         new OutlookView.Rehearsal(
@@ -46,7 +46,7 @@ public final class RehearsalReports {
                                 "Report " + resource.name() + " cannot be read"));
     }
 
-    private static Optional<RehearsalView> report(Resource resource) {
+    private static Optional<RehearsalView> parseReport(Resource resource) {
         try {
             return Optional.ofNullable(
                             ApiJson.read(
@@ -58,7 +58,7 @@ public final class RehearsalReports {
         }
     }
 
-    private static String finding(RehearsalView report) {
+    private static String mainFinding(RehearsalView report) {
         if (!report.problems().isEmpty()) {
             return report.problems().getFirst();
         }

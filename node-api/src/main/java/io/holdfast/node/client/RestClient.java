@@ -41,26 +41,30 @@ import org.jspecify.annotations.Nullable;
  * write without a response yields {@code UNKNOWN}. Thread-safe.
  */
 public final class RestClient {
-    private static final String API = "/api/v1";
+    private static final String API_PREFIX = "/api/v1";
     private static final String GZIP = "gzip";
     private static final SecureRandom RANDOM = new SecureRandom();
 
-    private static final Duration QUICK = Duration.ofSeconds(3);
-    private static final Duration USUAL = Duration.ofSeconds(30);
-    private static final Duration LONG = Duration.ofMinutes(5);
-    private static final Duration MOVE = Duration.ofMinutes(30);
-    private static final TypeReference<List<String>> TEXTS = new TypeReference<>() {};
+    private static final Duration QUICK_TIMEOUT = Duration.ofSeconds(3);
+    private static final Duration DEFAULT_TIMEOUT = Duration.ofSeconds(30);
+    private static final Duration LONG_TIMEOUT = Duration.ofMinutes(5);
+    private static final Duration MOVE_TIMEOUT = Duration.ofMinutes(30);
+    private static final TypeReference<List<String>> STRING_LIST = new TypeReference<>() {};
 
     private final HttpClient http;
     private final Identity identity;
     private final Endpoint node;
-    private final long answerBytes;
+    private final long maxResponseBytes;
     private final String session;
 
     private RestClient(
-            HttpClient http, Identity identity, Endpoint node, long answerBytes, String session) {
+            HttpClient http,
+            Identity identity,
+            Endpoint node,
+            long maxResponseBytes,
+            String session) {
         this.session = session;
-        this.answerBytes = answerBytes;
+        this.maxResponseBytes = maxResponseBytes;
         this.http = http;
         this.identity = identity;
         this.node = node;
@@ -77,13 +81,13 @@ public final class RestClient {
     }
 
     /** Returns a copy that treats responses above this size as lost. */
-    public RestClient reading(long mostBytes) {
-        return new RestClient(http, identity, node, mostBytes, session);
+    public RestClient reading(long maxBytes) {
+        return new RestClient(http, identity, node, maxBytes, session);
     }
 
     /** Returns a copy for a portal, which calls with this data owner's session. */
     public RestClient within(String ownersSession) {
-        return new RestClient(http, identity, node, answerBytes, ownersSession);
+        return new RestClient(http, identity, node, maxResponseBytes, ownersSession);
     }
 
     public Endpoint node() {
@@ -114,77 +118,77 @@ public final class RestClient {
             };
         }
         if (method.getReturnType() == HealthView.class) {
-            return health(patience(route));
+            return health(timeoutOf(route));
         }
         RouteCall call = RouteCall.of(route, args == null ? null : args[0]);
         // String results are wrapped in a list, because the server would send a bare string without
         // JSON quotes.
         boolean text = method.getReturnType() == String.class;
-        Type type = text ? TEXTS.getType() : method.getGenericReturnType();
-        Object answer =
+        Type type = text ? STRING_LIST.getType() : method.getGenericReturnType();
+        Object response =
                 call.method().equals("GET")
-                        ? read(call.path(), patience(route), type)
-                        : write(call.method(), call.path(), call.body(), patience(route), type);
-        return text ? ((List<?>) answer).getFirst() : answer;
+                        ? read(call.path(), timeoutOf(route), type)
+                        : write(call.method(), call.path(), call.body(), timeoutOf(route), type);
+        return text ? ((List<?>) response).getFirst() : response;
     }
 
-    private static Duration patience(Route route) {
+    private static Duration timeoutOf(Route route) {
         return switch (route.patience()) {
-            case QUICK -> QUICK;
-            case USUAL -> USUAL;
-            case LONG -> LONG;
-            case MOVE -> MOVE;
+            case QUICK -> QUICK_TIMEOUT;
+            case USUAL -> DEFAULT_TIMEOUT;
+            case LONG -> LONG_TIMEOUT;
+            case MOVE -> MOVE_TIMEOUT;
         };
     }
 
     /** Returns the node's health. Once connected, waits for the given time, since the node may be busy. */
-    public HealthView health(Duration patience) {
+    public HealthView health(Duration timeout) {
         // A node that is DOWN answers 503 with the same body.
-        HttpResponse<String> answer = send(request("/health", patience).GET().build(), false);
-        if (answer.statusCode() != 200 && answer.statusCode() != 503) {
-            throw error(answer, false);
+        HttpResponse<String> response = send(newRequest("/health", timeout).GET().build(), false);
+        if (response.statusCode() != 200 && response.statusCode() != 503) {
+            throw toException(response, false);
         }
-        return (HealthView) parse(answer, false, HealthView.class);
+        return (HealthView) parse(response, false, HealthView.class);
     }
 
     private Object read(String path, Duration timeout, Type type) {
-        HttpRequest.Builder request = request(path, timeout).GET();
-        if (answerBytes == Long.MAX_VALUE) {
+        HttpRequest.Builder request = newRequest(path, timeout).GET();
+        if (maxResponseBytes == Long.MAX_VALUE) {
             // Gzip shrinks a client list 15-fold. Skipped under a size limit, which would count
             // only compressed bytes.
             request.header("Accept-Encoding", GZIP);
         }
-        HttpResponse<String> answer = send(request.build(), false);
-        if (answer.statusCode() / 100 != 2) {
-            throw error(answer, false);
+        HttpResponse<String> response = send(request.build(), false);
+        if (response.statusCode() / 100 != 2) {
+            throw toException(response, false);
         }
-        return parse(answer, false, type);
+        return parse(response, false, type);
     }
 
     private Object write(
             String method, String path, @Nullable Object body, Duration timeout, Type type) {
         byte[] content =
                 body == null ? new byte[0] : ApiJson.print(body).getBytes(StandardCharsets.UTF_8);
-        Optional<SignedRequest> signed = signed(method, API + path, content);
+        Optional<SignedRequest> signed = signOrForward(method, API_PREFIX + path, content);
         HttpRequest.Builder request =
                 signed.isPresent()
-                        ? request(signed.get().path().substring(API.length()), timeout)
+                        ? newRequest(signed.get().path().substring(API_PREFIX.length()), timeout)
                                 .method(method, publisher(signed.get().body()))
-                        : request(path, timeout).method(method, publisher(content));
+                        : newRequest(path, timeout).method(method, publisher(content));
         signed.ifPresent(s -> s.headers().forEach(request::header));
         String from = Origin.current().onward();
         if (!from.isEmpty()) {
             request.header(Origin.HEADER, from);
         }
-        HttpResponse<String> answer =
+        HttpResponse<String> response =
                 send(request.header("Content-Type", "application/json").build(), true);
         if (signed.isPresent() && !identity.isOperator()) {
             SentOn.answered();
         }
-        if (answer.statusCode() / 100 != 2) {
-            throw error(answer, true);
+        if (response.statusCode() / 100 != 2) {
+            throw toException(response, true);
         }
-        return parse(answer, true, type);
+        return parse(response, true, type);
     }
 
     /**
@@ -195,12 +199,12 @@ public final class RestClient {
     public HttpResponse<String> relay(String method, String path, byte[] body) {
         boolean write = !method.equals("GET") && !method.equals("HEAD");
         HttpRequest.Builder request =
-                request(path.substring(API.length()), MOVE)
+                newRequest(path.substring(API_PREFIX.length()), MOVE_TIMEOUT)
                         .setHeader("Accept", "*/*")
                         .header(Origin.HEADER, Origin.current().onward());
         if (write) {
             request.method(method, publisher(body)).header("Content-Type", "application/json");
-            signed(method, path, body).ifPresent(s -> s.headers().forEach(request::header));
+            signOrForward(method, path, body).ifPresent(s -> s.headers().forEach(request::header));
         }
         return send(request.build(), write);
     }
@@ -212,7 +216,7 @@ public final class RestClient {
     }
 
     /** Signs the request as an operator, or reuses the forwarded signature; empty if a node acts on its own behalf. */
-    private Optional<SignedRequest> signed(String method, String path, byte[] content) {
+    private Optional<SignedRequest> signOrForward(String method, String path, byte[] content) {
         if (identity.isOperator()) {
             InstantSource clock = InstantSource.system();
             return Optional.of(
@@ -230,7 +234,7 @@ public final class RestClient {
         }
         if (caller.get().signed() instanceof SignedRequest request
                 && request.method().equals(method)
-                && request.path().startsWith(API)) {
+                && request.path().startsWith(API_PREFIX)) {
             return Optional.of(request);
         }
         throw new ApiException(
@@ -247,9 +251,9 @@ public final class RestClient {
                 "Send it to https://" + node + ", or use the holdfast command, which signs.");
     }
 
-    private HttpRequest.Builder request(String path, Duration timeout) {
+    private HttpRequest.Builder newRequest(String path, Duration timeout) {
         HttpRequest.Builder request =
-                HttpRequest.newBuilder(URI.create("https://" + node + API + path))
+                HttpRequest.newBuilder(URI.create("https://" + node + API_PREFIX + path))
                         .timeout(timeout)
                         .header("Accept", "application/json");
         return session.isEmpty() ? request : request.header(PortalApi.SESSION, session);
@@ -261,20 +265,20 @@ public final class RestClient {
                     request,
                     HttpResponse.BodyHandlers.limiting(
                             request.headers().firstValue("Accept-Encoding").isPresent()
-                                    ? RestClient::unpacked
+                                    ? RestClient::decompressingSubscriber
                                     : HttpResponse.BodyHandlers.ofString(),
-                            answerBytes));
+                            maxResponseBytes));
         } catch (ConnectException | HttpConnectTimeoutException e) {
-            String why = e.getMessage() == null ? "connection refused" : e.getMessage();
-            throw problem(
+            String reason = e.getMessage() == null ? "connection refused" : e.getMessage();
+            throw apiError(
                     ApiException.Kind.UNAVAILABLE,
-                    "Cannot connect to node " + node + " (" + why + "); nothing was done.",
+                    "Cannot connect to node " + node + " (" + reason + "); nothing was done.",
                     "Check that it runs: holdfast status.",
                     e);
         } catch (SSLHandshakeException e) {
             // Only a handshake failure proves that the request was not executed; later TLS errors
             // do not.
-            throw problem(
+            throw apiError(
                     ApiException.Kind.UNAVAILABLE,
                     "Node "
                             + node
@@ -284,18 +288,19 @@ public final class RestClient {
                     "Check that the context belongs to an operator of this cluster, and has not expired.",
                     e);
         } catch (HttpTimeoutException e) {
-            throw lost(request, write, "no answer within " + seconds(request), e);
+            throw noResponseError(request, write, "no answer within " + formatTimeout(request), e);
         } catch (IOException e) {
-            throw lost(request, write, String.valueOf(e.getMessage()), e);
+            throw noResponseError(request, write, String.valueOf(e.getMessage()), e);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
-            throw lost(request, write, "interrupted", e);
+            throw noResponseError(request, write, "interrupted", e);
         }
     }
 
-    private static HttpResponse.BodySubscriber<String> unpacked(HttpResponse.ResponseInfo answer) {
-        if (!answer.headers().allValues("Content-Encoding").contains(GZIP)) {
-            return HttpResponse.BodyHandlers.ofString().apply(answer);
+    private static HttpResponse.BodySubscriber<String> decompressingSubscriber(
+            HttpResponse.ResponseInfo response) {
+        if (!response.headers().allValues("Content-Encoding").contains(GZIP)) {
+            return HttpResponse.BodyHandlers.ofString().apply(response);
         }
         return HttpResponse.BodySubscribers.mapping(
                 HttpResponse.BodySubscribers.ofByteArray(),
@@ -309,35 +314,36 @@ public final class RestClient {
                 });
     }
 
-    private static String seconds(HttpRequest request) {
+    private static String formatTimeout(HttpRequest request) {
         return request.timeout().map(t -> t.toSeconds() + " s").orElse("the time limit");
     }
 
-    private ApiException lost(HttpRequest request, boolean write, String why, Exception cause) {
+    private ApiException noResponseError(
+            HttpRequest request, boolean write, String reason, Exception cause) {
         String what = request.method() + " " + request.uri().getPath() + " at node " + node;
         return write
-                ? problem(
+                ? apiError(
                         ApiException.Kind.UNKNOWN,
-                        what + " may or may not have been done: " + why + ".",
+                        what + " may or may not have been done: " + reason + ".",
                         "Check holdfast status and holdfast jobs before you repeat it.",
                         cause)
-                : problem(
+                : apiError(
                         ApiException.Kind.UNAVAILABLE,
-                        what + " was not answered: " + why + ".",
+                        what + " was not answered: " + reason + ".",
                         "Try again, or ask another node.",
                         cause);
     }
 
-    private static ApiException problem(
+    private static ApiException apiError(
             ApiException.Kind kind, String message, String next, Throwable cause) {
         return new ApiException(kind, message, next, null, null, cause);
     }
 
-    private Object parse(HttpResponse<String> answer, boolean write, Type type) {
+    private Object parse(HttpResponse<String> response, boolean write, Type type) {
         try {
-            return ApiJson.read(answer.body(), type);
+            return ApiJson.read(response.body(), type);
         } catch (JsonProcessingException e) {
-            throw problem(
+            throw apiError(
                     write ? ApiException.Kind.UNKNOWN : ApiException.Kind.FAILED,
                     "Node " + node + " sent an invalid response: " + e.getOriginalMessage(),
                     "Compare the versions of node and command.",
@@ -345,15 +351,19 @@ public final class RestClient {
         }
     }
 
-    private ApiException error(HttpResponse<String> answer, boolean write) {
+    private ApiException toException(HttpResponse<String> response, boolean write) {
         try {
-            ErrorView view = (ErrorView) ApiJson.read(answer.body(), ErrorView.class);
+            ErrorView view = (ErrorView) ApiJson.read(response.body(), ErrorView.class);
             return new ApiException(view, null);
         } catch (JsonProcessingException | RuntimeException e) {
-            boolean certain = !write || answer.statusCode() < 500;
-            return problem(
+            boolean certain = !write || response.statusCode() < 500;
+            return apiError(
                     certain ? ApiException.Kind.FAILED : ApiException.Kind.UNKNOWN,
-                    "Node " + node + " answered HTTP " + answer.statusCode() + " without a reason.",
+                    "Node "
+                            + node
+                            + " answered HTTP "
+                            + response.statusCode()
+                            + " without a reason.",
                     "See that node's log.",
                     e);
         }

@@ -18,20 +18,21 @@ import org.jspecify.annotations.Nullable;
  * @param body the body of a mutating request, or null
  */
 record RouteCall(String method, String path, @Nullable Object body) {
-    private static final Pattern VARIABLE = Pattern.compile("\\{(\\w+)}");
+    private static final Pattern PATH_VARIABLE = Pattern.compile("\\{(\\w+)}");
 
     /** Builds the request from a route and the API method's only argument, if any. */
     static RouteCall of(Route route, @Nullable Object argument) {
         String[] parts = route.value().split("[ ?]", 3);
         String path =
-                VARIABLE.matcher(parts[1])
+                PATH_VARIABLE
+                        .matcher(parts[1])
                         .replaceAll(found ->
                                 Matcher.quoteReplacement(
-                                        String.valueOf(value(argument, found.group(1)))));
+                                        String.valueOf(variableValue(argument, found.group(1)))));
         StringJoiner query = new StringJoiner("&", "?", "").setEmptyValue("");
         if (parts.length == 3) {
             for (String name : parts[2].split("&", -1)) {
-                Object value = value(argument, name);
+                Object value = variableValue(argument, name);
                 if (value != null) {
                     query.add(
                             name
@@ -45,7 +46,7 @@ record RouteCall(String method, String path, @Nullable Object body) {
     }
 
     /** Returns the named component if the argument is a record, otherwise the argument itself. */
-    private static @Nullable Object value(@Nullable Object argument, String name) {
+    private static @Nullable Object variableValue(@Nullable Object argument, String name) {
         if (!(argument instanceof Record)) {
             return argument;
         }

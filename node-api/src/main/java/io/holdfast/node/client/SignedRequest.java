@@ -91,7 +91,7 @@ public final class SignedRequest implements Caller.Signed {
         try {
             Signature signature = Signature.getInstance("SHA256withECDSA");
             signature.initSign(identity.key());
-            signature.update(text(identity.cluster(), method, path, body, time, operation));
+            signature.update(bytesToSign(identity.cluster(), method, path, body, time, operation));
             return new SignedRequest(
                     method, path, body, time, operation, signature.sign(), identity.chain());
         } catch (GeneralSecurityException e) {
@@ -117,13 +117,13 @@ public final class SignedRequest implements Caller.Signed {
                         method,
                         path,
                         body,
-                        time(required(header, TIME)),
-                        operation(required(header, OPERATION)),
-                        base64(SIGNATURE, signature),
-                        certificates(required(header, CERTIFICATES))));
+                        parseTime(requiredHeader(header, TIME)),
+                        parseOperationId(requiredHeader(header, OPERATION)),
+                        decodeBase64(SIGNATURE, signature),
+                        parseCertificates(requiredHeader(header, CERTIFICATES))));
     }
 
-    private static String required(Function<String, @Nullable String> header, String name) {
+    private static String requiredHeader(Function<String, @Nullable String> header, String name) {
         String value = header.apply(name);
         if (value == null) {
             throw new FormatException("signed request", "", 0, "the header " + name);
@@ -131,7 +131,7 @@ public final class SignedRequest implements Caller.Signed {
         return value;
     }
 
-    private static Instant time(String text) {
+    private static Instant parseTime(String text) {
         try {
             return Instant.parse(text);
         } catch (DateTimeException e) {
@@ -139,7 +139,7 @@ public final class SignedRequest implements Caller.Signed {
         }
     }
 
-    private static UUID operation(String text) {
+    private static UUID parseOperationId(String text) {
         try {
             UUID id = UUID.fromString(text);
             if (id.version() == 7 && id.toString().equals(text)) {
@@ -151,7 +151,7 @@ public final class SignedRequest implements Caller.Signed {
         throw new FormatException(OPERATION, text, 0, "a UUID of version 7 in lower case");
     }
 
-    private static byte[] base64(String what, String text) {
+    private static byte[] decodeBase64(String what, String text) {
         try {
             return Base64.getDecoder().decode(text);
         } catch (IllegalArgumentException e) {
@@ -159,7 +159,7 @@ public final class SignedRequest implements Caller.Signed {
         }
     }
 
-    private static List<X509Certificate> certificates(String text) {
+    private static List<X509Certificate> parseCertificates(String text) {
         List<X509Certificate> chain = new ArrayList<>();
         try {
             CertificateFactory factory = CertificateFactory.getInstance("X.509");
@@ -167,7 +167,7 @@ public final class SignedRequest implements Caller.Signed {
                 chain.add(
                         (X509Certificate)
                                 factory.generateCertificate(
-                                        new ByteArrayInputStream(base64(CERTIFICATES, one))));
+                                        new ByteArrayInputStream(decodeBase64(CERTIFICATES, one))));
             }
         } catch (CertificateException e) {
             throw new FormatException(CERTIFICATES, text, 0, "X.509 certificates in DER");
@@ -179,7 +179,7 @@ public final class SignedRequest implements Caller.Signed {
         return chain;
     }
 
-    private static byte[] text(
+    private static byte[] bytesToSign(
             UUID cluster, String method, String path, byte[] body, Instant time, UUID operation) {
         return String.join(
                         "\n",
@@ -206,7 +206,7 @@ public final class SignedRequest implements Caller.Signed {
         try {
             Signature check = Signature.getInstance("SHA256withECDSA");
             check.initVerify(chain.getFirst().getPublicKey());
-            check.update(text(cluster, method, path, body, time, operation));
+            check.update(bytesToSign(cluster, method, path, body, time, operation));
             return check.verify(signature);
         } catch (GeneralSecurityException e) {
             return false;
@@ -216,7 +216,7 @@ public final class SignedRequest implements Caller.Signed {
     /** Returns the text that the signature must cover to be valid for this cluster. */
     public String text(UUID cluster) {
         return new String(
-                text(cluster, method, path, body, time, operation), StandardCharsets.UTF_8);
+                bytesToSign(cluster, method, path, body, time, operation), StandardCharsets.UTF_8);
     }
 
     /** Returns the method, path and body hash, which stay the same when a request is retried. */

@@ -40,27 +40,27 @@ public record JobStats(
         long restoreMillis) {
     public static final JobStats NONE = new JobStats(0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0);
 
-    public JobStats plus(JobStats more) {
+    public JobStats plus(JobStats other) {
         return new JobStats(
                 about,
-                good + more.good,
-                atBoth + more.atBoth,
-                warned + more.warned,
-                failed + more.failed,
-                missed + more.missed,
-                cancelled + more.cancelled,
-                storedBytes + more.storedBytes,
-                Math.max(largestBytes, more.largestBytes),
-                timed + more.timed,
-                backupMillis + more.backupMillis,
-                restores + more.restores,
-                restoresFailed + more.restoresFailed,
-                restoredBytes + more.restoredBytes,
-                restoreMillis + more.restoreMillis);
+                good + other.good,
+                atBoth + other.atBoth,
+                warned + other.warned,
+                failed + other.failed,
+                missed + other.missed,
+                cancelled + other.cancelled,
+                storedBytes + other.storedBytes,
+                Math.max(largestBytes, other.largestBytes),
+                timed + other.timed,
+                backupMillis + other.backupMillis,
+                restores + other.restores,
+                restoresFailed + other.restoresFailed,
+                restoredBytes + other.restoredBytes,
+                restoreMillis + other.restoreMillis);
     }
 
     /** Returns the outcomes that count for the success rate, which excludes cancelled backups. */
-    public Outcomes rated() {
+    public Outcomes ratedOutcomes() {
         return new Outcomes(good, atBoth, warned, failed, missed, 0, storedBytes);
     }
 }

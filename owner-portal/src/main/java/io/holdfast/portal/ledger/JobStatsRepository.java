@@ -11,15 +11,15 @@ import java.util.List;
 @JdbcRepository(dialect = Dialect.MYSQL)
 interface JobStatsRepository extends GenericRepository<FeedCursorEntity, Integer> {
     /** The {@code standing} of a system that no longer has an owner. */
-    int LEFT = 0;
+    int UNOWNED = 0;
 
     /** The {@code standing} of a system whose past jobs have yet to be fetched. */
-    int BEHIND = 1;
+    int NEEDS_BACKFILL = 1;
 
     /** The {@code standing} of a system whose jobs are all stored, up to the cursor. */
-    int LEVEL = 2;
+    int IN_SYNC = 2;
 
-    String SUMS =
+    String SUMS_SQL =
             " AS about, SUM(good) AS good, SUM(at_both) AS at_both, SUM(warned) AS warned, SUM(failed) AS failed, SUM(missed) AS missed,"
                     + " SUM(cancelled) AS cancelled, SUM(stored_bytes) AS stored_bytes, MAX(largest_bytes) AS largest_bytes, SUM(timed) AS timed,"
                     + " SUM(backup_millis) AS backup_millis, SUM(restores) AS restores, SUM(restores_failed) AS restores_failed,"
@@ -44,12 +44,15 @@ interface JobStatsRepository extends GenericRepository<FeedCursorEntity, Integer
     @Query("SELECT system_id, keep_days, standing FROM followed")
     List<Followed> followed();
 
-    @Query("SELECT system_id FROM followed WHERE standing = " + BEHIND + " ORDER BY system_id")
+    @Query(
+            "SELECT system_id FROM followed WHERE standing = "
+                    + NEEDS_BACKFILL
+                    + " ORDER BY system_id")
     List<Long> behind();
 
     @Query(
             "SELECT COUNT(*) FROM followed WHERE standing = "
-                    + LEVEL
+                    + IN_SYNC
                     + " AND system_id IN (:systems)")
     long level(List<Long> systems);
 
@@ -62,7 +65,7 @@ interface JobStatsRepository extends GenericRepository<FeedCursorEntity, Integer
     @Query("UPDATE followed SET standing = :standing WHERE system_id = :system")
     void stand(long system, int standing);
 
-    @Query("UPDATE followed SET standing = " + LEVEL + " WHERE standing = " + BEHIND)
+    @Query("UPDATE followed SET standing = " + IN_SYNC + " WHERE standing = " + NEEDS_BACKFILL)
     void levelAll();
 
     @Query(
@@ -98,10 +101,10 @@ interface JobStatsRepository extends GenericRepository<FeedCursorEntity, Integer
     @Query("DELETE FROM day_sum WHERE system_id = :system AND epoch_day < :firstDay")
     void endDays(long system, long firstDay);
 
-    @Query("SELECT system_id" + SUMS + " GROUP BY system_id")
+    @Query("SELECT system_id" + SUMS_SQL + " GROUP BY system_id")
     List<JobStats> bySystem(List<Long> systems, long firstDay);
 
-    @Query("SELECT epoch_day" + SUMS + " GROUP BY epoch_day ORDER BY epoch_day")
+    @Query("SELECT epoch_day" + SUMS_SQL + " GROUP BY epoch_day ORDER BY epoch_day")
     List<JobStats> byDay(List<Long> systems, long firstDay);
 
     @Query(

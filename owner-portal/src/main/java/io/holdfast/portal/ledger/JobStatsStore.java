@@ -29,18 +29,18 @@ import org.flywaydb.core.Flyway;
  */
 public final class JobStatsStore implements AutoCloseable {
     /** Up to this many systems are always backfilled individually, rather than by rereading the whole feed. */
-    static final int ONE_BY_ONE = 100;
+    static final int FULL_REREAD_THRESHOLD = 100;
 
-    private static final int CONNECTIONS = 4;
-    private static final int SYSTEMS_AT_ONCE = 200;
+    private static final int MAX_CONNECTIONS = 4;
+    private static final int PRUNE_BATCH_SIZE = 200;
 
     private final ApplicationContext context;
-    private final JobStatsRepository tables;
+    private final JobStatsRepository repository;
     private final SynchronousTransactionManager<?> transactions;
 
     private JobStatsStore(ApplicationContext context) {
         this.context = context;
-        this.tables = context.getBean(JobStatsRepository.class);
+        this.repository = context.getBean(JobStatsRepository.class);
         this.transactions = context.getBean(SynchronousTransactionManager.class);
     }
 
@@ -94,7 +94,7 @@ public final class JobStatsStore implements AutoCloseable {
                         "dialect",
                         "MYSQL",
                         "maximum-pool-size",
-                        CONNECTIONS,
+                        MAX_CONNECTIONS,
                         "minimum-idle",
                         1,
                         "connection-timeout",
@@ -102,7 +102,7 @@ public final class JobStatsStore implements AutoCloseable {
                         "pool-name",
                         "portal")
                 .forEach((key, value) -> settings.put("datasources.default." + key, value));
-        settings.put(PortalConfig.ENABLED, true); // every bean of this module requires it
+        settings.put(PortalConfig.ENABLED_PROPERTY, true); // every bean of this module requires it
         ApplicationContext context =
                 ApplicationContext.builder()
                         .deduceEnvironment(false)
@@ -137,8 +137,8 @@ public final class JobStatsStore implements AutoCloseable {
      * Uses a write transaction for reads too: SQLite's driver cannot make a connection read-only, and takes no lock before the
      * first change.
      */
-    private <T> T read(Supplier<T> question) {
-        return transactions.executeWrite(_ -> question.get());
+    private <T> T read(Supplier<T> query) {
+        return transactions.executeWrite(_ -> query.get());
     }
 
     private void write(Runnable changes) {
@@ -149,8 +149,8 @@ public final class JobStatsStore implements AutoCloseable {
                 });
     }
 
-    FeedCursorEntity place() {
-        return read(() -> tables.getById(FeedCursorEntity.ID));
+    FeedCursorEntity cursor() {
+        return read(() -> repository.getById(FeedCursorEntity.ID));
     }
 
     /**
@@ -158,68 +158,70 @@ public final class JobStatsStore implements AutoCloseable {
      * the cursor has skipped its jobs. If very many systems and most of the list need one, the cursor is reset instead, which
      * is faster.
      */
-    void follow(FeedApi.Roster roster) {
-        boolean hasBegun = !place().place().isEmpty();
+    void updateRoster(FeedApi.Roster roster) {
+        boolean hasBegun = !cursor().place().isEmpty();
         Map<Long, JobStatsRepository.Followed> known = new HashMap<>();
-        read(tables::followed).forEach(system -> known.put(system.systemId(), system));
+        read(repository::followed).forEach(system -> known.put(system.systemId(), system));
         write(() -> {
-            tables.roster(roster.digest());
+            repository.roster(roster.digest());
             for (FeedApi.Followed system : roster.systems()) {
                 JobStatsRepository.Followed old = known.remove(system.system());
-                boolean goesOn = old != null && old.standing() != JobStatsRepository.LEFT;
-                if (old == null || !goesOn || old.keepDays() != system.keepDays()) {
+                boolean stillOwned = old != null && old.standing() != JobStatsRepository.UNOWNED;
+                if (old == null || !stillOwned || old.keepDays() != system.keepDays()) {
                     int standing =
-                            old != null && goesOn && old.keepDays() > system.keepDays()
+                            old != null && stillOwned && old.keepDays() > system.keepDays()
                                     ? old.standing()
                                     : hasBegun
-                                            ? JobStatsRepository.BEHIND
-                                            : JobStatsRepository.LEVEL;
-                    tables.forget(system.system());
-                    tables.follow(system.system(), system.keepDays(), standing);
+                                            ? JobStatsRepository.NEEDS_BACKFILL
+                                            : JobStatsRepository.IN_SYNC;
+                    repository.forget(system.system());
+                    repository.follow(system.system(), system.keepDays(), standing);
                 }
             }
             known.values().stream()
-                    .filter(old -> old.standing() != JobStatsRepository.LEFT)
-                    .forEach(old -> tables.stand(old.systemId(), JobStatsRepository.LEFT));
-            if (tables.behind().size() > Math.max(ONE_BY_ONE, roster.systems().size() / 2)) {
-                tables.levelAll();
-                tables.place("");
+                    .filter(old -> old.standing() != JobStatsRepository.UNOWNED)
+                    .forEach(old -> repository.stand(old.systemId(), JobStatsRepository.UNOWNED));
+            if (repository.behind().size()
+                    > Math.max(FULL_REREAD_THRESHOLD, roster.systems().size() / 2)) {
+                repository.levelAll();
+                repository.place("");
             }
         });
     }
 
     /** Stores a page of the feed, and advances the cursor. */
-    void take(FeedApi.Page page) {
+    void storePage(FeedApi.Page page) {
         write(() -> {
-            tables.place(page.cursor());
-            add(page.runs());
+            repository.place(page.cursor());
+            addRuns(page.runs());
         });
     }
 
-    List<Long> behind() {
-        return read(tables::behind);
+    List<Long> systemsToBackfill() {
+        return read(repository::behind);
     }
 
     /** Stores a page of one system's past jobs. The last page marks the system as in sync. */
-    void catchUp(long system, FeedApi.Page page) {
+    void storeBackfillPage(long system, FeedApi.Page page) {
         write(() -> {
-            tables.stand(
-                    system, page.more() ? JobStatsRepository.BEHIND : JobStatsRepository.LEVEL);
-            add(page.runs());
+            repository.stand(
+                    system,
+                    page.more() ? JobStatsRepository.NEEDS_BACKFILL : JobStatsRepository.IN_SYNC);
+            addRuns(page.runs());
         });
     }
 
     private record Day(long system, long day) {}
 
-    private void add(List<FeedApi.Run> runs) {
+    private void addRuns(List<FeedApi.Run> runs) {
         Set<Day> changed = new HashSet<>();
         for (FeedApi.Run run : runs) {
-            @SuppressWarnings(
-                    "EnumOrdinal") // the order is part of the feed format; JobStatsStoreContractTest pins it
+            @SuppressWarnings("EnumOrdinal") // the order is part of the feed format;
+            // JobStatsStoreContractTest pins it
             int outcome = run.outcome().ordinal();
-            if (tables.known(run.system(), run.day(), run.job(), outcome) == 0) {
-                tables.dropRun(run.system(), run.day(), run.job());
-                tables.addRun(
+            if (repository.known(run.system(), run.day(), run.job(), outcome) == 0) {
+                repository.dropRun(run.system(), run.day(), run.job());
+                repository.addRun(
                         run.system(),
                         run.day(),
                         run.job(),
@@ -231,46 +233,46 @@ public final class JobStatsStore implements AutoCloseable {
             }
         }
         for (Day day : changed) {
-            tables.dropDay(day.system(), day.day());
-            tables.sumUp(day.system(), day.day());
+            repository.dropDay(day.system(), day.day());
+            repository.sumUp(day.system(), day.day());
         }
     }
 
     /** Deletes statistics that are older than the retention that each system's owner last chose. */
     void prune(long today) {
-        read(tables::followed).stream()
-                .gather(Gatherers.windowFixed(SYSTEMS_AT_ONCE))
+        read(repository::followed).stream()
+                .gather(Gatherers.windowFixed(PRUNE_BATCH_SIZE))
                 .forEach(some ->
                         write(() -> {
                             for (JobStatsRepository.Followed system : some) {
-                                tables.endRuns(system.systemId(), today - system.keepDays());
-                                tables.endDays(system.systemId(), today - system.keepDays());
+                                repository.endRuns(system.systemId(), today - system.keepDays());
+                                repository.endDays(system.systemId(), today - system.keepDays());
                             }
                         }));
     }
 
     /** Whether all jobs of these systems are stored, up to the cursor. */
-    boolean isLevel(List<Long> systems) {
-        return systems.isEmpty() || read(() -> tables.level(systems)) == systems.size();
+    boolean isInSync(List<Long> systems) {
+        return systems.isEmpty() || read(() -> repository.level(systems)) == systems.size();
     }
 
     /** Returns each system's totals since {@code firstDay} (UTC). Systems without jobs are left out. */
-    public Map<Long, JobStats> bySystem(List<Long> systems, long firstDay) {
+    public Map<Long, JobStats> totalsBySystem(List<Long> systems, long firstDay) {
         return systems.isEmpty()
                 ? Map.of()
-                : read(() -> tables.bySystem(systems, firstDay)).stream()
+                : read(() -> repository.bySystem(systems, firstDay)).stream()
                         .collect(Collectors.toMap(JobStats::about, sum -> sum));
     }
 
     /** Returns the totals of each day that has jobs, oldest first. */
-    public List<JobStats> byDay(List<Long> systems, long firstDay) {
-        return systems.isEmpty() ? List.of() : read(() -> tables.byDay(systems, firstDay));
+    public List<JobStats> totalsByDay(List<Long> systems, long firstDay) {
+        return systems.isEmpty() ? List.of() : read(() -> repository.byDay(systems, firstDay));
     }
 
     /** Returns one {@link io.holdfast.node.api.Outcomes#letter} for each day of a system. */
-    public String strip(long system, long firstDay, int days) {
+    public String dailyStatusLetters(long system, long firstDay, int days) {
         char[] strip = "n".repeat(days).toCharArray();
-        read(() -> tables.bars(system, firstDay, firstDay + days - 1))
+        read(() -> repository.bars(system, firstDay, firstDay + days - 1))
                 .forEach(bar -> strip[(int) (bar.epochDay() - firstDay)] = bar.letter().charAt(0));
         return new String(strip);
     }

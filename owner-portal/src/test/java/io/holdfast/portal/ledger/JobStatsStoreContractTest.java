@@ -100,10 +100,10 @@ abstract class JobStatsStoreContractTest {
     }
 
     private JobStats level(long system) {
-        for (int rounds = 0; follower.round(); rounds++) {
+        for (int rounds = 0; follower.pollOnce(); rounds++) {
             assertThat(rounds).isLessThan(100);
         }
-        return stats.bySystem(List.of(system), 0).getOrDefault(system, JobStats.NONE);
+        return stats.totalsBySystem(List.of(system), 0).getOrDefault(system, JobStats.NONE);
     }
 
     @Test
@@ -120,9 +120,11 @@ abstract class JobStatsStoreContractTest {
         JobStats all = new JobStats(PAYROLL, 5, 2, 2, 1, 1, 1, 100, 1009, 5, 527, 1, 1, 1008, 108);
         assertThat(follower.isComplete(List.of(PAYROLL))).isFalse();
         assertThat(level(PAYROLL)).isEqualTo(all);
-        assertThat(all.rated().percent()).as("without the cancelled one").isEqualTo("71.4 %");
-        assertThat(stats.strip(PAYROLL, TODAY - 3, 4)).isEqualTo("nlnb");
-        assertThat(stats.byDay(List.of(PAYROLL, LAB), TODAY - 1))
+        assertThat(all.ratedOutcomes().percent())
+                .as("without the cancelled one")
+                .isEqualTo("71.4 %");
+        assertThat(stats.dailyStatusLetters(PAYROLL, TODAY - 3, 4)).isEqualTo("nlnb");
+        assertThat(stats.totalsByDay(List.of(PAYROLL, LAB), TODAY - 1))
                 .extracting(JobStats::about, JobStats::good)
                 .containsExactly(tuple(TODAY, 4L));
         assertThat(follower.isComplete(List.of(PAYROLL))).isTrue();
@@ -141,8 +143,8 @@ abstract class JobStatsStoreContractTest {
         level(PAYROLL);
         tell(PAYROLL, 1, 0, FeedApi.Outcome.GOOD);
         told.add(new FeedApi.Run(PAYROLL, 2, TODAY, null, 0, 0, 0));
-        assertThatThrownBy(follower::round).isInstanceOf(NullPointerException.class);
-        assertThat(stats.place().place()).isEqualTo("0");
+        assertThatThrownBy(follower::pollOnce).isInstanceOf(NullPointerException.class);
+        assertThat(stats.cursor().place()).isEqualTo("0");
         told.removeLast();
         assertThat(level(PAYROLL).good()).isOne();
     }
@@ -154,7 +156,7 @@ abstract class JobStatsStoreContractTest {
         }
         assertThat(level(LAB).good()).isZero();
         owned.put(LAB, 732);
-        follower.round();
+        follower.pollOnce();
         assertThat(follower.isComplete(List.of(PAYROLL, LAB))).isFalse();
         assertThat(level(LAB).good()).isEqualTo(8);
         owned.put(LAB, 366);
@@ -176,10 +178,10 @@ abstract class JobStatsStoreContractTest {
         tell(PAYROLL, 1, 0, FeedApi.Outcome.GOOD);
         tell(7, 2, 0, FeedApi.Outcome.GOOD);
         level(PAYROLL);
-        LongStream.rangeClosed(0, JobStatsStore.ONE_BY_ONE)
+        LongStream.rangeClosed(0, JobStatsStore.FULL_REREAD_THRESHOLD)
                 .forEach(system -> owned.put(system, 366));
-        follower.round();
-        assertThat(stats.behind()).isEmpty();
+        follower.pollOnce();
+        assertThat(stats.systemsToBackfill()).isEmpty();
         assertThat(follower.isComplete(List.of(7L))).isFalse();
         assertThat(List.of(level(7).good(), level(PAYROLL).good())).containsOnly(1L);
     }

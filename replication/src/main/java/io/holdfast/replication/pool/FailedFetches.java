@@ -16,31 +16,37 @@ import java.util.Set;
  * does not claim its share of them, so the others keep their copies. Not thread-safe.
  */
 final class FailedFetches {
-    private static final String KEPT =
+    private static final String FREE_SPACE_ADVICE =
             ": the rest of its disk and index is kept for other clients. Free up space";
 
     private enum Kind {
         LOST(true, "lacks chunks of %s, that neither the others nor the other site can supply. %s"),
-        NO_ROOM(true, "has no space for its share of %s" + KEPT + ", or revoke the client. %s"),
-        NOBODYS(false, "lacks chunks of %s, which no catalog lists. Nothing waits for it. %s"),
-        ENDED(
+        NO_SPACE(
+                true,
+                "has no space for its share of %s"
+                        + FREE_SPACE_ADVICE
+                        + ", or revoke the client. %s"),
+        UNLISTED(false, "lacks chunks of %s, which no catalog lists. Nothing waits for it. %s"),
+        EXPIRING(
                 false,
                 "lacks part of its share of %s, which is about to expire. Nothing waits for it"),
-        REVOKED(false, "has no space for its share of %s, which is revoked" + KEPT + ". %s"),
-        UNENDABLE(
+        REVOKED(
+                false,
+                "has no space for its share of %s, which is revoked" + FREE_SPACE_ADVICE + ". %s"),
+        UNEXPIRABLE(
                 false,
                 "has no space for its share of %s, which is revoked; a lock or a hold keeps that"
-                        + KEPT
+                        + FREE_SPACE_ADVICE
                         + ". A member that is to leave waits for it; to continue without, stop that member: such backups then need the other site");
 
         /** Whether a backup that is still needed may be incomplete. */
-        final boolean hurts;
+        final boolean isDamage;
 
-        final String sentence;
+        final String messageFormat;
 
-        Kind(boolean hurts, String sentence) {
-            this.hurts = hurts;
-            this.sentence = sentence;
+        Kind(boolean isDamage, String messageFormat) {
+            this.isDamage = isDamage;
+            this.messageFormat = messageFormat;
         }
     }
 
@@ -51,79 +57,81 @@ final class FailedFetches {
      * @param notes messages about pieces that are no longer needed
      * @param blocksChange whether a change of the pool must wait
      */
-    record Summary(List<String> damage, List<String> notes, boolean barsChange) {
+    record Summary(List<String> damage, List<String> notes, boolean blocksChange) {
         static final Summary NONE = new Summary(List.of(), List.of(), false);
     }
 
     private final String self;
-    private final StorageClusterStateView record;
+    private final StorageClusterStateView stateView;
     private final PoolResource pool;
     private final Instant now;
     private final Set<ChunkId> givenUp;
-    private final Set<ChunkId> noted = new HashSet<>();
+    private final Set<ChunkId> failedPieces = new HashSet<>();
     private final Map<Kind, BrokenBackups> byKind = new EnumMap<>(Kind.class);
-    private final BrokenBackups withoutNodes = new BrokenBackups();
+    private final BrokenBackups backupsMissingNodes = new BrokenBackups();
 
-    FailedFetches(String self, StorageClusterStateView record, PoolResource pool, Instant now) {
+    FailedFetches(String self, StorageClusterStateView stateView, PoolResource pool, Instant now) {
         this.now = now;
         this.self = self;
-        this.record = record;
+        this.stateView = stateView;
         this.pool = pool;
-        this.givenUp = record.givenUp().keySet();
+        this.givenUp = stateView.givenUpPieces().keySet();
     }
 
     /** Records that no source supplied some frames of the piece. */
-    void lacks(PieceHeader piece) {
-        note(piece, record.counts(piece) ? Kind.LOST : Kind.NOBODYS);
+    void recordMissingFrames(PieceHeader piece) {
+        record(piece, stateView.countsAsBackup(piece) ? Kind.LOST : Kind.UNLISTED);
     }
 
     /** Records that no source supplied one of the piece's manifest nodes, which blocks all garbage collection marks. */
-    void lacksNode(PieceHeader piece) {
-        withoutNodes.add(piece.record(), record.kind(piece, now));
+    void recordMissingNode(PieceHeader piece) {
+        backupsMissingNodes.add(piece.record(), stateView.kind(piece, now));
     }
 
     /** Explains why no mark is possible. The text follows the member's name. */
-    String ofLostNodes() {
+    String lostNodesMessage() {
         return "lacks nodes of manifests that neither the others nor the other site can supply, so it cannot tell what is garbage"
-                + (withoutNodes.isEmpty() ? "" : ": those of " + withoutNodes.which())
-                + (withoutNodes.isEmpty()
+                + (backupsMissingNodes.isEmpty()
+                        ? ""
+                        : ": those of " + backupsMissingNodes.summary())
+                + (backupsMissingNodes.isEmpty()
                         ? ". To repair: holdfast verify --heal"
-                        : ". To repair: holdfast verify --heal. " + withoutNodes.remedy());
+                        : ". To repair: holdfast verify --heal. " + backupsMissingNodes.remedy());
     }
 
     /** Records that the piece was deferred because its client has no space left on this member. */
-    void putOff(PieceHeader piece) {
-        if (!record.isRevoked(piece)) {
-            note(piece, Kind.NO_ROOM);
-        } else if (!record.counts(piece)) {
-            note(piece, Kind.NOBODYS);
+    void recordDeferred(PieceHeader piece) {
+        if (!stateView.isRevoked(piece)) {
+            record(piece, Kind.NO_SPACE);
+        } else if (!stateView.countsAsBackup(piece)) {
+            record(piece, Kind.UNLISTED);
         } else if (StorageClusterStateView.Ended.isLocked(piece.record(), now)
-                || record.isHeld(piece)) {
-            note(piece, Kind.UNENDABLE);
+                || stateView.isHeld(piece)) {
+            record(piece, Kind.UNEXPIRABLE);
         } else {
-            note(piece, Kind.REVOKED);
+            record(piece, Kind.REVOKED);
         }
     }
 
-    private void note(PieceHeader piece, Kind why) {
-        Kind kind = givenUp.contains(piece.id()) ? Kind.ENDED : why;
-        if (noted.add(piece.id())) {
+    private void record(PieceHeader piece, Kind cause) {
+        Kind kind = givenUp.contains(piece.id()) ? Kind.EXPIRING : cause;
+        if (failedPieces.add(piece.id())) {
             byKind.computeIfAbsent(kind, _ -> new BrokenBackups())
                     .add(
                             piece.record(),
-                            why == Kind.NOBODYS
+                            cause == Kind.UNLISTED
                                     ? BrokenBackups.Kind.UNLISTED
-                                    : record.kind(piece, now));
+                                    : stateView.kind(piece, now));
         }
     }
 
-    boolean has(ChunkId piece) {
-        return noted.contains(piece);
+    boolean contains(ChunkId piece) {
+        return failedPieces.contains(piece);
     }
 
     /** Whether the piece's absence is already accounted for: its fetch failed, or an operator gave it up. */
-    boolean explains(ChunkId piece) {
-        return noted.contains(piece) || givenUp.contains(piece);
+    boolean explainsAbsence(ChunkId piece) {
+        return failedPieces.contains(piece) || givenUp.contains(piece);
     }
 
     /**
@@ -136,24 +144,24 @@ final class FailedFetches {
      * @param allAnswered whether all members have answered
      * @param leaverAnswers whether a leaving member has answered
      */
-    Summary told(boolean everybody, boolean leaverAnswers) {
-        boolean parting = !pool.goal().members().containsAll(pool.members());
-        boolean bars =
-                byKind.containsKey(Kind.LOST) && !everybody
-                        || byKind.containsKey(Kind.NO_ROOM) && (parting || pool.isJoining(self))
-                        || byKind.containsKey(Kind.REVOKED) && parting
-                        || byKind.containsKey(Kind.UNENDABLE) && parting && leaverAnswers;
+    Summary summarize(boolean allAnswered, boolean leaverAnswers) {
+        boolean shrinking = !pool.goal().members().containsAll(pool.members());
+        boolean blocks =
+                byKind.containsKey(Kind.LOST) && !allAnswered
+                        || byKind.containsKey(Kind.NO_SPACE) && (shrinking || pool.isJoining(self))
+                        || byKind.containsKey(Kind.REVOKED) && shrinking
+                        || byKind.containsKey(Kind.UNEXPIRABLE) && shrinking && leaverAnswers;
         return new Summary(
-                sentences(true), sentences(false), bars && !pool.state().equals("steady"));
+                messages(true), messages(false), blocks && !pool.state().equals("steady"));
     }
 
-    private List<String> sentences(boolean hurting) {
+    private List<String> messages(boolean damage) {
         return byKind.entrySet().stream()
-                .filter(one -> one.getKey().hurts == hurting)
+                .filter(one -> one.getKey().isDamage == damage)
                 .map(one ->
                         one.getKey()
-                                .sentence
-                                .formatted(one.getValue().which(), one.getValue().remedy()))
+                                .messageFormat
+                                .formatted(one.getValue().summary(), one.getValue().remedy()))
                 .toList();
     }
 }

@@ -26,16 +26,16 @@ import java.util.function.Supplier;
  * Thread-safe.
  */
 public final class FallbackStoreChain implements FrameRepairer.RemoteStore {
-    private static final long LEAST_PAUSE_NANOS = TimeUnit.SECONDS.toNanos(1);
+    private static final long MIN_BACKOFF_NANOS = TimeUnit.SECONDS.toNanos(1);
 
     /** A failed store is skipped for this multiple of the time that it kept its caller waiting. */
-    private static final int PAUSES = 10;
+    private static final int BACKOFF_FACTOR = 10;
 
     private final Supplier<Map<String, FrameRepairer.RemoteStore>> stores;
-    private final LongSupplier nanos;
+    private final LongSupplier nanoClock;
     private final Map<String, Failure> failures = new ConcurrentHashMap<>();
 
-    private record Failure(long until, IOException why) {}
+    private record Failure(long retryAtNanos, IOException cause) {}
 
     /** @param stores supplies the current stores by display name, in query order */
     public FallbackStoreChain(Supplier<Map<String, FrameRepairer.RemoteStore>> stores) {
@@ -43,8 +43,8 @@ public final class FallbackStoreChain implements FrameRepairer.RemoteStore {
     }
 
     FallbackStoreChain(
-            Supplier<Map<String, FrameRepairer.RemoteStore>> stores, LongSupplier nanos) {
-        this.nanos = nanos;
+            Supplier<Map<String, FrameRepairer.RemoteStore>> stores, LongSupplier nanoClock) {
+        this.nanoClock = nanoClock;
         this.stores = stores;
     }
 
@@ -60,16 +60,16 @@ public final class FallbackStoreChain implements FrameRepairer.RemoteStore {
     /** @throws IOException if frames remain unread and a store has not answered */
     @Override
     public void read(List<ChunkId> ids, FrameRepairer.Sink sink) throws IOException {
-        Set<ChunkId> left = new LinkedHashSet<>(ids);
+        Set<ChunkId> remaining = new LinkedHashSet<>(ids);
         IOException failure = null;
         for (Map.Entry<String, FrameRepairer.RemoteStore> store : stores.get().entrySet()) {
-            if (left.isEmpty()) {
+            if (remaining.isEmpty()) {
                 return;
             }
-            Optional<IOException> failed = read(store.getKey(), store.getValue(), left, sink);
+            Optional<IOException> failed = read(store.getKey(), store.getValue(), remaining, sink);
             failure = failed.orElse(failure);
         }
-        if (failure != null && !left.isEmpty()) {
+        if (failure != null && !remaining.isEmpty()) {
             throw new IOException(failure.getMessage(), failure);
         }
     }
@@ -77,70 +77,70 @@ public final class FallbackStoreChain implements FrameRepairer.RemoteStore {
     private Optional<IOException> read(
             String name,
             FrameRepairer.RemoteStore store,
-            Set<ChunkId> left,
+            Set<ChunkId> remaining,
             FrameRepairer.Sink sink)
             throws IOException {
-        long began = nanos.getAsLong();
+        long began = nanoClock.getAsLong();
         Failure before = failures.get(name);
-        if (before != null && began - before.until() < 0) {
-            return Optional.of(before.why());
+        if (before != null && began - before.retryAtNanos() < 0) {
+            return Optional.of(before.cause());
         }
-        long[] heard = {began};
+        long[] lastResponseNanos = {began};
         try {
             store.read(
-                    List.copyOf(left),
+                    List.copyOf(remaining),
                     frame -> {
                         try {
-                            if (left.remove(Frame.id(frame))) {
+                            if (remaining.remove(Frame.id(frame))) {
                                 sink.accept(frame);
                             }
                         } catch (IOException e) {
                             throw new NotTaken(e);
                         }
-                        heard[0] = nanos.getAsLong();
+                        lastResponseNanos[0] = nanoClock.getAsLong();
                     });
             failures.remove(name);
             return Optional.empty();
         } catch (NotTaken e) {
             throw Objects.requireNonNull(e.getCause());
         } catch (IOException e) {
-            long now = nanos.getAsLong();
-            IOException why = new IOException(name + ": " + e.getMessage(), e);
+            long now = nanoClock.getAsLong();
+            IOException cause = new IOException(name + ": " + e.getMessage(), e);
             failures.put(
                     name,
                     new Failure(
                             now
                                     + Math.max(
-                                            LEAST_PAUSE_NANOS,
-                                            PAUSES
+                                            MIN_BACKOFF_NANOS,
+                                            BACKOFF_FACTOR
                                                     * Math.min(
-                                                            now - heard[0],
-                                                            PoolResponses.PROMPT.toNanos())),
-                            why));
-            return Optional.of(why);
+                                                            now - lastResponseNanos[0],
+                                                            PoolResponses.SHORT_GRACE.toNanos())),
+                            cause));
+            return Optional.of(cause);
         }
     }
 
     /** Returns the source for repairs: the other members while the store is pooled, then the other site. */
-    static FrameRepairer.RemoteStore forMending(
+    static FrameRepairer.RemoteStore forRepair(
             Supplier<Map<String, FrameRepairer.RemoteStore>> members,
-            FrameRepairer.RemoteStore far,
+            FrameRepairer.RemoteStore otherSite,
             BooleanSupplier pooled) {
         FallbackStoreChain all =
                 new FallbackStoreChain(() -> {
                     Map<String, FrameRepairer.RemoteStore> stores = members.get();
-                    stores.put("the other site", far);
+                    stores.put("the other site", otherSite);
                     return stores;
                 });
         return new FrameRepairer.RemoteStore() {
             @Override
             public void read(List<ChunkId> ids, FrameRepairer.Sink sink) throws IOException {
-                (pooled.getAsBoolean() ? all : far).read(ids, sink);
+                (pooled.getAsBoolean() ? all : otherSite).read(ids, sink);
             }
 
             @Override
             public List<ChunkStore.TailEntry> tail(LogPosition from) throws IOException {
-                return far.tail(from);
+                return otherSite.tail(from);
             }
         };
     }

@@ -40,13 +40,13 @@ import org.slf4j.LoggerFactory;
  */
 public final class PoolGridMembership implements PoolService.Grid, AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(PoolGridMembership.class);
-    private static final Duration TICK = Duration.ofMillis(500);
+    private static final Duration TICK_INTERVAL = Duration.ofMillis(500);
 
     /** A member that has not answered through the grid by then is asked directly. */
-    private static final Duration PROMPT = Duration.ofSeconds(2);
+    private static final Duration GRID_REPLY_TIMEOUT = Duration.ofSeconds(2);
 
     /** How long a member waits for a due job before it runs the work itself. */
-    static final Duration OVERDUE = Duration.ofSeconds(10);
+    static final Duration JOB_WAIT_TIMEOUT = Duration.ofSeconds(10);
 
     /** Starts a grid, as {@code GridEngine} does. */
     public interface Starter {
@@ -56,79 +56,85 @@ public final class PoolGridMembership implements PoolService.Grid, AutoCloseable
     private final String self;
     private final PoolRebalancer rebalancer;
     private final Starter starter;
-    private final LongSupplier nanos;
+    private final LongSupplier nanoClock;
     private final ScheduledExecutorService timer =
             Executors.newSingleThreadScheduledExecutor(
                     Thread.ofPlatform().daemon().name("pool-timer").factory());
 
     /** Never interrupted, because an interrupt closes file channels. */
-    private final ExecutorService threads =
+    private final ExecutorService executor =
             Executors.newCachedThreadPool(Thread.ofPlatform().daemon().name("pool-", 1).factory());
 
-    private final RepeatedWork listening;
-    private final Map<TaskKind, RepeatedWork> repeated = new ConcurrentHashMap<>();
+    private final RepeatedWork statusPoll;
+    private final Map<TaskKind, RepeatedWork> periodicWork = new ConcurrentHashMap<>();
     private final Map<TaskKind, TaskSchedule> schedules = new HashMap<>();
     private final Map<TaskKind, ComputeGrid.Worker> workers = new ConcurrentHashMap<>();
-    private final List<Supplier<List<RunningTask>>> running = new CopyOnWriteArrayList<>();
+    private final List<Supplier<List<RunningTask>>> runningTaskSources =
+            new CopyOnWriteArrayList<>();
 
     /** The members that ran 0.2 when they last answered. Their grid would join this one, and stall it. */
-    private final Set<String> outdated = ConcurrentHashMap.newKeySet();
+    private final Set<String> outdatedMembers = ConcurrentHashMap.newKeySet();
 
-    private volatile Supplier<Duration> pause = () -> TICK;
+    private volatile Supplier<Duration> roundInterval = () -> TICK_INTERVAL;
     private volatile @Nullable ComputeGrid grid;
-    private String trouble = "";
-    private boolean begun;
+    private String lastStartError = "";
+    private boolean started;
     private boolean closed;
 
     /** Nothing runs, and nothing of the grid is loaded, before {@link #follow} has seen a pool. */
     public PoolGridMembership(
-            String self, PoolRebalancer rebalancer, Starter starter, LongSupplier nanos) {
+            String self, PoolRebalancer rebalancer, Starter starter, LongSupplier nanoClock) {
         this.self = self;
         this.rebalancer = rebalancer;
         this.starter = starter;
-        this.nanos = nanos;
-        this.listening = new RepeatedWork("census", this::listen, threads, nanos);
-        workers.put(TaskKind.STANDING, (_, _, _) -> standing().toByteArray());
-        repeats(TaskKind.REBALANCE, () -> rebalancer.round(pause.get()));
-        running.add(() -> rebalancer.running().stream().toList());
+        this.nanoClock = nanoClock;
+        this.statusPoll = new RepeatedWork("census", this::pollMembers, executor, nanoClock);
+        workers.put(TaskKind.STANDING, (_, _, _) -> statusReply().toByteArray());
+        registerPeriodic(TaskKind.REBALANCE, () -> rebalancer.runRound(roundInterval.get()));
+        runningTaskSources.add(() -> rebalancer.runningTask().stream().toList());
     }
 
     /** Schedules the scrub while this storage is in a pool. The scrubber's own timer must then yield. */
-    public void scrubs(StoreScrubber scrub) {
+    public void registerScrubber(StoreScrubber scrub) {
 
-        repeats(TaskKind.SCRUB, () -> rebalancer.isPooled() ? scrub.readThrough() : OVERDUE);
-        running.add(() ->
-                scrub.progress().map(now -> TaskKind.SCRUB.at(now.done(), now.total())).stream()
+        registerPeriodic(
+                TaskKind.SCRUB, () -> rebalancer.isPooled() ? scrub.scrub() : JOB_WAIT_TIMEOUT);
+        runningTaskSources.add(() ->
+                scrub
+                        .progress()
+                        .map(now -> TaskKind.SCRUB.toRunningTask(now.done(), now.total()))
+                        .stream()
                         .toList());
     }
 
-    private void repeats(TaskKind kind, Supplier<Duration> round) {
-        RepeatedWork work = new RepeatedWork(kind.word(), round, threads, nanos);
-        repeated.put(kind, work);
+    private void registerPeriodic(TaskKind kind, Supplier<Duration> round) {
+        RepeatedWork work = new RepeatedWork(kind.displayName(), round, executor, nanoClock);
+        periodicWork.put(kind, work);
         workers.put(
                 kind,
                 (_, _, _) -> {
                     work.runIfDueFor(Duration.ZERO).join();
-                    return TaskSchedule.result(work.untilDue());
+                    return TaskSchedule.encodeResult(work.untilDue());
                 });
     }
 
     /** Registers the workers for mark, sweep and verify jobs. */
-    public void collects(GcService collector) {
+    public void registerCollector(GcService collector) {
         for (TaskKind kind : List.of(TaskKind.MARK, TaskKind.SWEEP, TaskKind.VERIFY)) {
-            workers.put(kind, (_, order, progress) -> collector.job(self, order, progress));
+            workers.put(
+                    kind, (_, request, progress) -> collector.runGridJob(self, request, progress));
         }
-        running.add(collector::running);
+        runningTaskSources.add(collector::runningTasks);
     }
 
     /** Like {@link ComputeGrid#execute}, but returns a failed task if this member is in no grid. */
-    public GridTask execute(TaskKind kind, byte[] order, Collection<String> members) {
+    public GridTask execute(TaskKind kind, byte[] request, Collection<String> members) {
         ComputeGrid now = grid;
         if (now != null) {
-            return now.execute(kind, order, members);
+            return now.execute(kind, request, members);
         }
         GridTask task = new GridTask(members);
-        task.fail("storage " + self + " is in no grid");
+        task.failAll("storage " + self + " is in no grid");
         return task;
     }
 
@@ -137,17 +143,17 @@ public final class PoolGridMembership implements PoolService.Grid, AutoCloseable
      *
      * @param interval supplies the current delay between rounds
      */
-    public synchronized void follow(Supplier<Duration> between) {
-        if (!begun && !closed && rebalancer.isPooled()) {
-            begun = true;
-            pause = between;
+    public synchronized void follow(Supplier<Duration> interval) {
+        if (!started && !closed && rebalancer.isPooled()) {
+            started = true;
+            roundInterval = interval;
             var _ =
                     timer.scheduleWithFixedDelay(
                             () -> {
                                 var _ = tick();
                             },
                             0,
-                            TICK.toMillis(),
+                            TICK_INTERVAL.toMillis(),
                             TimeUnit.MILLISECONDS);
         }
     }
@@ -161,15 +167,15 @@ public final class PoolGridMembership implements PoolService.Grid, AutoCloseable
         List<CompletableFuture<Void>> own = new ArrayList<>();
         try {
             if (!closed) {
-                own.add(listening.runIfDueFor(Duration.ZERO));
-                List<String> present = present();
-                repeated.forEach((kind, work) -> {
+                own.add(statusPoll.runIfDueFor(Duration.ZERO));
+                List<String> present = presentMembers();
+                periodicWork.forEach((kind, work) -> {
                     if (grid != null && present.indexOf(self) == 0) {
                         schedules
-                                .computeIfAbsent(kind, _ -> new TaskSchedule(kind, nanos))
+                                .computeIfAbsent(kind, _ -> new TaskSchedule(kind, nanoClock))
                                 .run(grid, present);
                     }
-                    own.add(work.runIfDueFor(present.isEmpty() ? Duration.ZERO : OVERDUE));
+                    own.add(work.runIfDueFor(present.isEmpty() ? Duration.ZERO : JOB_WAIT_TIMEOUT));
                 });
             }
         } catch (RuntimeException e) {
@@ -178,40 +184,43 @@ public final class PoolGridMembership implements PoolService.Grid, AutoCloseable
         return CompletableFuture.allOf(own.toArray(CompletableFuture<?>[]::new));
     }
 
-    private List<String> present() {
+    private List<String> presentMembers() {
         ComputeGrid now = grid;
-        return now == null ? List.of() : now.present();
+        return now == null ? List.of() : now.liveMembers();
     }
 
     // Membership
 
     /** Polls the sync status of the other members, and updates the grid's membership. Returns the delay until the next poll. */
-    private Duration listen() {
+    private Duration pollMembers() {
         Optional<PoolResource> pool = rebalancer.pool();
         Map<String, String> hosts = new TreeMap<>();
         if (pool.isPresent()) {
             List<PoolMap.Member> members = pool.get().members();
             rebalancer
-                    .listen(pool.get(), throughGrid(members))
-                    .forEach((node, said) -> {
-                        var _ = said.hasGrid() ? outdated.remove(node) : outdated.add(node);
+                    .pollMembers(pool.get(), queryViaGrid(members))
+                    .forEach((node, reply) -> {
+                        var _ =
+                                reply.hasGrid()
+                                        ? outdatedMembers.remove(node)
+                                        : outdatedMembers.add(node);
                     });
             members.forEach(one -> hosts.put(one.node(), one.endpoint().host()));
         }
-        outdated.retainAll(hosts.keySet());
-        hosts.keySet().removeAll(outdated);
-        admit(hosts);
-        return pause.get();
+        outdatedMembers.retainAll(hosts.keySet());
+        hosts.keySet().removeAll(outdatedMembers);
+        updateGrid(hosts);
+        return roundInterval.get();
     }
 
-    private void admit(Map<String, String> hosts) {
+    private void updateGrid(Map<String, String> hosts) {
         ComputeGrid before;
         synchronized (this) {
             before = grid;
             if (hosts.isEmpty() || closed) {
                 grid = null;
             } else if (before != null) {
-                before.members(hosts);
+                before.setMembers(hosts);
                 return;
             } else {
                 start(hosts);
@@ -224,78 +233,78 @@ public final class PoolGridMembership implements PoolService.Grid, AutoCloseable
 
     private void start(Map<String, String> hosts) {
         try {
-            grid = starter.start(hosts, this::work);
+            grid = starter.start(hosts, this::runJob);
         } catch (IOException e) {
-            if (!trouble.equals(e.toString())) {
+            if (!lastStartError.equals(e.toString())) {
                 LOG.warn("Could not start the pool's grid: {}", e.getMessage());
             }
-            trouble = e.toString();
+            lastStartError = e.toString();
         }
     }
 
-    private byte[] work(TaskKind kind, byte[] order, ComputeGrid.Progress progress)
+    private byte[] runJob(TaskKind kind, byte[] request, ComputeGrid.Progress progress)
             throws IOException {
         ComputeGrid.Worker worker = workers.get(kind);
         if (worker == null) {
             throw new IOException("it is starting");
         }
-        return worker.work(kind, order, progress);
+        return worker.work(kind, request, progress);
     }
 
     /** Queries the status of the given members that are in this member's grid. */
-    private Map<String, StandingReply> throughGrid(List<PoolMap.Member> members) {
-        List<String> present = present();
+    private Map<String, StandingReply> queryViaGrid(List<PoolMap.Member> members) {
+        List<String> present = presentMembers();
         List<String> asked =
                 members.stream()
                         .map(PoolMap.Member::node)
                         .filter(node -> present.contains(node) && !node.equals(self))
                         .toList();
-        Map<String, StandingReply> heard = new HashMap<>();
+        Map<String, StandingReply> replies = new HashMap<>();
         if (asked.isEmpty()) {
-            return heard;
+            return replies;
         }
         GridTask task = execute(TaskKind.STANDING, new byte[0], asked);
-        task.await(PROMPT);
+        task.await(GRID_REPLY_TIMEOUT);
         task.cancel();
         for (String node : asked) {
             try {
-                Optional<byte[]> said = task.latest(node);
-                if (said.isPresent()) {
-                    heard.put(node, StandingReply.parseFrom(said.get()));
+                Optional<byte[]> reply = task.latest(node);
+                if (reply.isPresent()) {
+                    replies.put(node, StandingReply.parseFrom(reply.get()));
                 }
             } catch (InvalidProtocolBufferException e) {
                 LOG.debug("Invalid grid reply from storage {}; querying it directly", node, e);
             }
         }
-        return heard;
+        return replies;
     }
 
     @Override
     public Map<String, PoolSyncStatus> census() {
         List<PoolMap.Member> staying =
                 rebalancer.pool().map(pool -> pool.goal().members()).orElse(List.of());
-        Map<String, PoolSyncStatus> heard = new HashMap<>();
+        Map<String, PoolSyncStatus> replies = new HashMap<>();
         rebalancer
-                .ask(staying, throughGrid(staying), PROMPT.multipliedBy(2))
-                .forEach((node, said) -> heard.put(node, PoolSyncStatus.of(said)));
-        heard.put(self, rebalancer.standing());
-        return heard;
+                .queryMembers(staying, queryViaGrid(staying), GRID_REPLY_TIMEOUT.multipliedBy(2))
+                .forEach((node, reply) -> replies.put(node, PoolSyncStatus.of(reply)));
+        replies.put(self, rebalancer.syncStatus());
+        return replies;
     }
 
     // Status
 
-    private StandingReply standing() {
-        return rebalancer.standing().reply().setGrid(ownGrid()).build();
+    private StandingReply statusReply() {
+        return rebalancer.syncStatus().toReply().setGrid(ownGridStatus()).build();
     }
 
     @Override
-    public Optional<GridStanding> gridStanding() {
-        return Optional.of(ownGrid());
+    public Optional<GridStanding> gridStatus() {
+        return Optional.of(ownGridStatus());
     }
 
-    private GridStanding ownGrid() {
-        GridStanding.Builder standing = GridStanding.newBuilder().addAllMembers(present());
-        running.forEach(tasks -> standing.addAllTasks(tasks.get()));
+    private GridStanding ownGridStatus() {
+        GridStanding.Builder standing = GridStanding.newBuilder().addAllMembers(presentMembers());
+        runningTaskSources.forEach(tasks -> standing.addAllTasks(tasks.get()));
         return standing.build();
     }
 
@@ -306,7 +315,7 @@ public final class PoolGridMembership implements PoolService.Grid, AutoCloseable
             closed = true;
         }
         timer.shutdown();
-        admit(Map.of());
-        threads.shutdown();
+        updateGrid(Map.of());
+        executor.shutdown();
     }
 }

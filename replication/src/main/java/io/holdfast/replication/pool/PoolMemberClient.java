@@ -61,9 +61,9 @@ public final class PoolMemberClient {
      */
     record Page(
             UUID store,
-            PoolSyncStatus standing,
+            PoolSyncStatus syncStatus,
             List<ChunkId> pieces,
-            BitSet whole,
+            BitSet complete,
             LogPosition after) {}
 
     /** Receives batches of frame ids. */
@@ -81,7 +81,7 @@ public final class PoolMemberClient {
      */
     public Optional<PieceHeader> piece(ChunkId id) throws RemoteException {
         try {
-            return storage().piece(id).map(StoredPiece::header);
+            return storage().findPiece(id).map(StoredPiece::header);
         } catch (RemoteException.Refused e) {
             if (e.code() != ErrorDetail.Code.CORRUPT) {
                 throw e;
@@ -93,12 +93,12 @@ public final class PoolMemberClient {
     /** Lists all PIECE frames of the storage, which need not be pooled. */
     public List<ChunkId> pieces() throws IOException {
         List<ChunkId> all = new ArrayList<>();
-        var _ = pages(null, page -> all.addAll(page.pieces()));
+        var _ = forEachPage(null, page -> all.addAll(page.pieces()));
         return all;
     }
 
-    public PoolSyncStatus standing() throws RemoteException {
-        return page(LogPosition.START, 0).standing();
+    public PoolSyncStatus syncStatus() throws RemoteException {
+        return page(LogPosition.START, 0).syncStatus();
     }
 
     /** Returns the member's sync status, grid membership and running tasks. */
@@ -116,7 +116,7 @@ public final class PoolMemberClient {
     public Map<String, PoolSyncStatus> census() throws RemoteException {
         try {
             return PoolGrpc.newBlockingStub(channel)
-                    .withDeadlineAfter(PoolResponses.PROMPT.toMillis(), TimeUnit.MILLISECONDS)
+                    .withDeadlineAfter(PoolResponses.SHORT_GRACE.toMillis(), TimeUnit.MILLISECONDS)
                     .census(CensusRequest.newBuilder().setContext(contexts.get()).build())
                     .getMembersMap()
                     .entrySet()
@@ -129,23 +129,23 @@ public final class PoolMemberClient {
         }
     }
 
-    Page page(LogPosition from, int pieces) throws RemoteException {
+    Page page(LogPosition from, int maxPieces) throws RemoteException {
         try {
             StandingReply reply =
                     PoolGrpc.newBlockingStub(channel)
                             .withDeadlineAfter(
-                                    PoolResponses.PROMPT.toMillis(), TimeUnit.MILLISECONDS)
+                                    PoolResponses.SHORT_GRACE.toMillis(), TimeUnit.MILLISECONDS)
                             .standing(
                                     StandingRequest.newBuilder()
                                             .setContext(contexts.get())
-                                            .setPieces(pieces)
+                                            .setPieces(maxPieces)
                                             .setFromPack(from.pack())
                                             .setFromOffset(from.offset())
                                             .build());
             return new Page(
                     WireCodec.uuid(reply.getStoreIncarnation(), "store incarnation"),
                     PoolSyncStatus.of(reply),
-                    WireCodec.chunkIds(reply.getPieces(), pieces),
+                    WireCodec.chunkIds(reply.getPieces(), maxPieces),
                     WireCodec.bits(reply.getWhole()),
                     new LogPosition(reply.getAfterPack(), reply.getAfterOffset()));
         } catch (StatusRuntimeException | FormatException e) {
@@ -161,7 +161,7 @@ public final class PoolMemberClient {
     }
 
     /** Lists the member's pieces after the cursor, or from the start if the cursor belongs to another store. */
-    Cursor pages(@Nullable Cursor from, Pages each) throws IOException {
+    Cursor forEachPage(@Nullable Cursor from, Pages consumer) throws IOException {
         Cursor at = from;
         while (true) {
             Page page = page(at == null ? LogPosition.START : at.after(), MAX_PIECES);
@@ -169,7 +169,7 @@ public final class PoolMemberClient {
                 at = null;
                 continue;
             }
-            each.accept(page);
+            consumer.accept(page);
             at = new Cursor(page.store(), page.after());
             if (page.pieces().size() < MAX_PIECES) {
                 return at;
@@ -178,7 +178,7 @@ public final class PoolMemberClient {
     }
 
     /** Streams the ids of the manifest nodes that the member has below the given pieces. */
-    void nodes(List<ChunkId> pieces, Ids sink) throws IOException {
+    void listNodes(List<ChunkId> pieces, Ids sink) throws IOException {
         Context.CancellableContext call = Context.current().withCancellation();
         Context before = call.attach();
         try {

@@ -62,35 +62,35 @@ public final class PoolRebalancer implements PoolMembership, AutoCloseable {
      * Caps the backoff after a pass that must be repeated, which is {@link RebalancePassRunner#BACKOFF_FACTOR} times its
      * duration.
      */
-    private static final Duration MOST_REST = Duration.ofMinutes(1);
+    private static final Duration MAX_BACKOFF = Duration.ofMinutes(1);
 
     private final String self;
     private final CollectableStore store;
-    private final StorageClusterStateView record;
-    private final Function<PoolMap.Member, PoolMemberClient> dial;
-    private final FrameRepairer.RemoteStore far;
-    private final FallbackStoreChain near;
+    private final StorageClusterStateView stateView;
+    private final Function<PoolMap.Member, PoolMemberClient> clientFactory;
+    private final FrameRepairer.RemoteStore otherSite;
+    private final FallbackStoreChain otherMembers;
     private final IntSupplier writers;
     private final InstantSource clock;
-    private final RebalancePassRunner passes;
-    private final Context.CancellableContext calls = Context.ROOT.withCancellation();
+    private final RebalancePassRunner passRunner;
+    private final Context.CancellableContext rpcContext = Context.ROOT.withCancellation();
     private final CountDownLatch closed = new CountDownLatch(1);
 
     /** Held during a round. */
-    private final ReentrantLock working = new ReentrantLock();
+    private final ReentrantLock roundLock = new ReentrantLock();
 
     /** The members that were neither in the grid nor reached directly when they were last asked. */
-    private volatile Set<String> silent = Set.of();
+    private volatile Set<String> unreachableMembers = Set.of();
 
-    private volatile Map<String, PoolSyncStatus> heard = Map.of();
-    private volatile RebalanceResult result = RebalanceResult.NONE;
-    private volatile boolean healing;
+    private volatile Map<String, PoolSyncStatus> memberStatuses = Map.of();
+    private volatile RebalanceResult lastResult = RebalanceResult.NONE;
+    private volatile boolean repairing;
 
     /** Set when a mark fetched or missed manifest nodes, which may refer to chunks not seen before. */
-    private volatile boolean lookAgain;
+    private volatile boolean rescanNeeded;
 
     /** The member's sync status, and a test for whether it has its share of a piece. */
-    record Progress(PoolSyncStatus standing, Predicate<ChunkStore.TailEntry> whole) {}
+    record Progress(PoolSyncStatus syncStatus, Predicate<ChunkStore.TailEntry> complete) {}
 
     /**
      * @param self the id in this storage's certificate
@@ -100,61 +100,69 @@ public final class PoolRebalancer implements PoolMembership, AutoCloseable {
     public PoolRebalancer(
             String self,
             CollectableStore store,
-            StorageClusterStateView record,
-            Function<PoolMap.Member, PoolMemberClient> dial,
-            FrameRepairer.RemoteStore far,
+            StorageClusterStateView stateView,
+            Function<PoolMap.Member, PoolMemberClient> clientFactory,
+            FrameRepairer.RemoteStore otherSite,
             IntSupplier writers,
             InstantSource clock) {
-        this(self, store, record, dial, far, writers, clock, System::nanoTime);
+        this(self, store, stateView, clientFactory, otherSite, writers, clock, System::nanoTime);
     }
 
     PoolRebalancer(
             String self,
             CollectableStore store,
-            StorageClusterStateView record,
-            Function<PoolMap.Member, PoolMemberClient> dial,
-            FrameRepairer.RemoteStore far,
+            StorageClusterStateView stateView,
+            Function<PoolMap.Member, PoolMemberClient> clientFactory,
+            FrameRepairer.RemoteStore otherSite,
             IntSupplier writers,
             InstantSource clock,
-            LongSupplier nanos) {
-        this.near = new FallbackStoreChain(this::others, nanos);
-        this.passes =
+            LongSupplier nanoClock) {
+        this.otherMembers = new FallbackStoreChain(this::otherMemberStores, nanoClock);
+        this.passRunner =
                 new RebalancePassRunner(
-                        self, store, record, dial, this::listen, this::isSilent, nanos);
+                        self,
+                        store,
+                        stateView,
+                        clientFactory,
+                        this::pollMembers,
+                        this::isUnreachable,
+                        nanoClock);
         this.self = self;
         this.store = store;
-        this.record = record;
-        this.dial = dial;
-        this.far = far;
+        this.stateView = stateView;
+        this.clientFactory = clientFactory;
+        this.otherSite = otherSite;
         this.writers = writers;
         this.clock = clock;
     }
 
     /** Returns the pool; empty if this storage is its only member, or not a member. */
     Optional<PoolResource> pool() {
-        return record.pool()
+        return stateView
+                .pool()
                 .filter(pool ->
                         pool.member(self).isPresent()
                                 && (pool.members().size() > 1 || pool.next().isPresent()));
     }
 
-    private List<PoolMap.Member> others(PoolResource pool) {
+    private List<PoolMap.Member> otherMembers(PoolResource pool) {
         return pool.members().stream().filter(member -> !member.node().equals(self)).toList();
     }
 
-    private Map<String, FrameRepairer.RemoteStore> others() {
+    private Map<String, FrameRepairer.RemoteStore> otherMemberStores() {
         Map<String, FrameRepairer.RemoteStore> stores = new LinkedHashMap<>();
-        for (PoolMap.Member member : pool().map(this::others).orElse(List.of())) {
+        for (PoolMap.Member member : pool().map(this::otherMembers).orElse(List.of())) {
             stores.put(
                     "storage " + member.node(),
-                    new RemoteRepairSource(dial.apply(member).storage(), ShipOptions.DEFAULT));
+                    new RemoteRepairSource(
+                            clientFactory.apply(member).storage(), ShipOptions.DEFAULT));
         }
         return stores;
     }
 
     /** Where the repairer finds frames: at the other members, then at the other site. */
-    public FrameRepairer.RemoteStore sources() {
-        return FallbackStoreChain.forMending(this::others, far, this::isPooled);
+    public FrameRepairer.RemoteStore repairSource() {
+        return FallbackStoreChain.forRepair(this::otherMemberStores, otherSite, this::isPooled);
     }
 
     @Override
@@ -163,35 +171,36 @@ public final class PoolRebalancer implements PoolMembership, AutoCloseable {
     }
 
     @Override
-    public Optional<byte[]> fromOthers(ChunkId id) throws IOException {
+    public Optional<byte[]> fetchFromPeers(ChunkId id) throws IOException {
         List<byte[]> found = new ArrayList<>();
-        near.read(List.of(id), found::add);
+        otherMembers.read(List.of(id), found::add);
         return found.stream().findFirst();
     }
 
     // Status
 
-    public PoolSyncStatus standing() {
-        return now().standing();
+    public PoolSyncStatus syncStatus() {
+        return progress().syncStatus();
     }
 
-    Progress now() {
-        String mark = record.pool().map(PoolSyncStatus::mark).orElse("");
-        RebalanceResult last = result;
-        boolean looked = last.pool().equals(mark) && !mark.isEmpty();
+    Progress progress() {
+        String mark = stateView.pool().map(PoolSyncStatus::mark).orElse("");
+        RebalanceResult last = lastResult;
+        boolean scanned = last.pool().equals(mark) && !mark.isEmpty();
         boolean stuck =
-                healing
-                        || looked && !last.problem().isEmpty()
+                repairing
+                        || scanned && !last.problem().isEmpty()
                         || hasNewDamage(last)
                         || store.failure().isPresent();
-        boolean level = looked && !stuck && !last.arrears().barsChange();
-        boolean hurt = stuck || looked && !last.hurts().isEmpty();
+        boolean inSync = scanned && !stuck && !last.failures().blocksChange();
+        boolean damaged = stuck || scanned && !last.damageMessages().isEmpty();
         return new Progress(
                 // Read the writers last: a session that starts later sees the same pool, or a newer
                 // one.
-                new PoolSyncStatus(mark, level, level && last.drained(), hurt, writers.getAsInt()),
+                new PoolSyncStatus(
+                        mark, inSync, inSync && last.drained(), damaged, writers.getAsInt()),
                 piece ->
-                        level
+                        inSync
                                 && piece.after().compareTo(last.through()) <= 0
                                 && piece.damage().isEmpty()
                                 && !last.skipped().contains(piece.id()));
@@ -199,76 +208,80 @@ public final class PoolRebalancer implements PoolMembership, AutoCloseable {
 
     /** New damage requires a full scan, to learn whether any piece needs a damaged frame. */
     private boolean hasNewDamage(RebalanceResult since) {
-        return store.damagedFrames() > 0 && store.damageFound() != since.damage();
+        return store.damagedFrames() > 0 && store.totalDamagedFrames() != since.damage();
     }
 
     /** Describes the problems with the pool's backups. Only the first reachable member reports unreachable ones. */
-    public List<String> sentences() {
+    public List<String> problems() {
         Optional<PoolResource> pool = pool();
         if (pool.isEmpty()) {
             return List.of();
         }
-        List<String> sentences = new ArrayList<>();
-        for (String node : PoolSyncStatus.toldBy(self, pool.get(), this::isSilent)) {
-            sentences.add(
+        List<String> problems = new ArrayList<>();
+        for (String node :
+                PoolSyncStatus.unreachableReportedBy(self, pool.get(), this::isUnreachable)) {
+            problems.add(
                     new PoolFinding(node, true)
                             .text(
                                     "The others take new backups; its chunks are read from the other site. Start it, or take it out of the device's storages"));
         }
-        List<String> hurts = result.hurts();
-        if (!hurts.isEmpty()) {
-            sentences.addAll(ofSelf(hurts));
-        } else if (healing) {
-            sentences.add(
+        List<String> damage = lastResult.damageMessages();
+        if (!damage.isEmpty()) {
+            problems.addAll(asOwnFindings(damage));
+        } else if (repairing) {
+            problems.add(
                     new PoolFinding(self, false)
                             .text("lacks chunks; they are being repaired from the other site"));
         }
-        return sentences;
+        return problems;
     }
 
     /** Describes what this member lacks of pieces that are no longer needed. */
     public List<String> notes() {
-        return isPooled() ? ofSelf(result.arrears().notes()) : List.of();
+        return isPooled() ? asOwnFindings(lastResult.failures().notes()) : List.of();
     }
 
-    private List<String> ofSelf(List<String> said) {
-        return said.stream().map(new PoolFinding(self, false)::text).toList();
+    private List<String> asOwnFindings(List<String> messages) {
+        return messages.stream().map(new PoolFinding(self, false)::text).toList();
     }
 
-    private boolean isSilent(String node) {
-        return silent.contains(node);
+    private boolean isUnreachable(String node) {
+        return unreachableMembers.contains(node);
     }
 
     /** Returns the reasons why no sweep may run, according to the last poll. */
-    public List<String> pins() {
-        RebalanceResult last = result;
+    public List<String> sweepBlockers() {
+        RebalanceResult last = lastResult;
         List<String> pins = new ArrayList<>();
-        pool().ifPresent(pool -> pins.addAll(PoolSyncStatus.unsettled(pool, withOwn(heard))));
-        if (!pins.isEmpty() && last.isToRepeat()) {
-            last.trouble().forEach(why -> pins.add("this storage, which " + why));
+        pool().ifPresent(pool ->
+                pins.addAll(PoolSyncStatus.gcBlockers(pool, withOwnStatus(memberStatuses))));
+        if (!pins.isEmpty() && last.needsFullScan()) {
+            last.messages().forEach(why -> pins.add("this storage, which " + why));
         }
         return pins;
     }
 
-    private Map<String, PoolSyncStatus> withOwn(Map<String, PoolSyncStatus> others) {
+    private Map<String, PoolSyncStatus> withOwnStatus(Map<String, PoolSyncStatus> others) {
         Map<String, PoolSyncStatus> all = new HashMap<>(others);
-        all.put(self, standing());
+        all.put(self, syncStatus());
         return all;
     }
 
     @Override
-    public boolean isSound() {
-        return pool().map(pool -> PoolSyncStatus.doubts(pool, withOwn(heard)).isEmpty())
+    public boolean isHealthy() {
+        return pool().map(pool ->
+                        PoolSyncStatus.integrityDoubts(pool, withOwnStatus(memberStatuses))
+                                .isEmpty())
                 .orElse(true);
     }
 
     @Override
     public boolean lacksShareOf(ChunkId piece) {
-        return result.skipped().contains(piece);
+        return lastResult.skipped().contains(piece);
     }
 
     @Override
-    public boolean isElsewhere(ChunkId id) {
+    public boolean isOwnedByPeer(ChunkId id) {
         return pool().filter(pool -> !pool.map().isOwner(self, id.prefix())).isPresent();
     }
 
@@ -278,22 +291,22 @@ public final class PoolRebalancer implements PoolMembership, AutoCloseable {
      */
     @Override
     public boolean mayBuildOn(PieceHeader piece) {
-        return record.pool().isEmpty()
+        return stateView.pool().isEmpty()
                 || piece.part()
-                || record.ended().wants(piece, clock.instant())
-                        && record.wordOn(piece) == StorageClusterStateView.PieceStatus.VOUCHED;
+                || stateView.endedPieces().isWanted(piece, clock.instant())
+                        && stateView.statusOf(piece) == StorageClusterStateView.PieceStatus.LISTED;
     }
 
     /**
      * Returns the PIECE frames of which this member should have a share: those in the cluster state, and older ones in its
      * store.
      */
-    public Set<ChunkId> expected() {
+    public Set<ChunkId> expectedPieces() {
         if (pool().filter(pool -> pool.map().nodes().contains(self)).isEmpty()) {
             return Set.of();
         }
-        Set<ChunkId> pieces = record.ended().wantedIn(store, clock.instant());
-        pieces.addAll(record.stored());
+        Set<ChunkId> pieces = stateView.endedPieces().wantedIn(store, clock.instant());
+        pieces.addAll(stateView.storedPieces());
         return pieces;
     }
 
@@ -302,56 +315,57 @@ public final class PoolRebalancer implements PoolMembership, AutoCloseable {
     /** Polls all members again, and fetches from them the roots and nodes that this store lacks. */
     @Override
     public Marking beforeMark(Set<ChunkId> expired, EndedJobPieces ended) throws IOException {
-        if (!record.isRead()) {
+        if (!stateView.isLoaded()) {
             return new Later(List.of("its node, which has not read the cluster state yet"));
         }
-        StorageClusterStateView.Ended over = new StorageClusterStateView.Ended(expired, ended);
+        StorageClusterStateView.Ended endedPieces =
+                new StorageClusterStateView.Ended(expired, ended);
         Optional<PoolResource> known = pool();
         if (known.isEmpty()) {
-            return record.pool().filter(pool -> pool.member(self).isEmpty()).isPresent()
+            return stateView.pool().filter(pool -> pool.member(self).isEmpty()).isPresent()
                     ? new Later(List.of("this storage has left its pool"))
                     : new Alone(
-                            piece -> record.pool().isPresent() && mayLack(piece, over),
-                            piece -> record.kind(piece, clock.instant()));
+                            piece -> stateView.pool().isPresent() && mayLack(piece, endedPieces),
+                            piece -> stateView.kind(piece, clock.instant()));
         }
         PoolResource pool = known.get();
-        List<String> reasons = PoolSyncStatus.unsettled(pool, withOwn(listen(pool)));
+        List<String> reasons = PoolSyncStatus.gcBlockers(pool, withOwnStatus(pollMembers(pool)));
         if (!reasons.isEmpty()) {
             return new Later(reasons);
         }
         Map<ChunkId, Integer> confirmed = new HashMap<>();
         FrameSet kept = new FrameSet();
         String mark = PoolSyncStatus.mark(pool);
-        FailedFetches failed = new FailedFetches(self, record, pool, clock.instant());
+        FailedFetches failed = new FailedFetches(self, stateView, pool, clock.instant());
         try (RebalanceFetcher fetcher =
-                fetching(
+                newFetcher(
                         pool,
-                        piece -> over.wants(piece, clock.instant()),
+                        piece -> endedPieces.isWanted(piece, clock.instant()),
                         new FrameSet(),
                         failed)) {
-            for (PoolMap.Member member : others(pool)) {
-                PoolMemberClient client = dial.apply(member);
-                Set<ChunkId> whole = new HashSet<>();
+            for (PoolMap.Member member : otherMembers(pool)) {
+                PoolMemberClient client = clientFactory.apply(member);
+                Set<ChunkId> complete = new HashSet<>();
                 var _ =
-                        client.pages(
+                        client.forEachPage(
                                 null,
                                 page -> {
-                                    fetcher.keep(
+                                    fetcher.collectFramesToKeep(
                                             client,
                                             fetcher.pull(client, page.pieces(), true),
                                             kept);
-                                    if (page.standing().pool().equals(mark)) {
-                                        page.whole().get(0, page.pieces().size()).stream()
-                                                .forEach(i -> whole.add(page.pieces().get(i)));
+                                    if (page.syncStatus().pool().equals(mark)) {
+                                        page.complete().get(0, page.pieces().size()).stream()
+                                                .forEach(i -> complete.add(page.pieces().get(i)));
                                     }
                                 });
-                whole.forEach(piece -> confirmed.merge(piece, 1, Integer::sum));
+                complete.forEach(piece -> confirmed.merge(piece, 1, Integer::sum));
             }
-            if (fetcher.fetched > 0 || fetcher.lackingNodes > 0) {
-                lookAgain = true;
+            if (fetcher.fetchedFrames > 0 || fetcher.missingNodes > 0) {
+                rescanNeeded = true;
             }
-            if (fetcher.lackingNodes > 0) {
-                return new Later(ofSelf(List.of(failed.ofLostNodes())));
+            if (fetcher.missingNodes > 0) {
+                return new Later(asOwnFindings(List.of(failed.lostNodesMessage())));
             }
         } catch (RemoteException e) {
             return new Later(
@@ -359,45 +373,52 @@ public final class PoolRebalancer implements PoolMembership, AutoCloseable {
                             "a member of the pool, which has stopped answering: "
                                     + e.getMessage()));
         }
-        confirmed.values().removeIf(count -> count < others(pool).size());
-        return new Shared(share(pool), confirmed.keySet(), kept);
+        confirmed.values().removeIf(count -> count < otherMembers(pool).size());
+        return new Shared(ownShare(pool), confirmed.keySet(), kept);
     }
 
     /** Whether a member may have left without handing over its share of the piece. */
-    private boolean mayLack(PieceHeader piece, StorageClusterStateView.Ended over) {
-        return !over.wants(piece, clock.instant())
-                || record.isRevoked(piece)
-                || !record.counts(piece);
+    private boolean mayLack(PieceHeader piece, StorageClusterStateView.Ended endedPieces) {
+        return !endedPieces.isWanted(piece, clock.instant())
+                || stateView.isRevoked(piece)
+                || !stateView.countsAsBackup(piece);
     }
 
     /** Creates a fetcher that tries other members, then the other site. A piece that failed before does not count as new damage. */
-    private RebalanceFetcher fetching(
+    private RebalanceFetcher newFetcher(
             PoolResource pool, Predicate<PieceHeader> wanted, FrameSet seen, FailedFetches failed) {
-        Consumer<PieceHeader> onLack =
+        Consumer<PieceHeader> onMissing =
                 piece -> {
-                    if (!healing
-                            && !result.skipped().contains(piece.id())
-                            && record.counts(piece)) {
-                        healing = true;
+                    if (!repairing
+                            && !lastResult.skipped().contains(piece.id())
+                            && stateView.countsAsBackup(piece)) {
+                        repairing = true;
                     }
                 };
         return new RebalanceFetcher(
-                store, supply(pool, far, onLack), wanted, share(pool), seen, failed);
+                store,
+                newFrameSource(pool, otherSite, onMissing),
+                wanted,
+                ownShare(pool),
+                seen,
+                failed);
     }
 
-    private ThrottledFrameSource supply(
-            PoolResource pool, FrameRepairer.RemoteStore beyond, Consumer<PieceHeader> onLack) {
+    private ThrottledFrameSource newFrameSource(
+            PoolResource pool,
+            FrameRepairer.RemoteStore fallback,
+            Consumer<PieceHeader> onMissing) {
         return new ThrottledFrameSource(
-                record,
+                stateView,
                 pool,
-                near,
-                beyond,
-                onLack,
-                this::rest,
+                otherMembers,
+                fallback,
+                onMissing,
+                this::sleepUnlessClosed,
                 new UploadRateLimiter(System::nanoTime));
     }
 
-    private Predicate<ChunkId> share(PoolResource pool) {
+    private Predicate<ChunkId> ownShare(PoolResource pool) {
         return id -> pool.goal().isOwner(self, id.prefix());
     }
 
@@ -408,34 +429,36 @@ public final class PoolRebalancer implements PoolMembership, AutoCloseable {
      *
      * @return the delay before the next one, at least {@code interval}
      */
-    Duration round(Duration usual) {
+    Duration runRound(Duration interval) {
         long began = System.nanoTime();
-        working.lock();
-        Context before = calls.attach();
+        roundLock.lock();
+        Context before = rpcContext.attach();
         try {
-            if (calls.isCancelled()
-                    || pass()
-                    || !result.isToRepeat()
+            if (rpcContext.isCancelled()
+                    || runPass()
+                    || !lastResult.needsFullScan()
                             && pool().filter(RebalancePassRunner::isSteady).isPresent()) {
-                return usual;
+                return interval;
             }
-            return usual.plusNanos(
+            return interval.plusNanos(
                     Math.min(
-                            MOST_REST.toNanos(),
-                            RebalancePassRunner.RESTS * (System.nanoTime() - began)));
+                            MAX_BACKOFF.toNanos(),
+                            RebalancePassRunner.BACKOFF_FACTOR * (System.nanoTime() - began)));
         } finally {
-            calls.detach(before);
-            working.unlock();
+            rpcContext.detach(before);
+            roundLock.unlock();
         }
     }
 
     /** Returns the progress of the current round, if one is running. */
-    Optional<RunningTask> running() {
-        return working.isLocked() && isPooled() ? Optional.of(passes.progress) : Optional.empty();
+    Optional<RunningTask> runningTask() {
+        return roundLock.isLocked() && isPooled()
+                ? Optional.of(passRunner.progress)
+                : Optional.empty();
     }
 
     /** @return false once this is closed */
-    private boolean rest(long nanos) {
+    private boolean sleepUnlessClosed(long nanos) {
         try {
             return !closed.await(nanos, TimeUnit.NANOSECONDS);
         } catch (InterruptedException e) {
@@ -445,8 +468,8 @@ public final class PoolRebalancer implements PoolMembership, AutoCloseable {
     }
 
     /** Polls the other members directly, where, unlike in the grid, no member can answer for another. */
-    Map<String, PoolSyncStatus> listen(PoolResource pool) {
-        return statuses(listen(pool, Map.of()));
+    Map<String, PoolSyncStatus> pollMembers(PoolResource pool) {
+        return statuses(pollMembers(pool, Map.of()));
     }
 
     /**
@@ -454,24 +477,26 @@ public final class PoolRebalancer implements PoolMembership, AutoCloseable {
      *
      * @return all replies, including those from the grid
      */
-    Map<String, StandingReply> listen(PoolResource pool, Map<String, StandingReply> inGrid) {
+    Map<String, StandingReply> pollMembers(
+            PoolResource pool, Map<String, StandingReply> gridReplies) {
         // Ignore the grid reply of a member whose storage port is unreachable.
         Map<String, StandingReply> answers =
-                ask(
+                queryMembers(
                         pool.members(),
-                        Maps.filterKeys(inGrid, node -> !passes.unreached.contains(node)),
-                        PoolResponses.PROMPT);
-        silent =
-                others(pool).stream()
+                        Maps.filterKeys(
+                                gridReplies, node -> !passRunner.unreachedMembers.contains(node)),
+                        PoolResponses.SHORT_GRACE);
+        unreachableMembers =
+                otherMembers(pool).stream()
                         .map(PoolMap.Member::node)
                         .filter(node -> !answers.containsKey(node))
                         .collect(Collectors.toUnmodifiableSet());
-        heard = statuses(answers);
+        memberStatuses = statuses(answers);
         return answers;
     }
 
     /** Returns the {@code known} replies plus those of the remaining members, excluding this one. */
-    Map<String, StandingReply> ask(
+    Map<String, StandingReply> queryMembers(
             List<PoolMap.Member> members, Map<String, StandingReply> known, Duration deadline) {
         Map<String, StandingReply> answers = new HashMap<>(known);
         Map<String, PoolMap.Member> asked = new LinkedHashMap<>();
@@ -485,9 +510,10 @@ public final class PoolRebalancer implements PoolMembership, AutoCloseable {
                                             .toList(),
                                     deadline,
                                     node ->
-                                            dial.apply(Objects.requireNonNull(asked.get(node)))
+                                            clientFactory
+                                                    .apply(Objects.requireNonNull(asked.get(node)))
                                                     .report(deadline))
-                            .given());
+                            .successes());
         } catch (RemoteException e) {
             LOG.debug("Could not query the other members", e);
         }
@@ -503,35 +529,35 @@ public final class PoolRebalancer implements PoolMembership, AutoCloseable {
      *
      * @return whether nothing is missing now
      */
-    boolean pass() {
+    boolean runPass() {
         Optional<PoolResource> known = pool().filter(pool -> pool.goal().nodes().contains(self));
         if (known.isEmpty()) {
-            result = RebalanceResult.NONE;
-            healing = false;
+            lastResult = RebalanceResult.NONE;
+            repairing = false;
             return true;
         }
         PoolResource pool = known.get();
         String mark = PoolSyncStatus.mark(pool);
-        RebalanceResult before = result;
+        RebalanceResult before = lastResult;
         if (!before.pool().equals(mark)
-                || before.isToRepeat()
-                || lookAgain
+                || before.needsFullScan()
+                || rescanNeeded
                 || hasNewDamage(before)) {
-            lookAgain = false;
+            rescanNeeded = false;
             before = RebalanceResult.NONE;
-            passes.forget();
+            passRunner.reset();
         }
 
         RebalanceResult now;
-        FailedFetches failed = passes.begin(pool, clock.instant());
+        FailedFetches failed = passRunner.begin(pool, clock.instant());
         try (RebalanceFetcher fetcher =
-                fetching(
+                newFetcher(
                         pool,
-                        piece -> record.ended().wants(piece, clock.instant()),
-                        passes.seen,
+                        piece -> stateView.endedPieces().isWanted(piece, clock.instant()),
+                        passRunner.completeNodes,
                         failed)) {
             now =
-                    passes.make(
+                    passRunner.run(
                             pool,
                             before,
                             fetcher,
@@ -539,41 +565,41 @@ public final class PoolRebalancer implements PoolMembership, AutoCloseable {
                             spare ->
                                     new RebalanceFetcher(
                                             store,
-                                            supply(pool, (_, _) -> {}, _ -> {}),
+                                            newFrameSource(pool, (_, _) -> {}, _ -> {}),
                                             spare,
-                                            share(pool),
+                                            ownShare(pool),
                                             new FrameSet(),
                                             failed));
-            if (fetcher.fetched > 0) {
+            if (fetcher.fetchedFrames > 0) {
                 LOG.info(
                         "Storage {} has fetched {} frames of its share of {}",
                         self,
-                        fetcher.fetched,
+                        fetcher.fetchedFrames,
                         pool.goal());
             }
         } catch (InterruptedIOException e) {
-            result = RebalanceResult.NONE;
+            lastResult = RebalanceResult.NONE;
             return true;
         } catch (IOException | RuntimeException e) {
             now = RebalanceResult.failed(mark, "cannot fetch its share: " + e.getMessage());
         }
-        if (!now.trouble().isEmpty()
-                && !now.trouble().equals(result.trouble())
+        if (!now.messages().isEmpty()
+                && !now.messages().equals(lastResult.messages())
                 && closed.getCount() > 0) {
-            now.trouble().forEach(one -> LOG.warn("Storage {} {}", self, one));
+            now.messages().forEach(one -> LOG.warn("Storage {} {}", self, one));
         }
-        result = now;
-        healing = false;
-        return now.trouble().isEmpty();
+        lastResult = now;
+        repairing = false;
+        return now.messages().isEmpty();
     }
 
     @Override
     public void close() {
         closed.countDown();
-        calls.cancel(null);
+        rpcContext.cancel(null);
         try {
-            if (working.tryLock(10, TimeUnit.SECONDS)) {
-                working.unlock();
+            if (roundLock.tryLock(10, TimeUnit.SECONDS)) {
+                roundLock.unlock();
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();

@@ -32,9 +32,9 @@ public final class PoolRebuildRules {
      * How long one leader must have seen no obstacle before it evicts. After an outage, machines and links do not all return at
      * once.
      */
-    static final Duration CONFIRM = Duration.ofMinutes(10);
+    static final Duration CONFIRMATION_PERIOD = Duration.ofMinutes(10);
 
-    private static final int MOST_NAMED = 10;
+    private static final int MAX_LISTED_BACKUPS = 10;
 
     private PoolRebuildRules() {}
 
@@ -88,30 +88,33 @@ public final class PoolRebuildRules {
      *
      * @param waited how long this leader has continuously seen each node {@link State#WAITING}
      */
-    public static List<AbsentMember> next(
+    public static List<AbsentMember> nextAbsentMembers(
             PoolResource pool,
             Settings settings,
             List<AbsentMember> before,
-            Observation seen,
+            Observation observation,
             Map<String, Duration> waited,
             Instant now) {
         List<AbsentMember> next = new ArrayList<>();
         boolean anyAnswers =
-                pool.members().stream().anyMatch(one -> seen.answering.containsKey(one.node()));
+                pool.members().stream()
+                        .anyMatch(one -> observation.answering.containsKey(one.node()));
         for (String node : new TreeSet<>(settings.members)) {
             Optional<AbsentMember> known =
                     before.stream().filter(one -> one.node().equals(node)).findFirst();
             if (known.filter(AbsentMember::isEvicted).isPresent()) {
-                evicted(pool, known.get(), seen).ifPresent(next::add);
-            } else if (anyAnswers && pool.goal().nodes().contains(node) && isAway(node, seen)) {
+                updateEvicted(pool, known.get(), observation).ifPresent(next::add);
+            } else if (anyAnswers
+                    && pool.goal().nodes().contains(node)
+                    && isAbsent(node, observation)) {
                 // No absence is timed while the whole pool is unreachable.
                 Instant since =
                         known.map(AbsentMember::since).orElse(now.truncatedTo(ChronoUnit.SECONDS));
-                Optional<String> obstacle = obstacle(pool, settings, since, seen);
+                Optional<String> obstacle = evictionObstacle(pool, settings, since, observation);
                 State state =
                         obstacle.isPresent()
                                 ? State.BLOCKED
-                                : isDue(
+                                : isEvictionDue(
                                                 settings.rebuildAfter.orElseThrow(),
                                                 Duration.between(since, now),
                                                 waited.getOrDefault(node, Duration.ZERO))
@@ -124,31 +127,36 @@ public final class PoolRebuildRules {
     }
 
     /** Returns the pool's target members: the configured ones that are not evicted. Never empty. */
-    public static List<PoolMap.Member> goal(
-            PoolResource pool, List<PoolMap.Member> named, List<AbsentMember> absent) {
-        List<PoolMap.Member> members = new ArrayList<>(named);
+    public static List<PoolMap.Member> targetMembers(
+            PoolResource pool, List<PoolMap.Member> configured, List<AbsentMember> absent) {
+        List<PoolMap.Member> members = new ArrayList<>(configured);
         absent.stream()
                 .filter(AbsentMember::isEvicted)
                 .forEach(out -> members.removeIf(member -> member.node().equals(out.node())));
         return members.isEmpty() ? pool.goal().members() : members;
     }
 
-    private static boolean isAway(String node, Observation seen) {
-        return !seen.answering.containsKey(node) && !seen.heardByMembers.contains(node);
+    private static boolean isAbsent(String node, Observation observation) {
+        return !observation.answering.containsKey(node)
+                && !observation.heardByMembers.contains(node);
     }
 
-    private static boolean isDue(Duration after, Duration away, Duration waited) {
+    private static boolean isEvictionDue(Duration after, Duration away, Duration waited) {
         return away.compareTo(after) >= 0
-                && waited.compareTo(after.compareTo(CONFIRM) < 0 ? after : CONFIRM) >= 0;
+                && waited.compareTo(
+                                after.compareTo(CONFIRMATION_PERIOD) < 0
+                                        ? after
+                                        : CONFIRMATION_PERIOD)
+                        >= 0;
     }
 
     /**
      * Until the rebuild ends no garbage is collected, so a returning member can continue with its store. Later that store may have
      * backups that the pool has deleted, and only an empty one joins.
      */
-    private static Optional<AbsentMember> evicted(
-            PoolResource pool, AbsentMember member, Observation seen) {
-        StoreStatus store = seen.answering.get(member.node());
+    private static Optional<AbsentMember> updateEvicted(
+            PoolResource pool, AbsentMember member, Observation observation) {
+        StoreStatus store = observation.answering.get(member.node());
         if (store != null && (pool.member(member.node()).isPresent() || store.frames() == 0)) {
             return Optional.empty();
         }
@@ -160,8 +168,8 @@ public final class PoolRebuildRules {
      * Returns why no member may be evicted. The texts contain no fluctuating numbers, because each change is written to the
      * log.
      */
-    private static Optional<String> obstacle(
-            PoolResource pool, Settings settings, Instant since, Observation seen) {
+    private static Optional<String> evictionObstacle(
+            PoolResource pool, Settings settings, Instant since, Observation observation) {
         if (settings.rebuildAfter.isEmpty()) {
             return Optional.of("its device has --rebuild-after never");
         }
@@ -170,22 +178,22 @@ public final class PoolRebuildRules {
                         .map(PoolMap.Member::node)
                         .filter(node -> !pool.isJoining(node))
                         .toList();
-        long present = holders.stream().filter(seen.answering::containsKey).count();
+        long present = holders.stream().filter(observation.answering::containsKey).count();
         // In a pool of two, the other site stands in for the majority: the leader must reach it.
         if (2 * present <= holders.size() && !(holders.size() == 2 && present == 1)) {
             return Optional.of("half of the members or more do not answer");
         }
-        if (!seen.oldNodes.isEmpty()) {
+        if (!observation.oldNodes.isEmpty()) {
             return Optional.of(
                     "not all nodes run 0.3 (%s); see holdfast upgrade --check"
-                            .formatted(String.join(", ", new TreeSet<>(seen.oldNodes))));
+                            .formatted(String.join(", ", new TreeSet<>(observation.oldNodes))));
         }
-        return unusable(seen.otherSite)
-                .or(() -> onlyCopies(since, seen))
-                .or(() -> noRoom(pool, holders, seen.answering));
+        return otherSiteObstacle(observation.otherSite)
+                .or(() -> onlyCopyObstacle(since, observation))
+                .or(() -> capacityObstacle(pool, holders, observation.answering));
     }
 
-    private static Optional<String> unusable(OtherSite site) {
+    private static Optional<String> otherSiteObstacle(OtherSite site) {
         return switch (site) {
             case NONE -> Optional.of("there is no other site to fetch it from");
             case UNREACHABLE -> Optional.of("a storage of the other site does not answer");
@@ -198,9 +206,9 @@ public final class PoolRebuildRules {
     }
 
     /** Objects if the absent member may have the only copy of a backup. Backups that began after it left sent it nothing. */
-    private static Optional<String> onlyCopies(Instant since, Observation seen) {
+    private static Optional<String> onlyCopyObstacle(Instant since, Observation observation) {
         List<Unreplicated> older =
-                seen.unreplicated.stream()
+                observation.unreplicated.stream()
                         .filter(one -> one.began.isBefore(since.plusSeconds(1)))
                         .toList();
         if (!older.isEmpty()) {
@@ -212,11 +220,11 @@ public final class PoolRebuildRules {
                                             : older.size() + " backups, the first",
                                     older.getFirst().client,
                                     older.stream()
-                                            .limit(MOST_NAMED)
+                                            .limit(MAX_LISTED_BACKUPS)
                                             .map(one -> one.backup.toString())
                                             .collect(Collectors.joining(" "))));
         }
-        return seen.keptOnlyHere == 0
+        return observation.keptOnlyHere == 0
                 ? Optional.empty()
                 : Optional.of(
                         "its disk has part of the backups that only this site keeps; see holdfast retention show");
@@ -226,29 +234,30 @@ public final class PoolRebuildRules {
      * Objects if the remaining members lack space. Shares are equal, so the average of the reachable members estimates the
      * others. A tenth of each disk must stay free.
      */
-    private static Optional<String> noRoom(
+    private static Optional<String> capacityObstacle(
             PoolResource pool, List<String> holders, Map<String, StoreStatus> answering) {
-        List<String> takers = pool.goal().nodes().stream().filter(answering::containsKey).toList();
-        if (takers.isEmpty()) {
+        List<String> recipients =
+                pool.goal().nodes().stream().filter(answering::containsKey).toList();
+        if (recipients.isEmpty()) {
             return Optional.of("no other member is to stay in the pool");
         }
-        double growth = (double) pool.map().members().size() / takers.size();
+        double growth = (double) pool.map().members().size() / recipients.size();
         double bytes = growth * average(holders, answering, StoreStatus::frameBytes);
         double frames = growth * average(holders, answering, StoreStatus::frames);
-        for (Map.Entry<String, StoreStatus> taker : new TreeMap<>(answering).entrySet()) {
-            StoreStatus store = taker.getValue();
-            if (!takers.contains(taker.getKey())) {
+        for (Map.Entry<String, StoreStatus> recipient : new TreeMap<>(answering).entrySet()) {
+            StoreStatus store = recipient.getValue();
+            if (!recipients.contains(recipient.getKey())) {
                 continue;
             }
             if (bytes - store.frameBytes() > store.freeBytes() - store.diskBytes() / 10.0) {
                 return Optional.of(
                         "storage %s has too little free space; enlarge its disk, or add a member"
-                                .formatted(taker.getKey()));
+                                .formatted(recipient.getKey()));
             }
             if (frames - store.frames() > store.freeFrames()) {
                 return Optional.of(
                         "storage %s has too little memory for more chunks; give it more, or add a member"
-                                .formatted(taker.getKey()));
+                                .formatted(recipient.getKey()));
             }
         }
         return Optional.empty();
@@ -257,11 +266,11 @@ public final class PoolRebuildRules {
     private static double average(
             List<String> nodes,
             Map<String, StoreStatus> answering,
-            ToLongFunction<StoreStatus> of) {
+            ToLongFunction<StoreStatus> metric) {
         return nodes.stream()
                 .filter(answering::containsKey)
                 .map(answering::get)
-                .mapToLong(of)
+                .mapToLong(metric)
                 .average()
                 .orElse(0);
     }

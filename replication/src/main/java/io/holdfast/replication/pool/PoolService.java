@@ -43,15 +43,15 @@ public final class PoolService extends PoolGrpc.PoolImplBase {
     /** The peer roles that may call this service. */
     public static final Set<String> ROLES = Set.of(PeerIdentity.NODE, PeerIdentity.STORAGE);
 
-    private static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
+    private static final long READY_POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
 
     private final ChunkStore store;
     private final PoolRebalancer rebalancer;
     private final Grid grid;
-    private final RequestContextCheck check;
+    private final RequestContextCheck contextCheck;
 
     /** Limits concurrent manifest walks: one for each member's rounds, and one for its mark. */
-    private final Semaphore walks = new Semaphore(2 * PoolMap.MAX_MEMBERS);
+    private final Semaphore walkPermits = new Semaphore(2 * PoolMap.MAX_MEMBERS);
 
     /** A member's view of its compute grid. */
     public interface Grid {
@@ -59,29 +59,33 @@ public final class PoolService extends PoolGrpc.PoolImplBase {
         Map<String, PoolSyncStatus> census();
 
         /** Returns the grid's members and the tasks running on this store; empty if this storage cannot have a grid. */
-        default Optional<GridStanding> gridStanding() {
+        default Optional<GridStanding> gridStatus() {
             return Optional.empty();
         }
     }
 
     /** The caller keeps ownership of the arguments. */
     public PoolService(
-            ChunkStore store, PoolRebalancer rebalancer, Grid grid, RequestContextCheck check) {
+            ChunkStore store,
+            PoolRebalancer rebalancer,
+            Grid grid,
+            RequestContextCheck contextCheck) {
         this.grid = grid;
         this.store = store;
         this.rebalancer = rebalancer;
-        this.check = check;
+        this.contextCheck = contextCheck;
     }
 
     @Override
     public void standing(StandingRequest request, StreamObserver<StandingReply> replies) {
         try {
-            var _ = check.acceptStale(request.getContext());
+            var _ = contextCheck.acceptStale(request.getContext());
             if (request.getFromPack() < 0 || request.getFromOffset() < 0) {
-                throw RpcErrors.refused("The position from which to list backups must not be negative", "");
+                throw RpcErrors.refused(
+                        "The position from which to list backups must not be negative", "");
             }
             replies.onNext(
-                    standing(
+                    statusReply(
                             new LogPosition(request.getFromPack(), request.getFromOffset()),
                             Math.clamp(request.getPieces(), 0, PoolMemberClient.MAX_PIECES)));
             replies.onCompleted();
@@ -90,17 +94,18 @@ public final class PoolService extends PoolGrpc.PoolImplBase {
         }
     }
 
-    private StandingReply standing(LogPosition from, int most) throws IOException {
-        PoolRebalancer.Progress now = rebalancer.now();
-        PoolSyncStatus standing = now.standing();
-        List<ChunkStore.TailEntry> pieces = most == 0 ? List.of() : store.pieces(from, most);
+    private StandingReply statusReply(LogPosition from, int maxPieces) throws IOException {
+        PoolRebalancer.Progress now = rebalancer.progress();
+        PoolSyncStatus standing = now.syncStatus();
+        List<ChunkStore.TailEntry> pieces =
+                maxPieces == 0 ? List.of() : store.pieces(from, maxPieces);
         BitSet whole = new BitSet();
         for (int i = 0; i < pieces.size(); i++) {
-            whole.set(i, now.whole().test(pieces.get(i)));
+            whole.set(i, now.complete().test(pieces.get(i)));
         }
         LogPosition after = pieces.isEmpty() ? from : pieces.getLast().after();
-        StandingReply.Builder reply = standing.reply();
-        grid.gridStanding().ifPresent(reply::setGrid);
+        StandingReply.Builder reply = standing.toReply();
+        grid.gridStatus().ifPresent(reply::setGrid);
         return reply.setStoreIncarnation(WireCodec.bytes(store.incarnation()))
                 .setPieces(WireCodec.bytes(pieces.stream().map(ChunkStore.TailEntry::id).toList()))
                 .setWhole(WireCodec.bytes(whole, pieces.size()))
@@ -112,9 +117,9 @@ public final class PoolService extends PoolGrpc.PoolImplBase {
     @Override
     public void census(CensusRequest request, StreamObserver<CensusReply> replies) {
         try {
-            var _ = check.acceptStale(request.getContext());
+            var _ = contextCheck.acceptStale(request.getContext());
             CensusReply.Builder reply = CensusReply.newBuilder();
-            grid.census().forEach((node, one) -> reply.putMembers(node, one.reply().build()));
+            grid.census().forEach((node, one) -> reply.putMembers(node, one.toReply().build()));
             replies.onNext(reply.build());
             replies.onCompleted();
         } catch (RuntimeException e) {
@@ -124,7 +129,7 @@ public final class PoolService extends PoolGrpc.PoolImplBase {
 
     @Override
     public void nodes(NodesRequest request, StreamObserver<NodesReply> replies) {
-        if (!walks.tryAcquire()) {
+        if (!walkPermits.tryAcquire()) {
             replies.onError(
                     RpcErrors.status(
                             ErrorDetail.Code.UNAVAILABLE,
@@ -134,26 +139,26 @@ public final class PoolService extends PoolGrpc.PoolImplBase {
             return;
         }
         try {
-            var _ = check.acceptStale(request.getContext());
-            walk(
+            var _ = contextCheck.acceptStale(request.getContext());
+            streamNodes(
                     WireCodec.chunkIds(request.getPieces(), PoolMemberClient.MAX_PIECES),
                     (ServerCallStreamObserver<NodesReply>) replies);
         } catch (IOException | RuntimeException e) {
             replies.onError(RpcErrors.fromHandler(e));
             return;
         } finally {
-            walks.release();
+            walkPermits.release();
         }
         replies.onCompleted(); // only after the release: the caller may ask again at once
     }
 
     /** Also lists nodes that are damaged here, so that the caller knows that they are nodes. */
-    private void walk(List<ChunkId> pieces, ServerCallStreamObserver<NodesReply> replies)
+    private void streamNodes(List<ChunkId> pieces, ServerCallStreamObserver<NodesReply> replies)
             throws IOException {
         ClientVisibleFrames.Frames frames = store.frames(UUID.randomUUID());
         List<ChunkId> found = new ArrayList<>();
         int[] roots = pieces.stream().mapToInt(frames::find).filter(n -> n >= 0).toArray();
-        ReachableFrames.from(
+        ReachableFrames.mark(
                 roots,
                 number -> {
                     ChunkId id = frames.id(number);
@@ -165,7 +170,7 @@ public final class PoolService extends PoolGrpc.PoolImplBase {
                     }
                     try {
                         return frames.children(id).stream()
-                                .mapToInt(frames::place)
+                                .mapToInt(frames::findIncludingDamaged)
                                 .filter(n -> n >= 0 && frames.kind(n) == FrameKind.NODE)
                                 .toArray();
                     } catch (StoreException.Corrupt | StoreException.Missing e) {
@@ -178,7 +183,7 @@ public final class PoolService extends PoolGrpc.PoolImplBase {
 
     private static void send(List<ChunkId> ids, ServerCallStreamObserver<NodesReply> replies) {
         while (!Context.current().isCancelled() && !replies.isReady()) {
-            LockSupport.parkNanos(PAUSE_NANOS);
+            LockSupport.parkNanos(READY_POLL_NANOS);
         }
         if (Context.current().isCancelled()) {
             throw Status.CANCELLED.asRuntimeException();

@@ -20,7 +20,7 @@ import java.util.function.Predicate;
  * @param writers the number of sessions that may commit
  */
 public record PoolSyncStatus(
-        String pool, boolean level, boolean drained, boolean hurt, int writers) {
+        String pool, boolean inSync, boolean drained, boolean damaged, int writers) {
     static PoolSyncStatus of(StandingReply reply) {
         return new PoolSyncStatus(
                 reply.getPool(),
@@ -30,12 +30,12 @@ public record PoolSyncStatus(
                 reply.getWriters());
     }
 
-    StandingReply.Builder reply() {
+    StandingReply.Builder toReply() {
         return StandingReply.newBuilder()
                 .setPool(pool)
-                .setLevel(level)
+                .setLevel(inSync)
                 .setDrained(drained)
-                .setHurt(hurt)
+                .setHurt(damaged)
                 .setWriters(writers);
     }
 
@@ -49,56 +49,57 @@ public record PoolSyncStatus(
      *
      * @param statuses the status of each reachable member, by node
      */
-    public static PoolResource next(PoolResource pool, Map<String, PoolSyncStatus> heard) {
+    public static PoolResource next(PoolResource pool, Map<String, PoolSyncStatus> statuses) {
         String mark = mark(pool);
-        List<PoolSyncStatus> level =
-                heard.entrySet().stream()
+        List<PoolSyncStatus> inSync =
+                statuses.entrySet().stream()
                         .filter(one -> pool.goal().nodes().contains(one.getKey()))
                         .map(Map.Entry::getValue)
-                        .filter(one -> one.pool.equals(mark) && one.level)
+                        .filter(one -> one.pool.equals(mark) && one.inSync)
                         .toList();
-        if (level.size() < pool.goal().members().size()) {
+        if (inSync.size() < pool.goal().members().size()) {
             return pool;
         }
         if (pool.next().isPresent()) {
             return pool.switched();
         }
-        return level.stream().allMatch(PoolSyncStatus::drained) ? pool.drained() : pool;
+        return inSync.stream().allMatch(PoolSyncStatus::drained) ? pool.drained() : pool;
     }
 
     /** Whether no reachable leaving member can still take part in a commit. */
-    public static boolean areLeaversQuiet(PoolResource pool, Map<String, PoolSyncStatus> heard) {
+    public static boolean areLeaversQuiet(PoolResource pool, Map<String, PoolSyncStatus> statuses) {
         String mark = mark(pool);
         return pool.leaving().stream()
                 .map(PoolMap.Member::node)
-                .filter(heard::containsKey)
-                .map(heard::get)
+                .filter(statuses::containsKey)
+                .map(statuses::get)
                 .allMatch(one -> one.pool.equals(mark) && one.writers == 0);
     }
 
     /** Returns the unreachable members that {@code node} should report: none, unless it is the first reachable member. */
-    static List<String> toldBy(String node, PoolResource pool, Predicate<String> isSilent) {
+    static List<String> unreachableReportedBy(
+            String node, PoolResource pool, Predicate<String> isUnreachable) {
         boolean first =
                 pool.members().stream()
                         .map(PoolMap.Member::node)
-                        .filter(isSilent.negate())
+                        .filter(isUnreachable.negate())
                         .limit(1)
                         .anyMatch(node::equals);
-        return first ? pool.map().nodes().stream().filter(isSilent).toList() : List.of();
+        return first ? pool.map().nodes().stream().filter(isUnreachable).toList() : List.of();
     }
 
     /** Why no member may mark or sweep now; empty when all may. */
-    public static List<String> unsettled(PoolResource pool, Map<String, PoolSyncStatus> heard) {
+    public static List<String> gcBlockers(PoolResource pool, Map<String, PoolSyncStatus> statuses) {
         if (!pool.state().equals("steady")) {
             return List.of("the pool, which is " + pool.state());
         }
         String mark = mark(pool);
         List<String> reasons = new ArrayList<>();
         for (String node : pool.map().nodes()) {
-            PoolSyncStatus one = heard.get(node);
+            PoolSyncStatus one = statuses.get(node);
             if (one == null) {
                 reasons.add("storage " + node + " of the pool, which does not answer");
-            } else if (!one.pool.equals(mark) || !one.level) {
+            } else if (!one.pool.equals(mark) || !one.inSync) {
                 reasons.add(
                         "storage " + node + " of the pool, which does not have all of its share");
             }
@@ -107,12 +108,13 @@ public record PoolSyncStatus(
     }
 
     /** Returns the reasons why some backups of the pool may be incomplete; empty if all are known to be complete. */
-    public static List<String> doubts(PoolResource pool, Map<String, PoolSyncStatus> heard) {
-        List<String> reasons = unsettled(pool, heard);
+    public static List<String> integrityDoubts(
+            PoolResource pool, Map<String, PoolSyncStatus> statuses) {
+        List<String> reasons = gcBlockers(pool, statuses);
         return !reasons.isEmpty()
                 ? reasons
                 : pool.map().nodes().stream()
-                        .filter(node -> heard.containsKey(node) && heard.get(node).hurt)
+                        .filter(node -> statuses.containsKey(node) && statuses.get(node).damaged)
                         .map(node -> "storage " + node + " of the pool, which lacks chunks")
                         .toList();
     }

@@ -15,7 +15,7 @@ public final class PoolTopology {
      * Returns the members of the largest grid. In a tie, the grid with the lowest member name wins, since the others will join
      * it.
      */
-    public static Set<String> grid(Collection<StandingReply> reports) {
+    public static Set<String> mainGrid(Collection<StandingReply> reports) {
         return reports.stream()
                 .<NavigableSet<String>>map(one -> new TreeSet<>(one.getGrid().getMembersList()))
                 .filter(members -> !members.isEmpty())

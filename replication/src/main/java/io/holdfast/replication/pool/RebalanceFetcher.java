@@ -37,16 +37,16 @@ import org.slf4j.LoggerFactory;
  */
 final class RebalanceFetcher implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(PoolRebalancer.class);
-    private static final int BATCH = 256;
+    private static final int BATCH_SIZE = 256;
 
     /** Where frames come from. */
     interface FrameSupplier {
-        FrameRepairer.RemoteStore near();
+        FrameRepairer.RemoteStore otherMembers();
 
-        FrameRepairer.RemoteStore far();
+        FrameRepairer.RemoteStore otherSite();
 
         /** Called before the other site is queried, when this site lacks frames of the piece. */
-        void lacks(PieceHeader piece);
+        void reportMissing(PieceHeader piece);
 
         /** Returns the id of the budget to which a fetch of the piece is charged. */
         UUID payer(PieceHeader piece);
@@ -59,60 +59,60 @@ final class RebalanceFetcher implements AutoCloseable {
          *
          * @throws IOException if the pass must stop
          */
-        void pace(int bytes) throws IOException;
+        void throttle(int bytes) throws IOException;
     }
 
     private final ChunkStore store;
-    private final FrameSupplier supply;
+    private final FrameSupplier source;
     private final Predicate<PieceHeader> wanted;
     private final Predicate<ChunkId> owns;
-    private final FrameSet seen;
+    private final FrameSet completeNodes;
     private final UUID session = UUID.randomUUID();
     private final ClientVisibleFrames.Frames frames;
-    private final FailedFetches failed;
+    private final FailedFetches failedFetches;
 
     /** The payers whose budget in this store is exhausted. */
-    private final Set<UUID> cramped = new HashSet<>();
+    private final Set<UUID> exhaustedPayers = new HashSet<>();
 
     /** The budget of the client whose pieces are being fetched. */
     private FrameRepairer.Budget budget = (_, _) -> false;
 
-    long fetched;
+    long fetchedFrames;
 
     /** The number of frames that no source supplied. */
-    private long lacking;
+    private long missingFrames;
 
     /** The number of missing frames known to be manifest nodes. Their descendants cannot be distinguished from garbage. */
-    long lackingNodes;
+    long missingNodes;
 
     /** Whether a member that was asked for frames has not answered. */
-    boolean unheard;
+    boolean memberUnreachable;
 
     /** @param completeNodes the nodes below which this member has its share; the fetcher adds to the set */
     RebalanceFetcher(
             ChunkStore store,
-            FrameSupplier supply,
+            FrameSupplier source,
             Predicate<PieceHeader> wanted,
             Predicate<ChunkId> owns,
-            FrameSet seen,
-            FailedFetches failed) {
-        this.failed = failed;
+            FrameSet completeNodes,
+            FailedFetches failedFetches) {
+        this.failedFetches = failedFetches;
         this.owns = owns;
-        this.seen = seen;
+        this.completeNodes = completeNodes;
         this.store = store;
-        this.supply = supply;
+        this.source = source;
         this.wanted = wanted;
         store.begin(session);
         this.frames = store.frames(session);
     }
 
     /** Reads a PIECE frame of this store; empty if it is unreadable or not wanted. */
-    Optional<PieceHeader> wanted(ChunkId piece) throws IOException {
-        return header(store, piece).filter(wanted);
+    Optional<PieceHeader> readIfWanted(ChunkId piece) throws IOException {
+        return readHeader(store, piece).filter(wanted);
     }
 
     /** Reads a PIECE frame; empty if it is missing or corrupt. */
-    static Optional<PieceHeader> header(ChunkStore store, ChunkId piece) throws IOException {
+    static Optional<PieceHeader> readHeader(ChunkStore store, ChunkId piece) throws IOException {
         try {
             return Optional.of(PieceHeader.parse(store.read(piece)));
         } catch (StoreException.Corrupt | StoreException.Missing e) {
@@ -132,7 +132,7 @@ final class RebalanceFetcher implements AutoCloseable {
         List<PieceHeader> pieces = new ArrayList<>();
         for (ChunkId piece : all ? listed : List.<ChunkId>of()) {
             if (store.holds(piece)) {
-                wanted(piece).ifPresent(pieces::add);
+                readIfWanted(piece).ifPresent(pieces::add);
             }
         }
         if (!pieces.isEmpty() && hasNodes(from, ids(pieces))) {
@@ -148,17 +148,17 @@ final class RebalanceFetcher implements AutoCloseable {
         }
         Map<UUID, List<PieceHeader>> byClient = new LinkedHashMap<>();
         for (PieceHeader piece : pieces) {
-            byClient.computeIfAbsent(supply.payer(piece), _ -> new ArrayList<>()).add(piece);
+            byClient.computeIfAbsent(source.payer(piece), _ -> new ArrayList<>()).add(piece);
         }
-        List<ChunkId> left = new ArrayList<>();
+        List<ChunkId> remaining = new ArrayList<>();
         for (List<PieceHeader> own : byClient.values()) {
-            if (!inRoom(own.getFirst(), () -> take(from, own))) {
-                left.addAll(ids(own));
-                own.forEach(failed::putOff);
+            if (!runWithinBudget(own.getFirst(), () -> fetchPieces(from, own))) {
+                remaining.addAll(ids(own));
+                own.forEach(failedFetches::recordDeferred);
             }
         }
 
-        return left;
+        return remaining;
     }
 
     private static List<ChunkId> ids(List<PieceHeader> pieces) {
@@ -166,38 +166,38 @@ final class RebalanceFetcher implements AutoCloseable {
     }
 
     private boolean hasNodes(PoolMemberClient from, List<ChunkId> pieces) throws IOException {
-        BitSet lacked = new BitSet();
-        from.nodes(
+        BitSet missing = new BitSet();
+        from.listNodes(
                 pieces,
                 nodes -> {
-                    supply.pace(0);
-                    lacked.or(store.missing(session, nodes));
+                    source.throttle(0);
+                    missing.or(store.missing(session, nodes));
                 });
-        return lacked.isEmpty();
+        return missing.isEmpty();
     }
 
     /** All pieces must belong to one client. */
-    private void take(PoolMemberClient from, List<PieceHeader> pieces) throws IOException {
-        takeSpace(0, 0);
+    private void fetchPieces(PoolMemberClient from, List<PieceHeader> pieces) throws IOException {
+        reserveSpace(0, 0);
         Set<ChunkId> lost = new HashSet<>();
-        from.nodes(
+        from.listNodes(
                 ids(pieces),
                 nodes -> {
-                    supply.pace(0);
-                    List<ChunkId> lacked =
+                    source.throttle(0);
+                    List<ChunkId> missing =
                             store.missing(session, nodes).stream().mapToObj(nodes::get).toList();
-                    for (List<ChunkId> batch : Lists.partition(lacked, BATCH)) {
-                        Set<ChunkId> left = new HashSet<>(batch);
-                        fetch(pieces.getFirst(), batch).forEach(left::remove);
-                        noteLost(left, lost);
+                    for (List<ChunkId> batch : Lists.partition(missing, BATCH_SIZE)) {
+                        Set<ChunkId> remaining = new HashSet<>(batch);
+                        fetch(pieces.getFirst(), batch).forEach(remaining::remove);
+                        recordLostNodes(remaining, lost);
                     }
                 });
-        blame(from, ids(pieces), lost);
+        recordAffectedPieces(from, ids(pieces), lost);
         for (PieceHeader piece : pieces) {
             if (!store.holds(piece.id())) {
 
                 fetchBelow(piece);
-                takeSpace(1, piece.frame().length);
+                reserveSpace(1, piece.frame().length);
                 frames.appendPiece(piece.frame());
             }
         }
@@ -208,74 +208,75 @@ final class RebalanceFetcher implements AutoCloseable {
      *
      * @param kept receives the local nodes, and the local frames to which the other nodes refer
      */
-    void keep(PoolMemberClient from, List<ChunkId> pieces, FrameSet kept) throws IOException {
+    void collectFramesToKeep(PoolMemberClient from, List<ChunkId> pieces, FrameSet kept)
+            throws IOException {
         if (pieces.isEmpty()) {
             return;
         }
         Set<ChunkId> lost = new HashSet<>();
         Consumer<List<ChunkId>> keeps =
                 ids -> ids.stream().mapToInt(frames::find).filter(n -> n >= 0).forEach(kept::add);
-        from.nodes(
+        from.listNodes(
                 pieces,
                 nodes -> {
-                    List<ChunkId> lacked =
+                    List<ChunkId> missing =
                             nodes.stream().filter(id -> frames.find(id) < 0).toList();
                     keeps.accept(nodes);
-                    for (List<ChunkId> batch : Lists.partition(lacked, BATCH)) {
-                        Set<ChunkId> left = new HashSet<>(batch);
+                    for (List<ChunkId> batch : Lists.partition(missing, BATCH_SIZE)) {
+                        Set<ChunkId> remaining = new HashSet<>(batch);
                         var _ =
                                 read(
-                                        supply.near(),
-                                        left,
+                                        source.otherMembers(),
+                                        remaining,
                                         frame ->
                                                 keeps.accept(
                                                         Frame.parse(frame, 0, frame.length)
                                                                 .children()));
-                        noteLost(left, lost);
+                        recordLostNodes(remaining, lost);
                     }
                 });
-        blame(from, pieces, lost);
+        recordAffectedPieces(from, pieces, lost);
     }
 
     /** Counts nodes that no source supplied, and keeps enough of them to identify their backups. */
-    private void noteLost(Set<ChunkId> nodes, Set<ChunkId> lost) {
-        lackingNodes += nodes.size();
+    private void recordLostNodes(Set<ChunkId> nodes, Set<ChunkId> lost) {
+        missingNodes += nodes.size();
         if (lost.size() < PoolMemberClient.MAX_NODES) {
             lost.addAll(nodes);
         }
     }
 
     /** Records which of a member's pieces contain a lost node. */
-    private void blame(PoolMemberClient from, List<ChunkId> pieces, Set<ChunkId> lost)
-            throws IOException {
+    private void recordAffectedPieces(
+            PoolMemberClient from, List<ChunkId> pieces, Set<ChunkId> lost) throws IOException {
         for (ChunkId piece : lost.isEmpty() ? List.<ChunkId>of() : pieces) {
             Set<ChunkId> own = new HashSet<>();
-            from.nodes(
+            from.listNodes(
                     List.of(piece),
                     nodes -> nodes.stream().filter(lost::contains).forEach(own::add));
             if (!own.isEmpty()) {
-                from.piece(piece).ifPresent(failed::lacksNode);
+                from.piece(piece).ifPresent(failedFetches::recordMissingNode);
             }
         }
     }
 
     /** Fetches this member's frames below a piece. @return whether it has them all; else the piece counts as failed */
-    boolean complete(PieceHeader piece) throws IOException {
-        long before = lacking;
-        if (!inRoom(piece, () -> fetchBelow(piece))) {
-            failed.putOff(piece);
+    boolean fetchShare(PieceHeader piece) throws IOException {
+        long before = missingFrames;
+        if (!runWithinBudget(piece, () -> fetchBelow(piece))) {
+            failedFetches.recordDeferred(piece);
             return false;
         }
-        if (lacking > before) {
-            failed.lacks(piece);
+        if (missingFrames > before) {
+            failedFetches.recordMissingFrames(piece);
         }
-        return lacking == before;
+        return missingFrames == before;
     }
 
     /** Fetches what is available of an optional piece. Only lack of space counts as a failure. */
-    void gather(PieceHeader piece) throws IOException {
-        if (!inRoom(piece, () -> fetchBelow(piece))) {
-            failed.putOff(piece);
+    void fetchAvailable(PieceHeader piece) throws IOException {
+        if (!runWithinBudget(piece, () -> fetchBelow(piece))) {
+            failedFetches.recordDeferred(piece);
         }
     }
 
@@ -288,61 +289,63 @@ final class RebalanceFetcher implements AutoCloseable {
      *
      * @return false if that budget is exhausted, now or earlier in this pass
      */
-    private boolean inRoom(PieceHeader piece, Work work) throws IOException {
-        UUID client = supply.payer(piece);
-        if (cramped.contains(client)) {
+    private boolean runWithinBudget(PieceHeader piece, Work work) throws IOException {
+        UUID client = source.payer(piece);
+        if (exhaustedPayers.contains(client)) {
             return false;
         }
-        budget = supply.budget(client);
+        budget = source.budget(client);
         try {
             work.run();
             return true;
         } catch (StoreException.Full e) {
-            cramped.add(client);
+            exhaustedPayers.add(client);
             store.sync();
             return false;
         }
     }
 
     private void fetchBelow(PieceHeader piece) throws IOException {
-        long before = lacking;
-        long nodesBefore = lackingNodes;
+        long before = missingFrames;
+        long nodesBefore = missingNodes;
         MarkQueue waiting = new MarkQueue();
         FrameSet walked = new FrameSet();
-        Set<ChunkId> lacked = new LinkedHashSet<>();
-        Consumer<ChunkId> meet =
+        Set<ChunkId> missing = new LinkedHashSet<>();
+        Consumer<ChunkId> visit =
                 id -> {
-                    int place = frames.place(id);
+                    int place = frames.findIncludingDamaged(id);
                     boolean node = place >= 0 && frames.kind(place) == FrameKind.NODE;
                     if (!node && !owns.test(id)) {
-                        return; // not pinned, or chunks handed over to another member would stay forever
+                        return; // not pinned, or chunks handed over to another member would stay
+                        // forever
                     }
                     int number = frames.number(id);
                     if (number < 0) {
-                        lacked.add(id);
+                        missing.add(id);
                     } else if (frames.kind(number) == FrameKind.NODE
-                            && !seen.contains(number)
+                            && !completeNodes.contains(number)
                             && walked.add(number)) {
                         waiting.add(number);
                     }
                 };
-        meet.accept(piece.root());
-        while (!waiting.isEmpty() || !lacked.isEmpty()) {
-            supply.pace(0);
-            if (waiting.isEmpty() || lacked.size() >= BATCH) {
-                List<ChunkId> batch = lacked.stream().limit(BATCH).toList();
-                batch.forEach(lacked::remove);
-                fetch(piece, batch).forEach(meet);
+        visit.accept(piece.root());
+        while (!waiting.isEmpty() || !missing.isEmpty()) {
+            source.throttle(0);
+            if (waiting.isEmpty() || missing.size() >= BATCH_SIZE) {
+                List<ChunkId> batch = missing.stream().limit(BATCH_SIZE).toList();
+                batch.forEach(missing::remove);
+                fetch(piece, batch).forEach(visit);
             } else {
-                children(piece, frames.id(waiting.next())).forEach(meet);
+                children(piece, frames.id(waiting.next())).forEach(visit);
             }
         }
-        if (lackingNodes > nodesBefore) {
-            failed.lacksNode(piece);
+        if (missingNodes > nodesBefore) {
+            failedFetches.recordMissingNode(piece);
         }
-        if (lacking == before) {
-            seen.addAll(
-                    walked); // only on success, or the next piece with these nodes would seem complete
+        if (missingFrames == before) {
+            completeNodes.addAll(
+                    walked); // only on success, or the next piece with these nodes would seem
+            // complete
         }
     }
 
@@ -360,34 +363,35 @@ final class RebalanceFetcher implements AutoCloseable {
      * @return the frames that were received
      */
     private List<ChunkId> fetch(PieceHeader piece, List<ChunkId> ids) throws IOException {
-        Set<ChunkId> left = new LinkedHashSet<>(ids);
-        List<ChunkId> came = new ArrayList<>();
-        takeSpace(0, 0);
-        unheard |= !fetch(supply.near(), left, came);
-        if (!left.isEmpty()) {
-            supply.lacks(piece);
-            var _ = fetch(supply.far(), left, came);
+        Set<ChunkId> remaining = new LinkedHashSet<>(ids);
+        List<ChunkId> received = new ArrayList<>();
+        reserveSpace(0, 0);
+        memberUnreachable |= !fetch(source.otherMembers(), remaining, received);
+        if (!remaining.isEmpty()) {
+            source.reportMissing(piece);
+            var _ = fetch(source.otherSite(), remaining, received);
         }
         store.sync();
-        fetched += came.size();
-        lacking += left.size();
-        lackingNodes +=
-                left.stream()
-                        .mapToInt(frames::place)
+        fetchedFrames += received.size();
+        missingFrames += remaining.size();
+        missingNodes +=
+                remaining.stream()
+                        .mapToInt(frames::findIncludingDamaged)
                         .filter(n -> n >= 0 && frames.kind(n) == FrameKind.NODE)
                         .count();
-        return came;
+        return received;
     }
 
-    private boolean fetch(FrameRepairer.RemoteStore from, Set<ChunkId> left, List<ChunkId> came)
+    private boolean fetch(
+            FrameRepairer.RemoteStore from, Set<ChunkId> remaining, List<ChunkId> received)
             throws IOException {
         return read(
                 from,
-                left,
+                remaining,
                 frame -> {
-                    takeSpace(1, frame.length);
+                    reserveSpace(1, frame.length);
                     var _ = store.append(session, frame, 0, frame.length);
-                    came.add(Frame.id(frame));
+                    received.add(Frame.id(frame));
                 });
     }
 
@@ -396,17 +400,18 @@ final class RebalanceFetcher implements AutoCloseable {
      *
      * @return whether the store answered
      */
-    private boolean read(FrameRepairer.RemoteStore from, Set<ChunkId> left, FrameRepairer.Sink sink)
+    private boolean read(
+            FrameRepairer.RemoteStore from, Set<ChunkId> remaining, FrameRepairer.Sink sink)
             throws IOException {
         try {
             from.read(
-                    List.copyOf(left),
+                    List.copyOf(remaining),
                     frame -> {
                         ChunkId id = Frame.id(frame);
-                        if (left.contains(id)) {
+                        if (remaining.contains(id)) {
                             sink.accept(frame);
-                            left.remove(id);
-                            supply.pace(frame.length);
+                            remaining.remove(id);
+                            source.throttle(frame.length);
                         }
                     });
             return true;
@@ -419,8 +424,8 @@ final class RebalanceFetcher implements AutoCloseable {
     }
 
     /** With both arguments 0, only checks that the budget is not exhausted. */
-    private void takeSpace(int frames, int bytes) throws StoreException.Full {
-        if (!budget.tryStore(frames, bytes)) {
+    private void reserveSpace(int frames, int bytes) throws StoreException.Full {
+        if (!budget.tryReserve(frames, bytes)) {
             throw new StoreException.Full("no space is left for this client");
         }
     }

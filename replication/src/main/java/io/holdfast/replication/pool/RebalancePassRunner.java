@@ -40,70 +40,70 @@ final class RebalancePassRunner {
     private static final Logger LOG = LoggerFactory.getLogger(PoolRebalancer.class);
 
     /** A client can make a fetch fail forever, so a long attempt is followed by a pause this many times as long. */
-    static final int RESTS = 4;
+    static final int BACKOFF_FACTOR = 4;
 
-    private static final Duration LONG_TRY = Duration.ofSeconds(1);
+    private static final Duration LONG_ATTEMPT = Duration.ofSeconds(1);
 
     /** How often the cluster state is searched for pieces that no member has. */
-    private static final Duration PROVE_EVERY = Duration.ofMinutes(1);
+    private static final Duration LOSS_CHECK_INTERVAL = Duration.ofMinutes(1);
 
     /** Nodes below which this member has its share. */
-    final FrameSet seen = new FrameSet();
+    final FrameSet completeNodes = new FrameSet();
 
     /** The members whose pieces could not be listed at the last try. Other threads read it. */
-    final Set<String> unreached = ConcurrentHashMap.newKeySet();
+    final Set<String> unreachedMembers = ConcurrentHashMap.newKeySet();
 
     /** How many pieces this pass has walked, out of how many. Read by other threads. */
-    volatile RunningTask progress = TaskKind.REBALANCE.at(0, 0);
+    volatile RunningTask progress = TaskKind.REBALANCE.toRunningTask(0, 0);
 
     private final String self;
     private final CollectableStore store;
-    private final StorageClusterStateView record;
-    private final Function<PoolMap.Member, PoolMemberClient> dial;
-    private final Function<PoolResource, Map<String, PoolSyncStatus>> listen;
-    private final Predicate<String> isSilent;
+    private final StorageClusterStateView stateView;
+    private final Function<PoolMap.Member, PoolMemberClient> clientFactory;
+    private final Function<PoolResource, Map<String, PoolSyncStatus>> pollMembers;
+    private final Predicate<String> isUnreachable;
     private final Map<String, PoolMemberClient.Cursor> cursors = new HashMap<>();
 
     /** The deferred pieces that the cursor has already passed, by member. */
-    private final Map<String, List<ChunkId>> putOff = new HashMap<>();
+    private final Map<String, List<ChunkId>> deferredByMember = new HashMap<>();
 
-    private final LongSupplier nanos;
-    private @Nullable FailedFetches lastTry;
-    private long nextTry;
+    private final LongSupplier nanoClock;
+    private @Nullable FailedFetches lastFailures;
+    private long nextRetryNanos;
 
     /** Whether this pass retries the failed pieces. */
-    private boolean trying;
+    private boolean retrying;
 
     /** The time that this pass has spent on retrying failed pieces. */
-    private long tried;
+    private long retryElapsedNanos;
 
-    private long seenAt;
-    private long provenAt = System.nanoTime() - PROVE_EVERY.toNanos();
+    private long storeGeneration;
+    private long lastLossCheckNanos = System.nanoTime() - LOSS_CHECK_INTERVAL.toNanos();
 
     /** @param pollMembers queries the sync status of the other members */
     RebalancePassRunner(
             String self,
             CollectableStore store,
-            StorageClusterStateView record,
-            Function<PoolMap.Member, PoolMemberClient> dial,
-            Function<PoolResource, Map<String, PoolSyncStatus>> listen,
-            Predicate<String> isSilent,
-            LongSupplier nanos) {
-        this.nanos = nanos;
+            StorageClusterStateView stateView,
+            Function<PoolMap.Member, PoolMemberClient> clientFactory,
+            Function<PoolResource, Map<String, PoolSyncStatus>> pollMembers,
+            Predicate<String> isUnreachable,
+            LongSupplier nanoClock) {
+        this.nanoClock = nanoClock;
         this.self = self;
         this.store = store;
-        this.record = record;
-        this.dial = dial;
-        this.listen = listen;
-        this.isSilent = isSilent;
+        this.stateView = stateView;
+        this.clientFactory = clientFactory;
+        this.pollMembers = pollMembers;
+        this.isUnreachable = isUnreachable;
     }
 
     /** Makes the next pass a full scan. */
-    void forget() {
+    void reset() {
         cursors.clear();
-        seen.clear();
-        putOff.clear();
-        lastTry = null;
+        completeNodes.clear();
+        deferredByMember.clear();
+        lastFailures = null;
     }
 
     static boolean isSteady(PoolResource pool) {
@@ -116,13 +116,13 @@ final class RebalancePassRunner {
      * @return the collector of its failures, which keeps those of the last attempt unless a retry is due
      */
     FailedFetches begin(PoolResource pool, Instant now) {
-        FailedFetches last = lastTry;
-        trying = last == null || !isSteady(pool) || nanos.getAsLong() - nextTry >= 0;
-        tried = 0;
-        progress = TaskKind.REBALANCE.at(0, 0);
+        FailedFetches last = lastFailures;
+        retrying = last == null || !isSteady(pool) || nanoClock.getAsLong() - nextRetryNanos >= 0;
+        retryElapsedNanos = 0;
+        progress = TaskKind.REBALANCE.toRunningTask(0, 0);
         FailedFetches failed =
-                last == null || trying ? new FailedFetches(self, record, pool, now) : last;
-        lastTry = failed;
+                last == null || retrying ? new FailedFetches(self, stateView, pool, now) : last;
+        lastFailures = failed;
         return failed;
     }
 
@@ -131,46 +131,46 @@ final class RebalancePassRunner {
      *
      * @param memberOnlyFetcher creates a fetcher that does not use the other site
      */
-    RebalanceResult make(
+    RebalanceResult run(
             PoolResource pool,
             RebalanceResult before,
             RebalanceFetcher fetcher,
             FailedFetches failed,
-            Function<Predicate<PieceHeader>, RebalanceFetcher> nearOnly)
+            Function<Predicate<PieceHeader>, RebalanceFetcher> memberOnlyFetcher)
             throws IOException {
         String mark = PoolSyncStatus.mark(pool);
         boolean first = before.pool().isEmpty();
-        long damage = first ? store.damageFound() : before.damage();
+        long damage = first ? store.totalDamagedFrames() : before.damage();
         long generation = store.frames(UUID.randomUUID()).generation();
-        if (generation != seenAt) {
-            seen.clear(); // what was found may be a fossil by now, or damaged
-            seenAt = generation;
+        if (generation != storeGeneration) {
+            completeNodes.clear(); // what was found may be a fossil by now, or damaged
+            storeGeneration = generation;
         }
 
         // A leaving member may be unreachable, and the only one that has a piece.
-        boolean parting = pool.members().size() > pool.goal().members().size();
+        boolean shrinking = pool.members().size() > pool.goal().members().size();
         Set<ChunkId> proven = Set.of();
         if (first
                 || !pool.leaving().isEmpty()
-                || System.nanoTime() - provenAt > PROVE_EVERY.toNanos()) {
-            provenAt = System.nanoTime();
-            proven = required(parting);
+                || System.nanoTime() - lastLossCheckNanos > LOSS_CHECK_INTERVAL.toNanos()) {
+            lastLossCheckNanos = System.nanoTime();
+            proven = requiredPieces(shrinking);
         }
         // Poll before listing: all pieces of a member without writers then appear in the listing.
         Map<String, PoolSyncStatus> leavers =
-                pool.leaving().isEmpty() ? Map.of() : listen.apply(pool);
+                pool.leaving().isEmpty() ? Map.of() : pollMembers.apply(pool);
         boolean quiet = PoolSyncStatus.areLeaversQuiet(pool, leavers);
-        boolean everybody = true;
+        boolean allAnswered = true;
         Set<String> answering = new HashSet<>();
-        boolean again = false;
+        boolean rescan = false;
         Set<ChunkId> listed = new HashSet<>();
         for (PoolMap.Member member : pool.members()) {
             if (member.node().equals(self) || pool.isJoining(member.node())) {
                 continue;
             }
             boolean all = !cursors.containsKey(member.node());
-            Set<ChunkId> held = heldPutOff();
-            long fetched = fetcher.fetched;
+            Set<ChunkId> held = storedDeferredPieces();
+            long fetched = fetcher.fetchedFrames;
             boolean answered =
                     pull(
                             member,
@@ -179,8 +179,10 @@ final class RebalancePassRunner {
                             all,
                             first && pool.isJoining(self) ? listed::addAll : _ -> {});
             // New nodes may have arrived below a piece that was already walked.
-            again |= all && fetcher.fetched > fetched || !heldPutOff().containsAll(held);
-            everybody &= answered;
+            rescan |=
+                    all && fetcher.fetchedFrames > fetched
+                            || !storedDeferredPieces().containsAll(held);
+            allAnswered &= answered;
             if (answered) {
                 answering.add(member.node());
             }
@@ -196,51 +198,57 @@ final class RebalancePassRunner {
                             + String.join(", ", pool.map().nodes())
                             + " answers. Start one of them, if need be with a new store");
         }
-        if (again) {
-            seen.clear();
+        if (rescan) {
+            completeNodes.clear();
         }
         RebalanceResult walked =
-                walk(
+                fetchShares(
                         pool,
-                        again ? RebalanceResult.NONE : before,
+                        rescan ? RebalanceResult.NONE : before,
                         fetcher,
                         failed,
-                        first && everybody && pool.isJoining(self) ? listed::contains : _ -> true);
-        if (trying) {
-            nextTry = nanos.getAsLong() + (tried > LONG_TRY.toNanos() ? RESTS * tried : 0);
+                        first && allAnswered && pool.isJoining(self)
+                                ? listed::contains
+                                : _ -> true);
+        if (retrying) {
+            nextRetryNanos =
+                    nanoClock.getAsLong()
+                            + (retryElapsedNanos > LONG_ATTEMPT.toNanos()
+                                    ? BACKOFF_FACTOR * retryElapsedNanos
+                                    : 0);
         }
         if (!walked.problem().isEmpty()) {
             return walked;
         }
         Set<ChunkId> gone = new HashSet<>();
-        for (ChunkId piece : everybody || parting ? proven : Set.<ChunkId>of()) {
-            if (!store.holds(piece) && !failed.explains(piece)) {
+        for (ChunkId piece : allAnswered || shrinking ? proven : Set.<ChunkId>of()) {
+            if (!store.holds(piece) && !failed.explainsAbsence(piece)) {
                 gone.add(piece);
             }
         }
         if (!gone.isEmpty()) {
             // A backup that has expired since the pass began was not fetched, and is not lost.
-            gone.retainAll(required(parting));
+            gone.retainAll(requiredPieces(shrinking));
         }
         if (!gone.isEmpty()) {
-            BrokenBackups backups = record.backupsOf(gone);
+            BrokenBackups backups = stateView.backupsOf(gone);
             return RebalanceResult.failed(
                     mark,
                     "lacks "
                             + gone.size()
                             + " of the backups that it should have"
-                            + (backups.isEmpty() ? "" : " (" + backups.which() + ")")
-                            + (everybody
+                            + (backups.isEmpty() ? "" : " (" + backups.summary() + ")")
+                            + (allAnswered
                                     ? ", as do the others. The other site sends them to a pool of new stores"
                                     : ". Start the members that do not answer")
                             + (backups.isEmpty()
                                     ? "; else: holdfast verify --heal"
                                     : "; else: holdfast verify --heal. " + backups.remedy()));
         }
-        everybody &= !fetcher.unheard;
+        allAnswered &= !fetcher.memberUnreachable;
         boolean leaverAnswers = !pool.goal().nodes().containsAll(answering);
-        if (first && parting && !failed.told(everybody, leaverAnswers).barsChange()) {
-            takeSpare(pool, nearOnly);
+        if (first && shrinking && !failed.summarize(allAnswered, leaverAnswers).blocksChange()) {
+            fetchSparePieces(pool, memberOnlyFetcher);
         }
         return new RebalanceResult(
                 mark,
@@ -249,18 +257,20 @@ final class RebalancePassRunner {
                 quiet,
                 damage,
                 "",
-                failed.told(everybody, leaverAnswers));
+                failed.summarize(allAnswered, leaverAnswers));
     }
 
     /** The pieces that the cluster state now requires this member to have. */
-    private Set<ChunkId> required(boolean parting) {
-        return Sets.difference(parting ? record.stored() : record.proven(), record.unendable());
+    private Set<ChunkId> requiredPieces(boolean shrinking) {
+        return Sets.difference(
+                shrinking ? stateView.storedPieces() : stateView.confirmedPieces(),
+                stateView.unexpirablePieces());
     }
 
     /** Returns the deferred pieces that this member stores, and of which it may lack nodes. */
-    private Set<ChunkId> heldPutOff() throws IOException {
+    private Set<ChunkId> storedDeferredPieces() throws IOException {
         Set<ChunkId> held = new HashSet<>();
-        for (ChunkId piece : Iterables.concat(putOff.values())) {
+        for (ChunkId piece : Iterables.concat(deferredByMember.values())) {
             if (store.holds(piece)) {
                 held.add(piece);
             }
@@ -269,18 +279,19 @@ final class RebalancePassRunner {
     }
 
     /** Fetches the share of {@link StorageClusterStateView#sparePieces}, as far as members supply it: they may be partly swept. */
-    private void takeSpare(
-            PoolResource pool, Function<Predicate<PieceHeader>, RebalanceFetcher> nearOnly)
+    private void fetchSparePieces(
+            PoolResource pool, Function<Predicate<PieceHeader>, RebalanceFetcher> memberOnlyFetcher)
             throws IOException {
-        Set<ChunkId> spare = record.spare();
+        Set<ChunkId> spare = stateView.sparePieces();
         if (spare.isEmpty()) {
             return;
         }
-        try (RebalanceFetcher fetcher = nearOnly.apply(piece -> spare.contains(piece.id()))) {
+        try (RebalanceFetcher fetcher =
+                memberOnlyFetcher.apply(piece -> spare.contains(piece.id()))) {
             for (String node : cursors.keySet()) {
-                PoolMemberClient client = dial.apply(pool.member(node).orElseThrow());
+                PoolMemberClient client = clientFactory.apply(pool.member(node).orElseThrow());
                 var _ =
-                        client.pages(
+                        client.forEachPage(
                                 null,
                                 page ->
                                         fetcher.pull(
@@ -291,9 +302,9 @@ final class RebalancePassRunner {
                                                 true));
             }
             for (ChunkId id : spare) {
-                Optional<PieceHeader> piece = fetcher.wanted(id);
+                Optional<PieceHeader> piece = fetcher.readIfWanted(id);
                 if (piece.isPresent()) {
-                    fetcher.gather(piece.get());
+                    fetcher.fetchAvailable(piece.get());
                 }
             }
         }
@@ -307,39 +318,43 @@ final class RebalancePassRunner {
             boolean all,
             Consumer<List<ChunkId>> listed)
             throws IOException {
-        if (isSilent.test(member.node())) {
+        if (isUnreachable.test(member.node())) {
             return false;
         }
-        PoolMemberClient client = dial.apply(member);
-        List<ChunkId> before = all ? List.of() : putOff.getOrDefault(member.node(), List.of());
-        List<ChunkId> left = new ArrayList<>(trying ? List.of() : before);
+        PoolMemberClient client = clientFactory.apply(member);
+        List<ChunkId> before =
+                all ? List.of() : deferredByMember.getOrDefault(member.node(), List.of());
+        List<ChunkId> left = new ArrayList<>(retrying ? List.of() : before);
         try {
-            if (trying) {
-                long began = nanos.getAsLong();
+            if (retrying) {
+                long began = nanoClock.getAsLong();
                 for (List<ChunkId> some : Lists.partition(before, PoolMemberClient.MAX_PIECES)) {
                     left.addAll(fetcher.pull(client, some, true));
                 }
-                tried += nanos.getAsLong() - began;
+                retryElapsedNanos += nanoClock.getAsLong() - began;
             }
             cursors.put(
                     member.node(),
-                    client.pages(
+                    client.forEachPage(
                             cursors.get(member.node()),
                             page -> {
-                                if (!page.standing().pool().equals(mark)
+                                if (!page.syncStatus().pool().equals(mark)
                                         && !page.pieces().isEmpty()) {
                                     stopIfEmpty();
                                 }
                                 listed.accept(page.pieces());
                                 left.addAll(fetcher.pull(client, page.pieces(), all));
                             }));
-            putOff.put(member.node(), left);
-            unreached.remove(member.node());
+            deferredByMember.put(member.node(), left);
+            unreachedMembers.remove(member.node());
             return true;
         } catch (RemoteException e) {
-            LOG.debug("Could not pull from storage {}; will retry: {}", member.node(), e.getMessage());
+            LOG.debug(
+                    "Could not pull from storage {}; will retry: {}",
+                    member.node(),
+                    e.getMessage());
             cursors.remove(member.node());
-            unreached.add(member.node());
+            unreachedMembers.add(member.node());
             return false;
         }
     }
@@ -355,49 +370,50 @@ final class RebalancePassRunner {
     }
 
     /** Fetches the share of new pieces, of pieces skipped earlier, and, if a retry is due, of failed pieces. */
-    private RebalanceResult walk(
+    private RebalanceResult fetchShares(
             PoolResource pool,
             RebalanceResult before,
             RebalanceFetcher fetcher,
             FailedFetches failed,
-            Predicate<ChunkId> isOfPool)
+            Predicate<ChunkId> belongsToPool)
             throws IOException {
         String mark = PoolSyncStatus.mark(pool);
         List<ChunkStore.TailEntry> fresh = store.pieces(before.through(), Integer.MAX_VALUE);
         List<ChunkId> pieces = new ArrayList<>();
         fresh.forEach(piece -> pieces.add(piece.id()));
-        boolean all = !fresh.isEmpty() || trying && !before.trouble().isEmpty();
+        boolean all = !fresh.isEmpty() || retrying && !before.messages().isEmpty();
         if (all) {
             pieces.addAll(before.skipped());
         }
         Set<ChunkId> skipped = new HashSet<>(all ? Set.of() : before.skipped());
-        skipped.addAll(heldPutOff());
+        skipped.addAll(storedDeferredPieces());
 
         int done = 0;
         for (ChunkId id : pieces) {
-            progress = TaskKind.REBALANCE.at(done++, pieces.size());
-            Optional<PieceHeader> piece = fetcher.wanted(id);
+            progress = TaskKind.REBALANCE.toRunningTask(done++, pieces.size());
+            Optional<PieceHeader> piece = fetcher.readIfWanted(id);
             if (piece.isEmpty()) {
                 if (store.holds(id)) {
                     skipped.add(id);
                 }
                 continue;
             }
-            if (!isOfPool.test(id)) {
+            if (!belongsToPool.test(id)) {
                 return RebalanceResult.failed(
                         mark,
                         "has backup "
                                 + piece.get().record().piece()
                                 + ", which the pool does not. A new member needs an empty store: move its folder away, then: holdfast storage give-up --help");
             }
-            long began = nanos.getAsLong();
-            if (failed.has(id) || !fetcher.complete(piece.get())) {
+            long began = nanoClock.getAsLong();
+            if (failed.contains(id) || !fetcher.fetchShare(piece.get())) {
                 skipped.add(id);
-                tried += before.skipped().contains(id) ? nanos.getAsLong() - began : 0;
+                retryElapsedNanos +=
+                        before.skipped().contains(id) ? nanoClock.getAsLong() - began : 0;
             }
         }
-        if (fetcher.lackingNodes > 0) {
-            return RebalanceResult.failed(mark, failed.ofLostNodes());
+        if (fetcher.missingNodes > 0) {
+            return RebalanceResult.failed(mark, failed.lostNodesMessage());
         }
         return new RebalanceResult(
                 mark,

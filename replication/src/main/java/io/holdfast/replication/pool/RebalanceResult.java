@@ -22,26 +22,26 @@ record RebalanceResult(
         boolean drained,
         long damage,
         String problem,
-        FailedFetches.Summary arrears) {
+        FailedFetches.Summary failures) {
     static final RebalanceResult NONE = failed("", "");
 
-    static RebalanceResult failed(String of, String why) {
+    static RebalanceResult failed(String pool, String problem) {
         return new RebalanceResult(
-                of, LogPosition.START, Set.of(), false, 0, why, FailedFetches.Summary.NONE);
+                pool, LogPosition.START, Set.of(), false, 0, problem, FailedFetches.Summary.NONE);
     }
 
     /** Whether the next pass must scan everything. Otherwise it only retries the failed pieces. */
-    boolean isToRepeat() {
-        return !problem.isEmpty() || arrears.barsChange();
+    boolean needsFullScan() {
+        return !problem.isEmpty() || failures.blocksChange();
     }
 
     /** Returns all problems and notes, for display. */
-    List<String> trouble() {
-        return Stream.concat(hurts().stream(), arrears.notes().stream()).toList();
+    List<String> messages() {
+        return Stream.concat(damageMessages().stream(), failures.notes().stream()).toList();
     }
 
     /** Returns the messages about backups that may be incomplete. */
-    List<String> hurts() {
-        return problem.isEmpty() ? arrears.damage() : List.of(problem);
+    List<String> damageMessages() {
+        return problem.isEmpty() ? failures.damage() : List.of(problem);
     }
 }

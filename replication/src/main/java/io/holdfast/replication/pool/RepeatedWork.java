@@ -14,22 +14,22 @@ import org.slf4j.LoggerFactory;
  */
 final class RepeatedWork {
     private static final Logger LOG = LoggerFactory.getLogger(RepeatedWork.class);
-    private static final Duration AFTER_FAILURE = Duration.ofMinutes(1);
+    private static final Duration RETRY_DELAY = Duration.ofMinutes(1);
 
     private final String name;
     private final Supplier<Duration> round;
-    private final Executor threads;
-    private final LongSupplier nanos;
-    private CompletableFuture<Void> current = CompletableFuture.completedFuture(null);
-    private volatile long due;
+    private final Executor executor;
+    private final LongSupplier nanoClock;
+    private CompletableFuture<Void> currentRound = CompletableFuture.completedFuture(null);
+    private volatile long dueNanos;
 
     /** @param round runs one round, and returns the delay before the next */
-    RepeatedWork(String name, Supplier<Duration> round, Executor threads, LongSupplier nanos) {
+    RepeatedWork(String name, Supplier<Duration> round, Executor executor, LongSupplier nanoClock) {
         this.name = name;
         this.round = round;
-        this.threads = threads;
-        this.nanos = nanos;
-        this.due = nanos.getAsLong();
+        this.executor = executor;
+        this.nanoClock = nanoClock;
+        this.dueNanos = nanoClock.getAsLong();
     }
 
     /**
@@ -38,23 +38,23 @@ final class RepeatedWork {
      * @return the latest round
      */
     synchronized CompletableFuture<Void> runIfDueFor(Duration time) {
-        if (current.isDone() && nanos.getAsLong() - due >= time.toNanos()) {
-            current = CompletableFuture.runAsync(this::run, threads);
+        if (currentRound.isDone() && nanoClock.getAsLong() - dueNanos >= time.toNanos()) {
+            currentRound = CompletableFuture.runAsync(this::run, executor);
         }
-        return current;
+        return currentRound;
     }
 
     Duration untilDue() {
-        return Duration.ofNanos(Math.max(0, due - nanos.getAsLong()));
+        return Duration.ofNanos(Math.max(0, dueNanos - nanoClock.getAsLong()));
     }
 
     private void run() {
-        Duration pause = AFTER_FAILURE;
+        Duration pause = RETRY_DELAY;
         try {
             pause = round.get();
         } catch (RuntimeException | OutOfMemoryError e) {
             LOG.warn("The pool's {} failed; will retry", name, e);
         }
-        due = nanos.getAsLong() + pause.toNanos();
+        dueNanos = nanoClock.getAsLong() + pause.toNanos();
     }
 }

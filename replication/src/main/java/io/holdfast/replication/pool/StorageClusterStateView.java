@@ -34,31 +34,31 @@ public interface StorageClusterStateView {
     FrameRepairer.Budget budget(UUID client);
 
     /** Returns the pieces that this site no longer needs. */
-    Ended ended();
+    Ended endedPieces();
 
     /** Returns the PIECE frames that this site is confirmed to have. */
-    Set<ChunkId> proven();
+    Set<ChunkId> confirmedPieces();
 
     /** Returns {@link #confirmedPieces}, plus those of backups made at this site and not known to be at the other. */
-    Set<ChunkId> stored();
+    Set<ChunkId> storedPieces();
 
     /**
      * Returns the PIECE frames that have expired at this site only. They are kept until the other site is confirmed to have
      * them.
      */
-    Set<ChunkId> spare();
+    Set<ChunkId> sparePieces();
 
     /** False while the node is starting, when the cluster state may contain a pool that it has not read yet. */
-    boolean isRead();
+    boolean isLoaded();
 
     /** Looks up whether a complete piece is a backup. Blocks on the catalogs if the cluster state no longer has its job. */
-    PieceStatus wordOn(PieceHeader piece);
+    PieceStatus statusOf(PieceHeader piece);
 
     /** Whether the piece's client was revoked after it made the piece. */
     boolean isRevoked(PieceHeader piece);
 
     /** Returns the PIECE frames of revoked clients that an operator has expired, while that can be undone; each with its client. */
-    Map<ChunkId, UUID> givenUp();
+    Map<ChunkId, UUID> givenUpPieces();
 
     /** Whether a hold keeps a piece. */
     default boolean isHeld(PieceHeader piece) {
@@ -66,15 +66,15 @@ public interface StorageClusterStateView {
     }
 
     /** Returns the PIECE frames in the cluster state whose client is revoked, but which a lock or hold keeps from expiring. */
-    default Set<ChunkId> unendable() {
+    default Set<ChunkId> unexpirablePieces() {
         return Set.of();
     }
 
     /** Whether a complete piece may be needed as a backup. Blocks like {@link #statusOf}. */
-    default boolean counts(PieceHeader piece) {
-        return !givenUp().containsKey(piece.id())
-                && !ended().jobs().disown(piece.job(), piece.id())
-                && wordOn(piece) != PieceStatus.NOBODYS;
+    default boolean countsAsBackup(PieceHeader piece) {
+        return !givenUpPieces().containsKey(piece.id())
+                && !endedPieces().jobs().isOrphaned(piece.job(), piece.id())
+                && statusOf(piece) != PieceStatus.UNLISTED;
     }
 
     /** Classifies a piece by what an operator must do to give it up. Blocks like {@link #statusOf}. */
@@ -85,7 +85,7 @@ public interface StorageClusterStateView {
         if (isHeld(piece)) {
             return BrokenBackups.Kind.HELD;
         }
-        return wordOn(piece) == PieceStatus.NOBODYS
+        return statusOf(piece) == PieceStatus.UNLISTED
                 ? BrokenBackups.Kind.UNLISTED
                 : BrokenBackups.Kind.LISTED;
     }
@@ -98,7 +98,7 @@ public interface StorageClusterStateView {
     /** The budget that a fetch is charged to. Once a compromised client's flood is expired, its earlier backups count separately. */
     default UUID payer(PieceHeader piece) {
         UUID client = piece.record().client();
-        Map<ChunkId, UUID> givenUp = givenUp();
+        Map<ChunkId, UUID> givenUp = givenUpPieces();
         return !givenUp.containsKey(piece.id()) && givenUp.containsValue(client)
                 ? UUID.nameUUIDFromBytes(("kept of " + client).getBytes(StandardCharsets.UTF_8))
                 : client;
@@ -107,12 +107,12 @@ public interface StorageClusterStateView {
     /** Whether a piece is known to be a backup. */
     enum PieceStatus {
         /** The cluster state knows its job, or a catalog lists it. */
-        VOUCHED,
+        LISTED,
         /**
          * Neither the cluster state nor a catalog knows the piece. It stays a root, since a catalog can lose rows; but members
          * may have swept their shares of it.
          */
-        NOBODYS,
+        UNLISTED,
         /** A catalog does not answer. */
         UNKNOWN
     }
@@ -125,11 +125,11 @@ public interface StorageClusterStateView {
      */
     record Ended(Set<ChunkId> expired, EndedJobPieces jobs) {
         /** Whether a member should store the piece. A part is useful only where it was made; a lock overrides any expiry. */
-        boolean wants(PieceHeader piece, Instant now) {
+        boolean isWanted(PieceHeader piece, Instant now) {
             return !piece.part()
                     && (isLocked(piece.record(), now)
                             || !expired.contains(piece.id())
-                                    && !jobs.disown(piece.job(), piece.id()));
+                                    && !jobs.isOrphaned(piece.job(), piece.id()));
         }
 
         /** Returns a new set of the store's wanted pieces. */
@@ -137,8 +137,8 @@ public interface StorageClusterStateView {
             Set<ChunkId> pieces = new HashSet<>();
             try {
                 for (ChunkStore.TailEntry piece : store.pieces()) {
-                    RebalanceFetcher.header(store, piece.id())
-                            .filter(header -> wants(header, now))
+                    RebalanceFetcher.readHeader(store, piece.id())
+                            .filter(header -> isWanted(header, now))
                             .ifPresent(_ -> pieces.add(piece.id()));
                 }
             } catch (IOException e) {

@@ -16,50 +16,51 @@ import java.util.function.LongSupplier;
  * delays no other. Thread-safe.
  */
 final class TaskSchedule {
-    private static final Duration AFTER_FAILURE = Duration.ofSeconds(1);
+    private static final Duration RETRY_DELAY = Duration.ofSeconds(1);
 
     /** Caps the delay that a member can request. */
-    private static final Duration LONGEST = Duration.ofMinutes(2);
+    private static final Duration MAX_DELAY = Duration.ofMinutes(2);
 
     private final TaskKind kind;
-    private final LongSupplier nanos;
-    private final Set<String> working = ConcurrentHashMap.newKeySet();
-    private final Map<String, Long> due = new ConcurrentHashMap<>();
+    private final LongSupplier nanoClock;
+    private final Set<String> busyMembers = ConcurrentHashMap.newKeySet();
+    private final Map<String, Long> dueNanosByMember = new ConcurrentHashMap<>();
 
-    TaskSchedule(TaskKind kind, LongSupplier nanos) {
+    TaskSchedule(TaskKind kind, LongSupplier nanoClock) {
         this.kind = kind;
-        this.nanos = nanos;
+        this.nanoClock = nanoClock;
     }
 
     /** Encodes a job's result: the delay until the next job. */
-    static byte[] result(Duration untilDue) {
+    static byte[] encodeResult(Duration untilDue) {
         return ByteBuffer.allocate(Long.BYTES).putLong(untilDue.toNanos()).array();
     }
 
     /** Starts one task on the members that are due and idle. */
     synchronized void run(ComputeGrid grid, List<String> members) {
-        long now = nanos.getAsLong();
+        long now = nanoClock.getAsLong();
         List<String> ready =
                 members.stream()
                         .filter(one ->
-                                !working.contains(one) && now - due.getOrDefault(one, now) >= 0)
+                                !busyMembers.contains(one)
+                                        && now - dueNanosByMember.getOrDefault(one, now) >= 0)
                         .toList();
         if (ready.isEmpty()) {
             return;
         }
-        working.addAll(ready);
+        busyMembers.addAll(ready);
         GridTask task = grid.execute(kind, new byte[0], ready);
         for (String member : ready) {
             var _ =
                     task.result(member)
                             .thenApply(result -> ByteBuffer.wrap(result).getLong())
-                            .exceptionally(_ -> AFTER_FAILURE.toNanos())
+                            .exceptionally(_ -> RETRY_DELAY.toNanos())
                             .thenAccept(pause -> {
-                                due.put(
+                                dueNanosByMember.put(
                                         member,
-                                        nanos.getAsLong()
-                                                + Math.clamp(pause, 0, LONGEST.toNanos()));
-                                working.remove(member);
+                                        nanoClock.getAsLong()
+                                                + Math.clamp(pause, 0, MAX_DELAY.toNanos()));
+                                busyMembers.remove(member);
                             });
         }
     }

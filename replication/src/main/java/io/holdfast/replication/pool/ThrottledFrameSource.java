@@ -16,33 +16,33 @@ import java.util.function.LongPredicate;
  * @param sleep waits for the given nanoseconds; returns false if the storage is stopping
  */
 record ThrottledFrameSource(
-        StorageClusterStateView record,
+        StorageClusterStateView stateView,
         PoolResource pool,
-        FrameRepairer.RemoteStore near,
-        FrameRepairer.RemoteStore far,
-        Consumer<PieceHeader> onLack,
-        LongPredicate rest,
-        UploadRateLimiter rate)
+        FrameRepairer.RemoteStore otherMembers,
+        FrameRepairer.RemoteStore otherSite,
+        Consumer<PieceHeader> onMissing,
+        LongPredicate sleep,
+        UploadRateLimiter rateLimiter)
         implements RebalanceFetcher.FrameSupplier {
     @Override
-    public void lacks(PieceHeader piece) {
-        onLack.accept(piece);
+    public void reportMissing(PieceHeader piece) {
+        onMissing.accept(piece);
     }
 
     @Override
     public UUID payer(PieceHeader piece) {
-        return record.payer(piece);
+        return stateView.payer(piece);
     }
 
     @Override
     public FrameRepairer.Budget budget(UUID client) {
-        return record.budget(client);
+        return stateView.budget(client);
     }
 
     @Override
-    public void pace(int bytes) throws InterruptedIOException {
-        long nanos = bytes == 0 ? 0 : rate.take(bytes, record.moveRate());
-        if (!rest.test(nanos) || !record.pool().equals(Optional.of(pool))) {
+    public void throttle(int bytes) throws InterruptedIOException {
+        long nanos = bytes == 0 ? 0 : rateLimiter.reserve(bytes, stateView.moveRate());
+        if (!sleep.test(nanos) || !stateView.pool().equals(Optional.of(pool))) {
             throw new InterruptedIOException("the storage stops, or its pool has changed");
         }
     }

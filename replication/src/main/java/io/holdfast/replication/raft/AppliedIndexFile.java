@@ -20,12 +20,12 @@ import org.slf4j.LoggerFactory;
  */
 final class AppliedIndexFile implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(AppliedIndexFile.class);
-    private static final int BYTES = 20;
+    private static final int FILE_BYTES = 20;
 
     private final Path file;
     private final FileChannel channel;
-    private final ByteBuffer buffer = ByteBuffer.allocate(BYTES);
-    private boolean failed;
+    private final ByteBuffer buffer = ByteBuffer.allocate(FILE_BYTES);
+    private boolean failureLogged;
 
     private AppliedIndexFile(Path file, FileChannel channel) {
         this.file = file;
@@ -67,18 +67,18 @@ final class AppliedIndexFile implements AutoCloseable {
             while (buffer.hasRemaining()) {
                 channel.write(buffer, buffer.position());
             }
-            failed = false;
+            failureLogged = false;
         } catch (IOException e) {
-            if (!failed) {
+            if (!failureLogged) {
                 LOG.warn("Could not write {}: {}", file, e.getMessage());
             }
-            failed = true;
+            failureLogged = true;
         }
     }
 
     private int checksum() {
         CRC32C crc = new CRC32C();
-        crc.update(buffer.array(), 0, BYTES - Integer.BYTES);
+        crc.update(buffer.array(), 0, FILE_BYTES - Integer.BYTES);
         return (int) crc.getValue();
     }
 

@@ -65,10 +65,10 @@ final class ClusterStateMachine extends BaseStateMachine {
     /** The newer of {@code applied} and the state applied before startup. Written under {@code lock}. */
     private volatile View view = View.EMPTY;
 
-    private volatile Optional<ClusterState> planting = Optional.empty();
-    private volatile @Nullable AppliedIndexFile mark;
-    private volatile @Nullable Path current;
-    private @Nullable Path knownSegment;
+    private volatile Optional<ClusterState> expectedSeed = Optional.empty();
+    private volatile @Nullable AppliedIndexFile appliedIndexFile;
+    private volatile @Nullable Path logFolder;
+    private @Nullable Path syncedSegment;
 
     ClusterStateMachine(UUID lineage, RaftHost host) {
         this.lineage = lineage;
@@ -80,13 +80,13 @@ final class ClusterStateMachine extends BaseStateMachine {
     }
 
     /** Sets the state that this lineage's seed is expected to contain, which saves parsing the seed. */
-    void plants(Optional<ClusterState> known) {
-        planting = known;
+    void setExpectedSeed(Optional<ClusterState> known) {
+        expectedSeed = known;
     }
 
     /** Returns the last entry applied before startup, if it is beyond the snapshot. */
-    Optional<TermIndex> appliedBefore() throws IOException {
-        AppliedIndexFile known = mark;
+    Optional<TermIndex> appliedBeforeStartup() throws IOException {
+        AppliedIndexFile known = appliedIndexFile;
         return known == null
                 ? Optional.empty()
                 : known.read().filter(m -> m.getIndex() > view.index());
@@ -96,11 +96,11 @@ final class ClusterStateMachine extends BaseStateMachine {
      * Publishes the state applied before startup, even without a leader. Ratis reapplies those entries once it knows the commit
      * index; the view stays unchanged until it has caught up.
      */
-    void show(View before) {
+    void publish(View before) {
         synchronized (lock) {
             if (before.index() > view.index()) {
                 view = before;
-                host.applied(lineage, before);
+                host.onApplied(lineage, before);
             }
         }
     }
@@ -111,15 +111,15 @@ final class ClusterStateMachine extends BaseStateMachine {
     public void initialize(RaftServer server, RaftGroupId groupId, RaftStorage raftStorage)
             throws IOException {
         super.initialize(server, groupId, raftStorage);
-        current = raftStorage.getStorageDir().getCurrentDir().toPath();
-        mark =
+        logFolder = raftStorage.getStorageDir().getCurrentDir().toPath();
+        appliedIndexFile =
                 AppliedIndexFile.open(
                         raftStorage.getStorageDir().getRoot().toPath().resolve("applied"));
         getLifeCycle()
                 .startAndTransition(
                         () -> {
                             storage.init(raftStorage);
-                            load();
+                            loadSnapshot();
                         },
                         IOException.class);
     }
@@ -132,16 +132,16 @@ final class ClusterStateMachine extends BaseStateMachine {
 
     @Override
     public void reinitialize() throws IOException {
-        load();
+        loadSnapshot();
         if (getLifeCycleState() == LifeCycle.State.PAUSED) {
             getLifeCycle().transition(LifeCycle.State.STARTING);
             getLifeCycle().transition(LifeCycle.State.RUNNING);
         }
         View v = view;
-        host.applied(lineage, v);
+        host.onApplied(lineage, v);
     }
 
-    private void load() throws IOException {
+    private void loadSnapshot() throws IOException {
         SingleFileSnapshotInfo latest = storage.loadLatestSnapshot();
         if (latest == null) {
             return;
@@ -165,11 +165,11 @@ final class ClusterStateMachine extends BaseStateMachine {
 
     @Override
     public void close() throws IOException {
-        AppliedIndexFile open = mark;
+        AppliedIndexFile open = appliedIndexFile;
         if (open != null) {
             open.close();
         }
-        host.divisionClosed(lineage);
+        host.onDivisionClosed(lineage);
     }
 
     @Override
@@ -183,8 +183,8 @@ final class ClusterStateMachine extends BaseStateMachine {
     @Override
     public TransactionContext startTransaction(RaftClientRequest request) throws IOException {
         try {
-            CommandEntry entry = CommandEntry.parse(ours(request.getMessage().getContent()));
-            ByteString stamped = entry.at(host.nowMicros()).toBytes();
+            CommandEntry entry = CommandEntry.parse(fromRatis(request.getMessage().getContent()));
+            ByteString stamped = entry.withTime(host.nowMicros()).toBytes();
             if (stamped.size() > MAX_ENTRY_BYTES) {
                 throw new IllegalArgumentException(
                         "Refused a command of "
@@ -196,7 +196,7 @@ final class ClusterStateMachine extends BaseStateMachine {
             return TransactionContext.newBuilder()
                     .setStateMachine(this)
                     .setClientRequest(request)
-                    .setLogData(theirs(stamped))
+                    .setLogData(toRatis(stamped))
                     .build();
         } catch (RuntimeException e) {
             return TransactionContext.newBuilder()
@@ -212,22 +212,22 @@ final class ClusterStateMachine extends BaseStateMachine {
         RaftProtos.LogEntryProto logged = transaction.getLogEntry();
         try {
             CommandEntry entry =
-                    CommandEntry.parse(ours(logged.getStateMachineLogEntry().getLogData()));
-            LogEntryResult done = applied.state().apply(entry, logged.getIndex(), planting);
+                    CommandEntry.parse(fromRatis(logged.getStateMachineLogEntry().getLogData()));
+            LogEntryResult done = applied.state().apply(entry, logged.getIndex(), expectedSeed);
             boolean isNew = advance(done.state(), logged.getTerm(), logged.getIndex());
             if (isNew && !done.events().isEmpty()) {
-                host.changed(lineage, done.state(), entry.timeMicros(), done.events());
+                host.onChanged(lineage, done.state(), entry.timeMicros(), done.events());
             }
             return CompletableFuture.completedFuture(
                     Message.valueOf(
-                            theirs(
-                                    ReplyCodec.bytes(
+                            toRatis(
+                                    ReplyCodec.toBytes(
                                             new ReplyCodec.WriteReply(
                                                     done.reply(),
                                                     done.firstIndex(),
                                                     logged.getTerm())))));
         } catch (RuntimeException e) {
-            host.fatal(
+            host.reportFatal(
                     "Entry "
                             + logged.getTerm()
                             + ":"
@@ -257,11 +257,11 @@ final class ClusterStateMachine extends BaseStateMachine {
                 return false;
             }
             view = next;
-            AppliedIndexFile open = mark;
+            AppliedIndexFile open = appliedIndexFile;
             if (open != null) {
                 open.write(term, index);
             }
-            host.applied(lineage, next);
+            host.onApplied(lineage, next);
             return true;
         }
     }
@@ -298,31 +298,32 @@ final class ClusterStateMachine extends BaseStateMachine {
      */
     @Override
     public CompletableFuture<Void> flush(long index) {
-        Path folder = current;
-        if (folder == null || knownSegment != null && Files.exists(knownSegment)) {
+        Path folder = logFolder;
+        if (folder == null || syncedSegment != null && Files.exists(syncedSegment)) {
             return CompletableFuture.completedFuture(null);
         }
         try (Stream<Path> files = Files.list(folder)) {
-            knownSegment =
+            syncedSegment =
                     files.filter(f -> f.getFileName().toString().startsWith("log_inprogress"))
                             .findFirst()
                             .orElse(null);
             DurableFile.syncFolder(folder);
             return CompletableFuture.completedFuture(null);
         } catch (IOException e) {
-            host.fatal("The folder " + folder + " cannot be made durable: " + ErrorText.of(e), e);
+            host.reportFatal(
+                    "The folder " + folder + " cannot be made durable: " + ErrorText.of(e), e);
             return CompletableFuture.failedFuture(e);
         }
     }
 
     /** Makes the directory entry of the term-and-vote file durable, as soon as Ratis reports a change. */
     private void syncMetadata() {
-        Path folder = current;
+        Path folder = logFolder;
         if (folder != null && Files.isDirectory(folder)) {
             try {
                 DurableFile.syncFolder(folder);
             } catch (IOException e) {
-                host.fatal(
+                host.reportFatal(
                         "The folder " + folder + " cannot be made durable: " + ErrorText.of(e), e);
             }
         }
@@ -333,33 +334,33 @@ final class ClusterStateMachine extends BaseStateMachine {
     @Override
     public void notifyLeaderChanged(RaftGroupMemberId member, @Nullable RaftPeerId leader) {
         syncMetadata();
-        host.leaderChanged(lineage, Optional.ofNullable(leader).map(RatisNode::nodeOf));
+        host.onLeaderChanged(lineage, Optional.ofNullable(leader).map(RatisNode::nodeOf));
     }
 
     @Override
     public void notifyLeaderReady() {
-        host.leaderReady(lineage);
+        host.onLeaderReady(lineage);
     }
 
     @Override
     public void notifyNotLeader(Collection<TransactionContext> pending) {
-        host.notLeader(lineage);
+        host.onNotLeader(lineage);
     }
 
     @Override
     public void notifyExtendedNoLeader(RaftProtos.RoleInfoProto role) {
-        host.noLeader(lineage);
+        host.onNoLeader(lineage);
     }
 
     @Override
     public void notifyConfigurationChanged(
             long term, long index, RaftProtos.RaftConfigurationProto configuration) {
-        host.membersChanged(lineage);
+        host.onMembersChanged(lineage);
     }
 
     @Override
     public void notifyLogFailed(Throwable cause, RaftProtos.@Nullable LogEntryProto entry) {
-        host.fatal(
+        host.reportFatal(
                 "The Raft log of lineage "
                         + lineage
                         + " failed: "
@@ -370,14 +371,14 @@ final class ClusterStateMachine extends BaseStateMachine {
 
     @Override
     public void notifyServerShutdown(RaftProtos.RoleInfoProto role, boolean allServer) {
-        host.divisionClosed(lineage);
+        host.onDivisionClosed(lineage);
     }
 
-    static ByteString ours(org.apache.ratis.thirdparty.com.google.protobuf.ByteString bytes) {
+    static ByteString fromRatis(org.apache.ratis.thirdparty.com.google.protobuf.ByteString bytes) {
         return UnsafeByteOperations.unsafeWrap(bytes.asReadOnlyByteBuffer());
     }
 
-    static org.apache.ratis.thirdparty.com.google.protobuf.ByteString theirs(ByteString bytes) {
+    static org.apache.ratis.thirdparty.com.google.protobuf.ByteString toRatis(ByteString bytes) {
         return org.apache.ratis.thirdparty.com.google.protobuf.UnsafeByteOperations.unsafeWrap(
                 bytes.asReadOnlyByteBuffer());
     }

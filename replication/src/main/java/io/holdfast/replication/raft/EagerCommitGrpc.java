@@ -45,10 +45,10 @@ import org.jspecify.annotations.Nullable;
  */
 public final class EagerCommitGrpc implements RpcType {
     /** The parameter with this member's own {@link TlsMaterial}. */
-    static final String IDENTITY = "holdfast.identity";
+    static final String IDENTITY_KEY = "holdfast.identity";
 
-    private static final Duration STILL = Duration.ofSeconds(30);
-    private static final long LISTENER_MILLIS = 4_000;
+    private static final Duration IDLE_THRESHOLD = Duration.ofSeconds(30);
+    private static final long IDLE_HEARTBEAT_MILLIS = 4_000;
 
     @Override
     public String name() {
@@ -57,25 +57,26 @@ public final class EagerCommitGrpc implements RpcType {
 
     @Override
     public RpcFactory newFactory(Parameters parameters) {
-        TlsMaterial tls = parameters.getNonNull(IDENTITY, TlsMaterial.class);
+        TlsMaterial tls = parameters.getNonNull(IDENTITY_KEY, TlsMaterial.class);
         GrpcTlsConfig config = GrpcConfigKeys.TLS.conf(parameters);
         return new GrpcFactory(parameters) {
             @Override
             public GrpcServices newRaftServerRpc(RaftServer server) {
                 SslContext serving = GrpcUtil.buildSslContextForServer(config);
                 return GrpcServicesImpl.newBuilder()
-                        .setServer(FollowerAppendOrder.around(server))
+                        .setServer(FollowerAppendOrder.wrap(server))
                         .setCustomizer(GrpcConfigKeys.Server.servicesCustomizer(parameters))
                         .setAdminSslContext(serving)
                         .setClientSslContext(serving)
                         .setServerSslContextForServer(serving)
-                        .setServerSslContextForClient(RaftConnectionLimiter.dialling(config))
+                        .setServerSslContextForClient(
+                                RaftConnectionLimiter.clientSslContext(config))
                         .build();
             }
 
             @Override
             public GrpcClientRpc newRaftClientRpc(ClientId id, RaftProperties properties) {
-                SslContext dialling = RaftConnectionLimiter.dialling(config);
+                SslContext dialling = RaftConnectionLimiter.clientSslContext(config);
                 return GrpcClientRpc.create(id, properties, dialling, dialling);
             }
 
@@ -92,7 +93,7 @@ public final class EagerCommitGrpc implements RpcType {
         static final Progress NONE = new Progress(-1, -1);
 
         /** Returns the highest index that the follower can commit. */
-        long both() {
+        long committable() {
             return Math.min(committed, flushed);
         }
     }
@@ -100,23 +101,23 @@ public final class EagerCommitGrpc implements RpcType {
     /** Confined to the appender's thread, except for the constructor and {@link #triggerHeartbeat}. */
     private static final class Appender extends GrpcLogAppender {
         /** The highest commit index sent to the follower. If it is lost, the next heartbeat repeats it. */
-        private long told = -1;
+        private long sentCommit = -1;
 
         /** The highest commit index sent after the follower had flushed it. */
-        private long heard = -1;
+        private long sentFlushedCommit = -1;
 
         /** The progress at the last attempt to build a request. */
-        private Progress seen = Progress.NONE;
+        private Progress lastProgress = Progress.NONE;
 
         /** The last observed end of the log. Its growth and a requested heartbeat both count as activity. */
         private long logEnd = -1;
 
-        private volatile long stirredNanos = System.nanoTime();
+        private volatile long lastActivityNanos = System.nanoTime();
 
         private final TlsMaterial tls;
         private final String subject;
-        private Optional<Instant> revoked;
-        private boolean admitted;
+        private Optional<Instant> revokedUntil;
+        private boolean listenerCaughtUp;
 
         Appender(
                 RaftServer.Division server,
@@ -126,14 +127,14 @@ public final class EagerCommitGrpc implements RpcType {
             super(server, state, follower);
             this.tls = tls;
             this.subject = tls.identity().role() + "/" + RatisNode.nodeOf(follower.getId());
-            this.revoked = tls.revocations().until(subject);
+            this.revokedUntil = tls.revocations().revokedUntil(subject);
         }
 
         /** Reconnects when the follower was revoked, so that the handshake refuses its old certificate. */
-        private void leaveRevoked() {
-            Optional<Instant> now = tls.revocations().until(subject);
-            if (!now.equals(revoked)) {
-                revoked = now;
+        private void reconnectIfRevoked() {
+            Optional<Instant> now = tls.revocations().revokedUntil(subject);
+            if (!now.equals(revokedUntil)) {
+                revokedUntil = now;
                 getServerRpc().getProxies().resetProxy(getFollowerId());
             }
         }
@@ -143,13 +144,13 @@ public final class EagerCommitGrpc implements RpcType {
          * change fails, it stops sending to all such listeners, and an unreachable one makes every change fail. No public API
          * clears that state.
          */
-        private void admitListener() {
-            if (admitted
+        private void markListenerCaughtUp() {
+            if (listenerCaughtUp
                     || getServer().getRaftConf().getPeer(getFollowerId(), RaftPeerRole.LISTENER)
                             == null) {
                 return;
             }
-            admitted = true;
+            listenerCaughtUp = true;
             try {
                 Method catchUp = getFollower().getClass().getDeclaredMethod("catchUp");
                 catchUp.setAccessible(true);
@@ -164,20 +165,21 @@ public final class EagerCommitGrpc implements RpcType {
                     getRaftLog().getLastCommittedIndex(), getFollower().getMatchIndex());
         }
 
-        private boolean isNews(Progress now) {
-            return now.committed() > told
-                    || now.both() > Math.max(heard, getFollower().getCommitIndex());
+        private boolean hasUnsentCommit(Progress now) {
+            return now.committed() > sentCommit
+                    || now.committable()
+                            > Math.max(sentFlushedCommit, getFollower().getCommitIndex());
         }
 
         @Override
         public @Nullable AppendEntriesRequestProto newAppendEntriesRequest(
                 long callId, boolean heartbeat) throws RaftLogIOException {
-            leaveRevoked();
-            admitListener();
+            reconnectIfRevoked();
+            markListenerCaughtUp();
             Progress now = progress();
-            seen = now;
+            lastProgress = now;
             AppendEntriesRequestProto request = super.newAppendEntriesRequest(callId, heartbeat);
-            if (request == null && isNews(now)) {
+            if (request == null && hasUnsentCommit(now)) {
                 TermIndex previous = getPrevious(getFollower().getNextIndex());
                 if (previous != null) {
                     request =
@@ -187,15 +189,18 @@ public final class EagerCommitGrpc implements RpcType {
                 }
             }
             if (request != null) {
-                told = Math.max(told, request.getLeaderCommit());
-                heard = Math.max(heard, Math.min(request.getLeaderCommit(), now.flushed()));
+                sentCommit = Math.max(sentCommit, request.getLeaderCommit());
+                sentFlushedCommit =
+                        Math.max(
+                                sentFlushedCommit,
+                                Math.min(request.getLeaderCommit(), now.flushed()));
             }
             return request;
         }
 
         @Override
         public void triggerHeartbeat() {
-            stirredNanos = System.nanoTime();
+            lastActivityNanos = System.nanoTime();
             super.triggerHeartbeat();
         }
 
@@ -206,24 +211,24 @@ public final class EagerCommitGrpc implements RpcType {
             long end = getRaftLog().getNextIndex();
             if (end != logEnd) {
                 logEnd = end;
-                stirredNanos = System.nanoTime();
+                lastActivityNanos = System.nanoTime();
             }
-            boolean rests =
-                    System.nanoTime() - stirredNanos > STILL.toNanos()
+            boolean idle =
+                    System.nanoTime() - lastActivityNanos > IDLE_THRESHOLD.toNanos()
                             && getFollower().getCommitIndex() == end - 1
                             && getServer()
                                             .getRaftConf()
                                             .getPeer(getFollowerId(), RaftPeerRole.LISTENER)
                                     != null;
             long answered = getFollower().getLastRpcResponseTime().elapsedTimeMs();
-            return rests ? Math.max(usual, LISTENER_MILLIS - answered) : usual;
+            return idle ? Math.max(usual, IDLE_HEARTBEAT_MILLIS - answered) : usual;
         }
 
         /** Checks for new commits before sleeping, because the appender is not signalled for those that occur while it is awake. */
         @Override
         public long getWaitTimeMs() {
             Progress now = progress();
-            return isNews(now) && !now.equals(seen) ? 0 : super.getWaitTimeMs();
+            return hasUnsentCommit(now) && !now.equals(lastProgress) ? 0 : super.getWaitTimeMs();
         }
     }
 }

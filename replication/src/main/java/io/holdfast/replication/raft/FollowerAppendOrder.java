@@ -34,7 +34,7 @@ final class FollowerAppendOrder implements InvocationHandler {
     }
 
     /** Returns a proxy of the server for the transport to call. */
-    static RaftServer around(RaftServer server) {
+    static RaftServer wrap(RaftServer server) {
         return (RaftServer)
                 Proxy.newProxyInstance(
                         RaftServer.class.getClassLoader(),
@@ -62,16 +62,16 @@ final class FollowerAppendOrder implements InvocationHandler {
 
     /** The unanswered appends of one group. */
     private final class Appends {
-        private CompletableFuture<?> last = CompletableFuture.completedFuture(null);
+        private CompletableFuture<?> lastReply = CompletableFuture.completedFuture(null);
 
         synchronized CompletableFuture<AppendEntriesReplyProto> add(
                 AppendEntriesRequestProto request) throws IOException {
             CompletableFuture<AppendEntriesReplyProto> reply = server.appendEntriesAsync(request);
             // A failure fails the batches that wait for it, but not all later ones.
-            if (!last.isDone()) {
-                reply = reply.thenCombine(last, (own, _) -> own);
+            if (!lastReply.isDone()) {
+                reply = reply.thenCombine(lastReply, (own, _) -> own);
             }
-            last = reply;
+            lastReply = reply;
             return reply;
         }
     }

@@ -27,7 +27,7 @@ public final class LineageProtoCodec {
      *
      * @throws io.holdfast.standard.FormatException if a field is malformed
      */
-    public static RaftGroupSpec of(LineageSpec p) {
+    public static RaftGroupSpec fromProto(LineageSpec p) {
         return new RaftGroupSpec(
                 WireCodec.uuid(p.getLineage(), "lineage"),
                 p.getMembersList().stream()

@@ -36,8 +36,8 @@ final class MembershipChanger {
     void addMember(UUID lineage, RaftMember member) throws IOException {
         reconfigure(
                 lineage,
-                now -> {
-                    List<RaftMember> next = without(now, member.nodeId());
+                current -> {
+                    List<RaftMember> next = without(current, member.nodeId());
                     next.add(member);
                     return next;
                 });
@@ -46,8 +46,8 @@ final class MembershipChanger {
     void addMembers(UUID lineage, List<RaftMember> added) throws IOException {
         reconfigure(
                 lineage,
-                now -> {
-                    List<RaftMember> next = new ArrayList<>(now);
+                current -> {
+                    List<RaftMember> next = new ArrayList<>(current);
                     added.forEach(a -> next.removeIf(m -> m.nodeId().equals(a.nodeId())));
                     next.addAll(added);
                     return next;
@@ -64,9 +64,9 @@ final class MembershipChanger {
     void reconfigure(UUID lineage, UnaryOperator<List<RaftMember>> change) throws IOException {
         long deadline = System.nanoTime() + maxChangeNanos();
         while (true) {
-            List<RaftMember> now = ratis.members(lineage);
-            List<RaftMember> next = change.apply(now);
-            if (now.equals(
+            List<RaftMember> current = ratis.members(lineage);
+            List<RaftMember> next = change.apply(current);
+            if (current.equals(
                     next.stream().sorted(Comparator.comparing(RaftMember::nodeId)).toList())) {
                 return;
             }
@@ -75,8 +75,8 @@ final class MembershipChanger {
                         setConfiguration(
                                 lineage,
                                 SetConfigurationRequest.Arguments.newBuilder()
-                                        .setServersInCurrentConf(peers(now, true))
-                                        .setListenersInCurrentConf(peers(now, false))
+                                        .setServersInCurrentConf(peers(current, true))
+                                        .setListenersInCurrentConf(peers(current, false))
                                         .setServersInNewConf(peers(next, true))
                                         .setListenersInNewConf(peers(next, false))
                                         .setMode(SetConfigurationRequest.Mode.COMPARE_AND_SET)
@@ -88,7 +88,7 @@ final class MembershipChanger {
                             "The members of lineage "
                                     + lineage
                                     + " could not be changed from "
-                                    + now
+                                    + current
                                     + " to "
                                     + next
                                     + ": "
@@ -96,7 +96,7 @@ final class MembershipChanger {
                             e);
                 }
             }
-            RatisNode.pause();
+            RatisNode.sleepBeforeRetry();
         }
     }
 
@@ -133,7 +133,7 @@ final class MembershipChanger {
     }
 
     private List<RaftPeer> peers(List<RaftMember> members, boolean voters) {
-        return members.stream().filter(m -> m.voter() == voters).map(ratis::remembered).toList();
+        return members.stream().filter(m -> m.voter() == voters).map(ratis::registerPeer).toList();
     }
 
     void transferLeadership(UUID lineage, String node, Duration timeout) throws IOException {
@@ -149,10 +149,10 @@ final class MembershipChanger {
                                                 + lineage
                                                 + ": "
                                                 + ratis.members(lineage)));
-        requireAnswer(lineage, target);
+        requireResponsive(lineage, target);
         // Ratis refuses a transfer unless the target has the highest priority; once it has, the
         // leader hands over by itself as soon as the target has caught up.
-        reconfigure(lineage, now -> preferring(now, node));
+        reconfigure(lineage, current -> withTopPriority(current, node));
         if (!ratis.leader(lineage).equals(Optional.of(node))) {
             RatisNode.requireSuccess(
                     ratis.client(lineage)
@@ -163,7 +163,7 @@ final class MembershipChanger {
     }
 
     /** If this node leads, requires that the member has answered within an election timeout. */
-    private void requireAnswer(UUID lineage, RaftMember member) throws IOException {
+    private void requireResponsive(UUID lineage, RaftMember member) throws IOException {
         Optional<RaftProtos.RoleInfoProto> leading =
                 ratis.division(lineage)
                         .map(d -> d.getInfo().getRoleInfoProto())
@@ -188,7 +188,7 @@ final class MembershipChanger {
         }
     }
 
-    private static List<RaftMember> preferring(List<RaftMember> members, String node) {
+    private static List<RaftMember> withTopPriority(List<RaftMember> members, String node) {
         int top = members.stream().mapToInt(RaftMember::priority).max().orElse(0);
         boolean alone =
                 members.stream()

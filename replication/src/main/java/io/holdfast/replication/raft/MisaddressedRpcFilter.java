@@ -52,15 +52,17 @@ record MisaddressedRpcFilter(RaftPeerId self) implements ServerInterceptor {
 
     private boolean isForSelf(Object message) {
         return switch (message) {
-            case RaftProtos.AppendEntriesRequestProto m -> names(m.getServerRequest());
-            case RaftProtos.InstallSnapshotRequestProto m -> names(m.getServerRequest());
-            case RaftProtos.RequestVoteRequestProto m -> names(m.getServerRequest());
-            case RaftProtos.StartLeaderElectionRequestProto m -> names(m.getServerRequest());
+            case RaftProtos.AppendEntriesRequestProto m -> isAddressedToSelf(m.getServerRequest());
+            case RaftProtos.InstallSnapshotRequestProto m ->
+                    isAddressedToSelf(m.getServerRequest());
+            case RaftProtos.RequestVoteRequestProto m -> isAddressedToSelf(m.getServerRequest());
+            case RaftProtos.StartLeaderElectionRequestProto m ->
+                    isAddressedToSelf(m.getServerRequest());
             default -> true; // client requests go to any leader
         };
     }
 
-    private boolean names(RaftProtos.RaftRpcRequestProto request) {
+    private boolean isAddressedToSelf(RaftProtos.RaftRpcRequestProto request) {
         return request.getReplyId().equals(self.toByteString());
     }
 }

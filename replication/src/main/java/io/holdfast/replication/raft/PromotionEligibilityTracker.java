@@ -15,7 +15,7 @@ import org.slf4j.LoggerFactory;
  */
 public final class PromotionEligibilityTracker {
     private static final Logger LOG = LoggerFactory.getLogger(PromotionEligibilityTracker.class);
-    private static final String NAME = "unadmitted";
+    private static final String MARKER_FILE_NAME = "unadmitted";
 
     private final Path file;
     private volatile boolean admitted;
@@ -27,18 +27,19 @@ public final class PromotionEligibilityTracker {
 
     /** Reads the status from the folder, whose incarnation must have been read before. */
     public static PromotionEligibilityTracker of(Path folder) {
-        Path file = folder.resolve(NAME);
+        Path file = folder.resolve(MARKER_FILE_NAME);
         return new PromotionEligibilityTracker(file, !Files.exists(file));
     }
 
     /** Marks a folder that is about to become the storage of this incarnation; durable. */
-    static void begin(Path folder, String incarnation) throws IOException {
+    static void markUnadmitted(Path folder, String incarnation) throws IOException {
         DurableFile.write(
-                folder.resolve(NAME), (incarnation + "\n").getBytes(StandardCharsets.UTF_8));
+                folder.resolve(MARKER_FILE_NAME),
+                (incarnation + "\n").getBytes(StandardCharsets.UTF_8));
     }
 
     /** Whether a promotion may read this storage. */
-    public boolean admitted() {
+    public boolean isAdmitted() {
         return admitted;
     }
 

@@ -34,7 +34,7 @@ final class RaftConnectionLimiter implements ProtocolNegotiator {
     }
 
     /** Ratis' client-side TLS, with the same limit as other channels: an attacker may have taken over a member's address. */
-    static SslContext dialling(GrpcTlsConfig config) {
+    static SslContext clientSslContext(GrpcTlsConfig config) {
         try {
             return GrpcSslContexts.configure(SslContextBuilder.forClient())
                     .protocols("TLSv1.3")
@@ -50,7 +50,7 @@ final class RaftConnectionLimiter implements ProtocolNegotiator {
     }
 
     /** Closes at once; {@code channel.close()} would let TLS wait for the peer. */
-    static void cut(Channel channel) {
+    static void closeNow(Channel channel) {
         ChannelHandlerContext first = channel.pipeline().firstContext();
         var _ = first == null ? channel.close() : first.close();
     }
@@ -68,7 +68,8 @@ final class RaftConnectionLimiter implements ProtocolNegotiator {
             public void handlerAdded(ChannelHandlerContext context) {
                 Channel channel = context.channel();
                 channel.pipeline()
-                        .addFirst(new FirstBytes(channel.attr(RaftEventLoops.CONNECTION).get()));
+                        .addFirst(
+                                new FirstBytes(channel.attr(RaftEventLoops.CONNECTION_KEY).get()));
                 channel.pipeline().replace(this, null, negotiation);
             }
         };
@@ -83,7 +84,7 @@ final class RaftConnectionLimiter implements ProtocolNegotiator {
     private static final class FirstBytes extends ChannelInboundHandlerAdapter {
         private final ConnectionLimiter.Connection connection;
         private final HandshakeCostLimiter handshake;
-        private boolean begun;
+        private boolean handshakeStarted;
 
         FirstBytes(ConnectionLimiter.Connection connection) {
             this.connection = connection;
@@ -92,21 +93,21 @@ final class RaftConnectionLimiter implements ProtocolNegotiator {
 
         @Override
         public void channelRead(ChannelHandlerContext context, Object bytes) {
-            if (!begun) {
-                begun = true;
-                begin(context.channel());
+            if (!handshakeStarted) {
+                handshakeStarted = true;
+                onHandshakeStart(context.channel());
             }
             int more = ((ByteBuf) bytes).readableBytes();
-            if (!handshake.read(more, () -> context.fireChannelRead(bytes))) {
+            if (!handshake.meterRead(more, () -> context.fireChannelRead(bytes))) {
                 ((ByteBuf) bytes).release();
                 var _ = context.close();
             }
         }
 
-        private void begin(Channel channel) {
+        private void onHandshakeStart(Channel channel) {
             SslHandler tls = channel.pipeline().get(SslHandler.class);
             if (!(tls.engine() instanceof ReferenceCountedOpenSslEngine)) {
-                HandshakeCostLimiter.keepCheap(tls.engine());
+                HandshakeCostLimiter.restrictKeyExchanges(tls.engine());
             }
             var _ =
                     tls.handshakeFuture()
@@ -115,7 +116,7 @@ final class RaftConnectionLimiter implements ProtocolNegotiator {
                                     channel.pipeline().remove(this);
                                     if (!connection.authenticate(
                                             PeerIdentity.of(tls.engine().getSession()))) {
-                                        cut(channel);
+                                        closeNow(channel);
                                     }
                                 }
                             });

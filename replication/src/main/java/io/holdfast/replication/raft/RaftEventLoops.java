@@ -19,28 +19,28 @@ import org.jspecify.annotations.Nullable;
 /** The counterpart of {@code ServerEventLoops} for Ratis' own copy of gRPC. */
 final class RaftEventLoops {
     /** Set on every accepted channel. */
-    static final AttributeKey<ConnectionLimiter.Connection> CONNECTION =
+    static final AttributeKey<ConnectionLimiter.Connection> CONNECTION_KEY =
             AttributeKey.valueOf("holdfast.connection");
 
-    private static final EventLoopGroup ACCEPT = group(1, "raft-accept");
-    private static final EventLoopGroup SERVE = group(0, "raft-serve");
+    private static final EventLoopGroup BOSS_GROUP = newGroup(1, "raft-accept");
+    private static final EventLoopGroup WORKER_GROUP = newGroup(0, "raft-serve");
 
     private RaftEventLoops() {}
 
-    private static EventLoopGroup group(int threads, String name) {
-        DefaultThreadFactory made = new DefaultThreadFactory(name, true);
+    private static EventLoopGroup newGroup(int threads, String name) {
+        DefaultThreadFactory threadFactory = new DefaultThreadFactory(name, true);
         return Epoll.isAvailable()
-                ? new EpollEventLoopGroup(threads, made)
-                : new NioEventLoopGroup(threads, made);
+                ? new EpollEventLoopGroup(threads, threadFactory)
+                : new NioEventLoopGroup(threads, threadFactory);
     }
 
-    static NettyServerBuilder in(NettyServerBuilder builder) {
-        return builder.bossEventLoopGroup(ACCEPT)
-                .workerEventLoopGroup(SERVE)
-                .channelFactory(RaftEventLoops::listener);
+    static NettyServerBuilder configure(NettyServerBuilder builder) {
+        return builder.bossEventLoopGroup(BOSS_GROUP)
+                .workerEventLoopGroup(WORKER_GROUP)
+                .channelFactory(RaftEventLoops::newServerChannel);
     }
 
-    private static ServerChannel listener() {
+    private static ServerChannel newServerChannel() {
         ServerChannel listener =
                 Epoll.isAvailable() ? new EpollServerSocketChannel() : new NioServerSocketChannel();
         listener.pipeline().addFirst(new Acceptor());
@@ -54,11 +54,11 @@ final class RaftEventLoops {
         @Override
         public void channelRead(ChannelHandlerContext context, Object accepted) {
             if (limiter == null) {
-                ConnectionLimiter made =
+                ConnectionLimiter created =
                         ConnectionLimiter.of(
                                 context.channel().localAddress(), ConnectionLimiter.MAX_PENDING);
-                var _ = context.channel().closeFuture().addListener(_ -> made.close());
-                limiter = made;
+                var _ = context.channel().closeFuture().addListener(_ -> created.close());
+                limiter = created;
             }
             Channel channel = (Channel) accepted;
             ConnectionLimiter.Connection connection =
@@ -66,12 +66,13 @@ final class RaftEventLoops {
                             channel.remoteAddress(),
                             () ->
                                     channel.eventLoop()
-                                            .execute(() -> RaftConnectionLimiter.cut(channel)));
+                                            .execute(
+                                                    () -> RaftConnectionLimiter.closeNow(channel)));
             if (connection == null) {
                 channel.unsafe().closeForcibly();
                 return;
             }
-            channel.attr(CONNECTION).set(connection);
+            channel.attr(CONNECTION_KEY).set(connection);
             var _ = channel.closeFuture().addListener(_ -> connection.release());
             context.fireChannelRead(channel);
         }

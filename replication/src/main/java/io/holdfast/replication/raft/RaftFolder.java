@@ -21,9 +21,9 @@ import java.util.stream.Stream;
  * </pre>
  */
 final class RaftFolder {
-    static final String LINEAGES = "lineages";
-    static final String ARCHIVE = "archive";
-    private static final String SPECS = "specs";
+    static final String LINEAGES_DIR = "lineages";
+    static final String ARCHIVE_DIR = "archive";
+    private static final String SPECS_DIR = "specs";
 
     private final Path folder;
     private final RaftSettings settings;
@@ -35,11 +35,11 @@ final class RaftFolder {
 
     /** Creates missing subfolders, and refuses a folder on which Ratis must not start. */
     void prepare() throws IOException {
-        for (String name : List.of(LINEAGES, SPECS, ARCHIVE)) {
+        for (String name : List.of(LINEAGES_DIR, SPECS_DIR, ARCHIVE_DIR)) {
             Files.createDirectories(folder.resolve(name));
         }
         DurableFile.syncFolder(folder);
-        refuseHollowLineages();
+        checkLineageMetadata();
         requireSpace();
     }
 
@@ -63,14 +63,15 @@ final class RaftFolder {
      * Ratis silently formats a folder without {@code raft-meta}. If it has no log, a crash interrupted its creation, and it is
      * archived. If it has one, data was lost, and the start is refused.
      */
-    private void refuseHollowLineages() throws IOException {
-        try (Stream<Path> found = Files.list(folder.resolve(LINEAGES))) {
+    private void checkLineageMetadata() throws IOException {
+        try (Stream<Path> found = Files.list(folder.resolve(LINEAGES_DIR))) {
             for (Path lineage : found.toList()) {
                 Path current = lineage.resolve("current");
                 if (Files.exists(current.resolve("raft-meta"))) {
                     continue;
                 }
-                if (holdsFiles(current, "log_") || holdsFiles(lineage.resolve("sm"), "snapshot")) {
+                if (hasFileWithPrefix(current, "log_")
+                        || hasFileWithPrefix(lineage.resolve("sm"), "snapshot")) {
                     throw new IOException(
                             "Lineage folder "
                                     + lineage
@@ -82,7 +83,7 @@ final class RaftFolder {
         }
     }
 
-    private static boolean holdsFiles(Path folder, String prefix) throws IOException {
+    private static boolean hasFileWithPrefix(Path folder, String prefix) throws IOException {
         if (!Files.isDirectory(folder)) {
             return false;
         }
@@ -92,30 +93,30 @@ final class RaftFolder {
     }
 
     /** The files that name the first members of a lineage, pending or created. */
-    List<Path> specs() throws IOException {
-        try (Stream<Path> files = Files.list(folder.resolve(SPECS))) {
+    List<Path> specFiles() throws IOException {
+        try (Stream<Path> files = Files.list(folder.resolve(SPECS_DIR))) {
             return files.filter(f -> !f.getFileName().toString().endsWith(".tmp")).toList();
         }
     }
 
     Path pendingSpec(UUID lineage) {
-        return folder.resolve(SPECS).resolve(lineage.toString());
+        return folder.resolve(SPECS_DIR).resolve(lineage.toString());
     }
 
     Path createdSpec(UUID lineage) {
-        return folder.resolve(SPECS).resolve(lineage + ".created");
+        return folder.resolve(SPECS_DIR).resolve(lineage + ".created");
     }
 
     /** Marks the lineage as created, after which its folder must exist at every start. */
-    void finishSpec(RaftGroupSpec spec) throws IOException {
+    void markCreated(RaftGroupSpec spec) throws IOException {
         Path group = lineageFolder(spec.lineage());
-        for (Path path : List.of(group.resolve("current"), group, folder.resolve(LINEAGES))) {
+        for (Path path : List.of(group.resolve("current"), group, folder.resolve(LINEAGES_DIR))) {
             DurableFile.syncFolder(path);
         }
         Path pending = pendingSpec(spec.lineage());
         if (Files.exists(pending)) {
             Files.move(pending, createdSpec(spec.lineage()), StandardCopyOption.ATOMIC_MOVE);
-            DurableFile.syncFolder(folder.resolve(SPECS));
+            DurableFile.syncFolder(folder.resolve(SPECS_DIR));
         }
     }
 
@@ -124,18 +125,18 @@ final class RaftFolder {
      *
      * @return its folder in the archive; empty if it had no folder
      */
-    Optional<Path> retire(UUID lineage) throws IOException {
+    Optional<Path> archiveLineage(UUID lineage) throws IOException {
         // Delete the specification first, or a restart would expect or create the folder.
         boolean known = Files.deleteIfExists(pendingSpec(lineage));
         if (Files.deleteIfExists(createdSpec(lineage)) || known) {
-            DurableFile.syncFolder(folder.resolve(SPECS));
+            DurableFile.syncFolder(folder.resolve(SPECS_DIR));
         }
         Path group = lineageFolder(lineage);
         return Files.isDirectory(group) ? Optional.of(archive(group)) : Optional.empty();
     }
 
     private Path archive(Path group) throws IOException {
-        Path archive = folder.resolve(ARCHIVE);
+        Path archive = folder.resolve(ARCHIVE_DIR);
         String name = group.getFileName().toString();
         Path target = archive.resolve(name);
         for (int n = 2; Files.exists(target); n++) {
@@ -143,7 +144,7 @@ final class RaftFolder {
         }
         Files.move(group, target, StandardCopyOption.ATOMIC_MOVE);
         DurableFile.syncFolder(archive);
-        DurableFile.syncFolder(folder.resolve(LINEAGES));
+        DurableFile.syncFolder(folder.resolve(LINEAGES_DIR));
         return target;
     }
 
@@ -159,7 +160,7 @@ final class RaftFolder {
             return false;
         }
         Optional<Path> newest = Optional.empty();
-        Path archive = folder.resolve(ARCHIVE);
+        Path archive = folder.resolve(ARCHIVE_DIR);
         Path next = archive.resolve(lineage.toString());
         for (int n = 2; Files.exists(next); n++) {
             if (Files.exists(next.resolve("current").resolve("raft-meta"))) {
@@ -171,12 +172,12 @@ final class RaftFolder {
             return false;
         }
         Files.move(newest.get(), target, StandardCopyOption.ATOMIC_MOVE);
-        DurableFile.syncFolder(folder.resolve(LINEAGES));
+        DurableFile.syncFolder(folder.resolve(LINEAGES_DIR));
         DurableFile.syncFolder(archive);
         return true;
     }
 
     Path lineageFolder(UUID lineage) {
-        return folder.resolve(LINEAGES).resolve(lineage.toString());
+        return folder.resolve(LINEAGES_DIR).resolve(lineage.toString());
     }
 }

@@ -17,7 +17,7 @@ final class RaftGroupFile {
 
     static RaftGroupSpec read(Path file) throws IOException {
         try {
-            return LineageProtoCodec.of(LineageSpec.parseFrom(Files.readAllBytes(file)));
+            return LineageProtoCodec.fromProto(LineageSpec.parseFrom(Files.readAllBytes(file)));
         } catch (IOException | IllegalArgumentException e) {
             throw new IOException(
                     "The file "

@@ -63,17 +63,17 @@ public final class RaftHost implements AutoCloseable {
     private final UUID incarnation;
     private final RaftFolder folder;
     private final InstantSource clock;
-    private final Consumer<String> fatal;
+    private final Consumer<String> fatalHandler;
     private final RaftPeerId self;
     private final RatisNode ratis;
-    private final RaftLeaderOperations leaderCalls;
-    private final MembershipChanger memberChanges;
+    private final RaftLeaderOperations leaderOperations;
+    private final MembershipChanger membershipChanger;
     private final RaftLogReader logReader;
 
-    private final List<RaftHostEventListener> events = new CopyOnWriteArrayList<>();
-    private final Map<UUID, ClusterStateMachine> machines = new ConcurrentHashMap<>();
-    private final Set<UUID> closing = ConcurrentHashMap.newKeySet();
-    private final AtomicBoolean dead = new AtomicBoolean();
+    private final List<RaftHostEventListener> listeners = new CopyOnWriteArrayList<>();
+    private final Map<UUID, ClusterStateMachine> stateMachines = new ConcurrentHashMap<>();
+    private final Set<UUID> closingLineages = ConcurrentHashMap.newKeySet();
+    private final AtomicBoolean fatalReported = new AtomicBoolean();
     private final AtomicBoolean closed = new AtomicBoolean();
 
     private RaftHost(
@@ -84,18 +84,18 @@ public final class RaftHost implements AutoCloseable {
             TlsMaterial tls,
             RaftSettings settings,
             InstantSource clock,
-            Consumer<String> fatal) {
+            Consumer<String> fatalHandler) {
         this.nodeId = nodeId;
         this.incarnation = incarnation;
         this.folder = new RaftFolder(folder, settings);
         this.clock = clock;
-        this.fatal = fatal;
+        this.fatalHandler = fatalHandler;
         this.self =
                 RaftPeerId.valueOf(
                         new RaftMember(nodeId, incarnation, address, true, 0).memberId());
         this.ratis = new RatisNode(nodeId, self, folder, address, tls, settings);
-        this.leaderCalls = new RaftLeaderOperations(ratis, settings);
-        this.memberChanges = new MembershipChanger(ratis, settings);
+        this.leaderOperations = new RaftLeaderOperations(ratis, settings);
+        this.membershipChanger = new MembershipChanger(ratis, settings);
         this.logReader = new RaftLogReader(ratis, this::view);
     }
 
@@ -109,7 +109,7 @@ public final class RaftHost implements AutoCloseable {
      * @param tls own certificate, of role {@code node}, in a sandbox of role {@code rehearsal}; only
      *     peers of the same role are talked to
      * @param clock gives the time that is stamped on commands while this node leads
-     * @param fatal called at most once, on any thread, with what happened: this process must end
+     * @param fatalHandler called at most once, on any thread, with what happened: this process must end
      * @param listeners notified from the beginning, including of entries applied during startup
      * @throws IOException when the address is taken, or the folder is damaged; nothing runs then
      */
@@ -121,7 +121,7 @@ public final class RaftHost implements AutoCloseable {
             TlsMaterial tls,
             RaftSettings settings,
             InstantSource clock,
-            Consumer<String> fatal,
+            Consumer<String> fatalHandler,
             RaftHostEventListener... listeners)
             throws IOException {
         RaftHost host =
@@ -133,8 +133,8 @@ public final class RaftHost implements AutoCloseable {
                         tls,
                         settings,
                         clock,
-                        fatal);
-        host.events.addAll(List.of(listeners));
+                        fatalHandler);
+        host.listeners.addAll(List.of(listeners));
         try {
             host.open();
             return host;
@@ -148,8 +148,8 @@ public final class RaftHost implements AutoCloseable {
         folder.prepare();
         RaftServer started = ratis.start(this::newMachine);
         reopenUnstartedLineages(started);
-        for (UUID lineage : lineages()) {
-            showApplied(lineage);
+        for (UUID lineage : openLineages()) {
+            publishAppliedState(lineage);
         }
     }
 
@@ -157,35 +157,35 @@ public final class RaftHost implements AutoCloseable {
      * Publishes the state applied before startup, since Ratis applies only the snapshot until there is a leader. This is safe
      * if the log still has the last applied entry with the same term.
      */
-    private void showApplied(UUID lineage) throws IOException {
-        ClusterStateMachine machine = machines.get(lineage);
+    private void publishAppliedState(UUID lineage) throws IOException {
+        ClusterStateMachine machine = stateMachines.get(lineage);
         Optional<RaftServer.Division> division = division(lineage);
         if (machine == null || division.isEmpty()) {
             return;
         }
-        Optional<TermIndex> before = machine.appliedBefore();
+        Optional<TermIndex> before = machine.appliedBeforeStartup();
         RaftLog log = division.get().getRaftLog();
         if (before.isEmpty() || !before.get().equals(log.getTermIndex(before.get().getIndex()))) {
             return;
         }
         View base = machine.view();
         List<LogTail.LogEntry> entries =
-                RaftLogReader.entries(log, base.index() + 1, before.get().getIndex());
+                RaftLogReader.readEntries(log, base.index() + 1, before.get().getIndex());
         if (entries.size() == before.get().getIndex() - base.index()) {
             LogTail tail = LogTail.of(lineage, base.term(), base.index(), base.state(), entries);
-            machine.show(new View(tail.materialize(), tail.lastTerm(), tail.lastIndex()));
+            machine.publish(new View(tail.materialize(), tail.lastTerm(), tail.lastIndex()));
         }
     }
 
     private ClusterStateMachine newMachine(RaftGroupId group) {
         ClusterStateMachine machine = new ClusterStateMachine(group.getUuid(), this);
-        machines.put(group.getUuid(), machine);
+        stateMachines.put(group.getUuid(), machine);
         return machine;
     }
 
     /** Finishes creating lineages after a crash, and fails if a created lineage's folder is gone. */
     private void reopenUnstartedLineages(RaftServer started) throws IOException {
-        for (Path file : folder.specs()) {
+        for (Path file : folder.specFiles()) {
             RaftGroupSpec spec = RaftGroupFile.read(file);
             if (isOpen(spec.lineage())) {
                 reopenWithMembers(started, spec);
@@ -198,7 +198,7 @@ public final class RaftHost implements AutoCloseable {
             } else {
                 addGroup(spec, true);
             }
-            folder.finishSpec(spec);
+            folder.markCreated(spec);
         }
     }
 
@@ -216,13 +216,13 @@ public final class RaftHost implements AutoCloseable {
 
     // Lineages
 
-    public RaftMember self(boolean voter, int priority) {
+    public RaftMember localMember(boolean voter, int priority) {
         return new RaftMember(nodeId, incarnation, ratis.address(), voter, priority);
     }
 
     /** The lineages that are open here. */
-    public List<UUID> lineages() {
-        return ratis.lineages();
+    public List<UUID> openLineages() {
+        return ratis.openLineages();
     }
 
     public boolean isOpen(UUID lineage) {
@@ -265,8 +265,8 @@ public final class RaftHost implements AutoCloseable {
         }
         RaftGroupFile.write(folder.pendingSpec(spec.lineage()), spec);
         addGroup(spec, true);
-        folder.finishSpec(spec);
-        showApplied(spec.lineage());
+        folder.markCreated(spec);
+        publishAppliedState(spec.lineage());
     }
 
     /** With {@code format}, starts with an empty log, unless an archived log of the lineage can be restored. */
@@ -284,17 +284,17 @@ public final class RaftHost implements AutoCloseable {
         if (isOpen(lineage)) {
             removeGroup(lineage);
         }
-        machines.remove(lineage);
-        ratis.forgetClient(lineage);
-        return folder.retire(lineage);
+        stateMachines.remove(lineage);
+        ratis.closeClient(lineage);
+        return folder.archiveLineage(lineage);
     }
 
     private void removeGroup(UUID lineage) throws IOException {
-        closing.add(lineage);
+        closingLineages.add(lineage);
         try {
             ratis.removeGroup(lineage);
         } finally {
-            closing.remove(lineage);
+            closingLineages.remove(lineage);
         }
     }
 
@@ -327,12 +327,12 @@ public final class RaftHost implements AutoCloseable {
      * @throws IOException if the change times out
      */
     public void addMember(UUID lineage, RaftMember member) throws IOException {
-        memberChanges.addMember(lineage, member);
+        membershipChanger.addMember(lineage, member);
     }
 
     /** Like {@link #addMember}, but adds several members atomically, so that no site has a majority in between. */
     public void addMembers(UUID lineage, List<RaftMember> added) throws IOException {
-        memberChanges.addMembers(lineage, added);
+        membershipChanger.addMembers(lineage, added);
     }
 
     /**
@@ -343,25 +343,25 @@ public final class RaftHost implements AutoCloseable {
      *     take over within {@code timeout}
      */
     public void transferLeadership(UUID lineage, String node, Duration timeout) throws IOException {
-        memberChanges.transferLeadership(lineage, node, timeout);
+        membershipChanger.transferLeadership(lineage, node, timeout);
     }
 
     /** Atomically applies a change to the current members, and blocks until it is committed. */
     public void changeMembers(UUID lineage, UnaryOperator<List<RaftMember>> change)
             throws IOException {
-        memberChanges.reconfigure(lineage, change);
+        membershipChanger.reconfigure(lineage, change);
     }
 
     /**
      * Reopens a lineage in which this node was demoted to a listener. Ratis assumes that role only at startup; otherwise it
      * would stand for election when the leader is lost, and then close because it has no vote.
      */
-    public synchronized void listenIfDemoted(UUID lineage) throws IOException {
+    public synchronized void reopenIfDemoted(UUID lineage) throws IOException {
         if (ratis.isDemoted(lineage)) {
             RaftGroupSpec spec = new RaftGroupSpec(lineage, members(lineage));
             removeGroup(lineage);
             addGroup(spec, false);
-            showApplied(lineage);
+            publishAppliedState(lineage);
             LOG.info("{} listens in lineage {} from now on", self, lineage);
         }
     }
@@ -379,9 +379,9 @@ public final class RaftHost implements AutoCloseable {
     public CompletableFuture<CommittedWrite> submit(
             UUID lineage, Epoch epoch, StateCommand command, UUID operation) {
         ByteString bytes = new CommandEntry(operation, epoch, 0, command).toBytes();
-        Message message = Message.valueOf(ClusterStateMachine.theirs(bytes));
+        Message message = Message.valueOf(ClusterStateMachine.toRatis(bytes));
         return CompletableFuture.supplyAsync(
-                () -> unchecked(() -> leaderCalls.write(lineage, message)), ratis.callers());
+                () -> unchecked(() -> leaderOperations.write(lineage, message)), ratis.executor());
     }
 
     /** The locally applied state, possibly stale. @throws SubmitException.Unavailable when not open */
@@ -407,13 +407,13 @@ public final class RaftHost implements AutoCloseable {
                 .map(d -> d.getRaftLog().getLastEntryTermIndex())
                 .map(TermIndex::getTerm)
                 .orElseGet(() -> {
-                    ClusterStateMachine machine = machines.get(lineage);
+                    ClusterStateMachine machine = stateMachines.get(lineage);
                     return machine == null ? 0 : machine.view().term();
                 });
     }
 
     private View view(UUID lineage) throws SubmitException.Unavailable {
-        ClusterStateMachine machine = machines.get(lineage);
+        ClusterStateMachine machine = stateMachines.get(lineage);
         if (machine == null || !isOpen(lineage)) {
             throw ratis.notOpen(lineage);
         }
@@ -428,10 +428,10 @@ public final class RaftHost implements AutoCloseable {
         return CompletableFuture.supplyAsync(
                 () ->
                         unchecked(() -> {
-                            leaderCalls.barrier(lineage);
+                            leaderOperations.readBarrier(lineage);
                             return state(lineage);
                         }),
-                ratis.callers());
+                ratis.executor());
     }
 
     /**
@@ -440,7 +440,7 @@ public final class RaftHost implements AutoCloseable {
      * @return false on timeout, or if this node does not lead in this term
      */
     public boolean confirmLeadership(UUID lineage, long term) {
-        return leaderCalls.confirmLeadership(lineage, term);
+        return leaderOperations.confirmLeadership(lineage, term);
     }
 
     // Log tails and seeds
@@ -473,16 +473,16 @@ public final class RaftHost implements AutoCloseable {
      */
     public CommittedWrite seed(UUID lineage, SeedSnapshot seed)
             throws IOException, CommandRefusedException {
-        Optional<ClusterStateMachine> machine = Optional.ofNullable(machines.get(lineage));
-        machine.ifPresent(m -> m.plants(Optional.of(seed.state())));
+        Optional<ClusterStateMachine> machine = Optional.ofNullable(stateMachines.get(lineage));
+        machine.ifPresent(m -> m.setExpectedSeed(Optional.of(seed.state())));
         try {
-            return planted(lineage, seed);
+            return writeSeed(lineage, seed);
         } finally {
-            machine.ifPresent(m -> m.plants(Optional.empty()));
+            machine.ifPresent(m -> m.setExpectedSeed(Optional.empty()));
         }
     }
 
-    private CommittedWrite planted(UUID lineage, SeedSnapshot seed)
+    private CommittedWrite writeSeed(UUID lineage, SeedSnapshot seed)
             throws IOException, CommandRefusedException {
         ByteString bytes = seed.bytes();
         ByteString hash = seed.state().hash();
@@ -490,19 +490,19 @@ public final class RaftHost implements AutoCloseable {
         UUID id =
                 UUID.nameUUIDFromBytes(
                         (lineage + "/" + hash).getBytes(java.nio.charset.StandardCharsets.UTF_8));
-        step(lineage, epoch, new StateCommand.SeedBegin(id, bytes.size(), hash));
+        submitAndAwait(lineage, epoch, new StateCommand.SeedBegin(id, bytes.size(), hash));
         int sequence = 0;
-        for (int at = 0; at < bytes.size(); at += StateCommand.MAX_SEED_CHUNK) {
-            int end = Math.min(bytes.size(), at + StateCommand.MAX_SEED_CHUNK);
-            step(
+        for (int at = 0; at < bytes.size(); at += StateCommand.MAX_CHUNK_BYTES) {
+            int end = Math.min(bytes.size(), at + StateCommand.MAX_CHUNK_BYTES);
+            submitAndAwait(
                     lineage,
                     epoch,
                     new StateCommand.SeedChunk(id, sequence++, bytes.substring(at, end)));
         }
-        return step(lineage, epoch, new StateCommand.SeedEnd(id, seed.change()));
+        return submitAndAwait(lineage, epoch, new StateCommand.SeedEnd(id, seed.change()));
     }
 
-    private CommittedWrite step(UUID lineage, Epoch epoch, StateCommand command)
+    private CommittedWrite submitAndAwait(UUID lineage, Epoch epoch, StateCommand command)
             throws IOException, CommandRefusedException {
         CommittedWrite written = await(submit(lineage, epoch, command, UUID.randomUUID()));
         if (written.reply() instanceof CommandReply.Refused refused) {
@@ -534,60 +534,60 @@ public final class RaftHost implements AutoCloseable {
 
     // Events
 
-    void applied(UUID lineage, View view) {
-        tell(e -> e.applied(lineage, view.term(), view.index(), view.state()));
+    void onApplied(UUID lineage, View view) {
+        notifyListeners(e -> e.applied(lineage, view.term(), view.index(), view.state()));
     }
 
-    void changed(
+    void onChanged(
             UUID lineage, ClusterState state, long timeMicros, List<StateChangeEvent> changes) {
-        tell(e -> e.changed(lineage, state, timeMicros, changes));
+        notifyListeners(e -> e.changed(lineage, state, timeMicros, changes));
     }
 
-    void leaderChanged(UUID lineage, Optional<String> node) {
-        tell(e -> e.leaderChanged(lineage, node, term(lineage)));
+    void onLeaderChanged(UUID lineage, Optional<String> node) {
+        notifyListeners(e -> e.leaderChanged(lineage, node, term(lineage)));
     }
 
-    void leaderReady(UUID lineage) {
-        tell(e -> e.leaderReady(lineage, term(lineage)));
+    void onLeaderReady(UUID lineage) {
+        notifyListeners(e -> e.leaderReady(lineage, term(lineage)));
     }
 
-    void notLeader(UUID lineage) {
-        tell(e -> e.notLeader(lineage));
+    void onNotLeader(UUID lineage) {
+        notifyListeners(e -> e.notLeader(lineage));
     }
 
-    void noLeader(UUID lineage) {
-        tell(e -> e.noLeader(lineage));
+    void onNoLeader(UUID lineage) {
+        notifyListeners(e -> e.noLeader(lineage));
     }
 
-    void membersChanged(UUID lineage) {
-        ratis.forgetClient(lineage);
-        tell(e -> e.membersChanged(lineage));
+    void onMembersChanged(UUID lineage) {
+        ratis.closeClient(lineage);
+        notifyListeners(e -> e.membersChanged(lineage));
     }
 
-    private void tell(Consumer<RaftHostEventListener> what) {
-        for (RaftHostEventListener listener : events) {
+    private void notifyListeners(Consumer<RaftHostEventListener> event) {
+        for (RaftHostEventListener listener : listeners) {
             try {
-                what.accept(listener);
+                event.accept(listener);
             } catch (RuntimeException e) {
                 LOG.error("{}: a listener of Raft events failed", self, e);
             }
         }
     }
 
-    void divisionClosed(UUID lineage) {
-        if (!closed.get() && !closing.contains(lineage)) {
-            fatal(
+    void onDivisionClosed(UUID lineage) {
+        if (!closed.get() && !closingLineages.contains(lineage)) {
+            reportFatal(
                     "Raft closed lineage " + lineage + " by itself (a long pause, or a failure).",
                     null);
         }
     }
 
-    void fatal(String what, @Nullable Throwable cause) {
-        if (closed.get() || !dead.compareAndSet(false, true)) {
+    void reportFatal(String message, @Nullable Throwable cause) {
+        if (closed.get() || !fatalReported.compareAndSet(false, true)) {
             return;
         }
-        LOG.error("{}: fatal Raft error: {}", self, what, cause);
-        fatal.accept(what);
+        LOG.error("{}: fatal Raft error: {}", self, message, cause);
+        fatalHandler.accept(message);
     }
 
     long nowMicros() {

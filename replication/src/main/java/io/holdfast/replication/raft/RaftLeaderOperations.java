@@ -36,26 +36,27 @@ final class RaftLeaderOperations {
         try {
             reply =
                     ratis.isLeader(lineage)
-                            ? writeHere(lineage, message)
-                            : writeThere(lineage, message, false);
+                            ? writeLocally(lineage, message)
+                            : writeViaClient(lineage, message, false);
         } catch (StateMachineException e) {
             throw new IllegalArgumentException(
                     e.getCause() == null ? e.getMessage() : e.getCause().getMessage(), e);
         }
         ReplyCodec.WriteReply answer =
-                ReplyCodec.parse(ClusterStateMachine.ours(reply.getMessage().getContent()));
+                ReplyCodec.parse(ClusterStateMachine.fromRatis(reply.getMessage().getContent()));
         return new CommittedWrite(lineage, answer.index(), answer.term(), answer.reply());
     }
 
     /** Writes through the local server, and falls back to a client if this node has just lost leadership. */
-    private RaftClientReply writeHere(UUID lineage, Message message) throws IOException {
+    private RaftClientReply writeLocally(UUID lineage, Message message) throws IOException {
         RaftClientReply reply;
         try {
             reply =
-                    ratis.ask(
-                            ratis.request(lineage, message, RaftClientRequest.writeRequestType()));
+                    ratis.submitLocally(
+                            ratis.newRequest(
+                                    lineage, message, RaftClientRequest.writeRequestType()));
         } catch (IOException e) {
-            throw unknown(lineage, e);
+            throw outcomeUnknown(lineage, e);
         }
         if (reply.isSuccess()) {
             return reply;
@@ -65,13 +66,13 @@ final class RaftLeaderOperations {
         }
         // "Not leader" can be returned for an entry that is already logged. The operation id makes
         // the retry safe.
-        return writeThere(lineage, message, true);
+        return writeViaClient(lineage, message, true);
     }
 
     /** Once any attempt may have reached a log, a failure is reported as an unknown outcome, never as "not written". */
-    private RaftClientReply writeThere(UUID lineage, Message message, boolean triedHere)
+    private RaftClientReply writeViaClient(UUID lineage, Message message, boolean triedLocally)
             throws IOException {
-        boolean mayBeLogged = triedHere;
+        boolean mayBeLogged = triedLocally;
         for (int attempt = 1; ; attempt++) {
             RaftClient client = null;
             try {
@@ -81,26 +82,26 @@ final class RaftLeaderOperations {
             } catch (StateMachineException e) {
                 throw e;
             } catch (SubmitException.Unavailable e) {
-                if (!ratis.isOpen(lineage) || attempt >= ratis.attempts()) {
-                    throw mayBeLogged ? unknown(lineage, e) : e;
+                if (!ratis.isOpen(lineage) || attempt >= ratis.maxAttempts()) {
+                    throw mayBeLogged ? outcomeUnknown(lineage, e) : e;
                 }
             } catch (AlreadyClosedException e) {
                 // The members changed, and the client that knew the old ones was closed under us.
                 if (client != null) {
-                    ratis.forgetClosed(lineage, client);
+                    ratis.removeClosedClient(lineage, client);
                 }
-                if (attempt >= ratis.attempts()) {
-                    throw unknown(lineage, e);
+                if (attempt >= ratis.maxAttempts()) {
+                    throw outcomeUnknown(lineage, e);
                 }
             } catch (IOException e) {
-                throw unknown(lineage, e);
+                throw outcomeUnknown(lineage, e);
             }
-            RatisNode.pause();
+            RatisNode.sleepBeforeRetry();
         }
     }
 
-    private SubmitException unknown(UUID lineage, IOException e) {
-        ratis.forgetClient(lineage);
+    private SubmitException outcomeUnknown(UUID lineage, IOException e) {
+        ratis.closeClient(lineage);
         return new SubmitException.OutcomeUnknown(
                 "No answer from the cluster within "
                         + settings.submitTimeout().toMillis()
@@ -112,16 +113,16 @@ final class RaftLeaderOperations {
     }
 
     /** Blocks until this node has applied every write that any node acknowledged before the call. */
-    void barrier(UUID lineage) throws IOException {
+    void readBarrier(UUID lineage) throws IOException {
         if (!ratis.isOpen(lineage)) {
             throw ratis.notOpen(lineage);
         }
         IOException last = null;
-        for (int attempt = 0; attempt < ratis.attempts() && ratis.isOpen(lineage); attempt++) {
+        for (int attempt = 0; attempt < ratis.maxAttempts() && ratis.isOpen(lineage); attempt++) {
             try {
                 RaftClientReply reply =
-                        ratis.ask(
-                                ratis.request(
+                        ratis.submitLocally(
+                                ratis.newRequest(
                                         lineage,
                                         Message.EMPTY,
                                         RaftClientRequest.readRequestType()));
@@ -132,7 +133,7 @@ final class RaftLeaderOperations {
             } catch (IOException e) {
                 last = e;
             }
-            RatisNode.pause();
+            RatisNode.sleepBeforeRetry();
         }
         throw new SubmitException.Unavailable(
                 "Node " + ratis.nodeId() + " knows of no leader.", last);
@@ -140,22 +141,22 @@ final class RaftLeaderOperations {
 
     /** Whether a majority still answers this node as the leader of this term. */
     boolean confirmLeadership(UUID lineage, long term) {
-        if (!leads(lineage, term)) {
+        if (!isLeaderInTerm(lineage, term)) {
             return false;
         }
         try {
             RaftClientReply reply =
-                    ratis.ask(
-                            ratis.request(
+                    ratis.submitLocally(
+                            ratis.newRequest(
                                     lineage, Message.EMPTY, RaftClientRequest.readRequestType()));
-            return reply.isSuccess() && leads(lineage, term);
+            return reply.isSuccess() && isLeaderInTerm(lineage, term);
         } catch (IOException | RuntimeException e) {
             LOG.debug("{}: no majority of {} answers", ratis.self(), lineage, e);
             return false;
         }
     }
 
-    private boolean leads(UUID lineage, long term) {
+    private boolean isLeaderInTerm(UUID lineage, long term) {
         return ratis.isLeader(lineage) && ratis.term(lineage) == term;
     }
 }

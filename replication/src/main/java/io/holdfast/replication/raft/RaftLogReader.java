@@ -40,14 +40,14 @@ final class RaftLogReader {
             if (last == null || last.getIndex() <= base.index()) {
                 return LogTail.of(lineage, base.term(), base.index(), base.state(), List.of());
             }
-            List<LogTail.LogEntry> entries = entries(log, base.index() + 1, last.getIndex());
+            List<LogTail.LogEntry> entries = readEntries(log, base.index() + 1, last.getIndex());
             // Entries that a newer leader replaced meanwhile, or that were purged: read again.
             if (entries.size() == last.getIndex() - base.index()
                     && last.equals(log.getTermIndex(last.getIndex()))
                     && entries.getLast().term() == last.getTerm()) {
                 return LogTail.of(lineage, base.term(), base.index(), base.state(), entries);
             }
-            RatisNode.pause();
+            RatisNode.sleepBeforeRetry();
         }
         throw new IOException(
                 "The log of lineage " + lineage + " changes faster than it can be read.");
@@ -59,12 +59,12 @@ final class RaftLogReader {
         List<LogTail.LogEntry> entries = List.of();
         for (int attempt = 0; attempt < 10; attempt++) {
             long start = Math.max(0, log.getStartIndex());
-            entries = entries(log, start, lastIndex);
+            entries = readEntries(log, start, lastIndex);
             // An old segment that was purged meanwhile ends the walk early: read again.
             if (start > lastIndex || entries.size() == lastIndex - start + 1) {
                 return entries;
             }
-            RatisNode.pause();
+            RatisNode.sleepBeforeRetry();
         }
         throw new IOException(
                 "The log of lineage "
@@ -77,7 +77,7 @@ final class RaftLogReader {
     }
 
     /** The entries {@code from} to {@code to}, both included; ends early at one that the log lacks. */
-    static List<LogTail.LogEntry> entries(RaftLog log, long from, long to) throws IOException {
+    static List<LogTail.LogEntry> readEntries(RaftLog log, long from, long to) throws IOException {
         List<LogTail.LogEntry> entries = new ArrayList<>();
         for (long index = from; index <= to; index++) {
             RaftProtos.LogEntryProto entry = log.get(index);

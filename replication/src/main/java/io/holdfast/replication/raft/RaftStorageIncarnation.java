@@ -38,7 +38,7 @@ public final class RaftStorageIncarnation {
                         e);
             }
         }
-        if (Files.isDirectory(folder.resolve(RaftFolder.LINEAGES))) {
+        if (Files.isDirectory(folder.resolve(RaftFolder.LINEAGES_DIR))) {
             throw new IOException(
                     "The incarnation file "
                             + file
@@ -47,7 +47,7 @@ public final class RaftStorageIncarnation {
         }
         UUID incarnation = random.get();
         Files.createDirectories(folder);
-        PromotionEligibilityTracker.begin(folder, incarnation.toString());
+        PromotionEligibilityTracker.markUnadmitted(folder, incarnation.toString());
         DurableFile.write(
                 file, (incarnation + "\n").getBytes(java.nio.charset.StandardCharsets.UTF_8));
         DurableFile.syncParent(folder);

@@ -53,7 +53,7 @@ import org.slf4j.LoggerFactory;
  * members. Thread-safe. A method with the name of one of {@link RaftHost} is described there.
  */
 final class RatisNode {
-    private static final long PAUSE_MILLIS = 50;
+    private static final long RETRY_DELAY_MILLIS = 50;
     private static final Logger LOG = LoggerFactory.getLogger(RaftHost.class);
 
     private final String nodeId;
@@ -64,12 +64,12 @@ final class RatisNode {
     private final Parameters parameters;
 
     /** The node whose certificate is expected at each address. */
-    private final Map<String, String> dialled = new ConcurrentHashMap<>();
+    private final Map<String, String> nodesByAddress = new ConcurrentHashMap<>();
 
     private final Map<UUID, RaftClient> clients = new ConcurrentHashMap<>();
-    private final AtomicLong calls = new AtomicLong();
+    private final AtomicLong lastCallId = new AtomicLong();
     private final ClientId clientId = ClientId.randomId();
-    private final ExecutorService callers = Executors.newVirtualThreadPerTaskExecutor();
+    private final ExecutorService executor = Executors.newVirtualThreadPerTaskExecutor();
     private volatile @Nullable RaftServer server;
 
     RatisNode(
@@ -105,23 +105,23 @@ final class RatisNode {
                 (builder, types) ->
                         revoked.customize(
                                 builder.intercept(new MisaddressedRpcFilter(self)), types));
-        p.put(EagerCommitGrpc.IDENTITY, tls, TlsMaterial.class);
+        p.put(EagerCommitGrpc.IDENTITY_KEY, tls, TlsMaterial.class);
         return p;
     }
 
     /** Returns the node that listens at an address; empty if it is unknown. */
     private Optional<String> nodeAt(@Nullable String host, int port) {
         String address = host + ":" + port;
-        if (!dialled.containsKey(address) && server != null) {
-            lineages().forEach(this::members); // after startup, only Ratis knows the addresses
+        if (!nodesByAddress.containsKey(address) && server != null) {
+            openLineages().forEach(this::members); // after startup, only Ratis knows the addresses
         }
-        return Optional.ofNullable(dialled.get(address));
+        return Optional.ofNullable(nodesByAddress.get(address));
     }
 
     /** Converts a member to a Ratis peer, and records whose certificate to expect at its address. */
-    RaftPeer remembered(RaftMember member) {
-        dialled.put(member.raft().toString(), member.nodeId());
-        return peer(member);
+    RaftPeer registerPeer(RaftMember member) {
+        nodesByAddress.put(member.raft().toString(), member.nodeId());
+        return toPeer(member);
     }
 
     // Server lifecycle
@@ -160,7 +160,7 @@ final class RatisNode {
         }
     }
 
-    private RaftServer running() {
+    private RaftServer requireServer() {
         RaftServer started = server;
         if (started == null) {
             throw new IllegalStateException("the Raft server of " + self + " is not started");
@@ -184,23 +184,27 @@ final class RatisNode {
     void addGroup(RaftGroupSpec spec, boolean fresh) throws IOException {
         RaftGroupId id = RaftGroupId.valueOf(spec.lineage());
         RaftGroup group =
-                RaftGroup.valueOf(id, spec.members().stream().map(this::remembered).toList());
+                RaftGroup.valueOf(id, spec.members().stream().map(this::registerPeer).toList());
         requireSuccess(
-                running()
+                requireServer()
                         .groupManagement(
                                 GroupManagementRequest.newAdd(
-                                        clientId, self, calls.incrementAndGet(), group, fresh)));
+                                        clientId,
+                                        self,
+                                        lastCallId.incrementAndGet(),
+                                        group,
+                                        fresh)));
     }
 
     /** Stops the group of a lineage, and leaves its folder where it is. */
     void removeGroup(UUID lineage) throws IOException {
         requireSuccess(
-                running()
+                requireServer()
                         .groupManagement(
                                 GroupManagementRequest.newRemove(
                                         clientId,
                                         self,
-                                        calls.incrementAndGet(),
+                                        lastCallId.incrementAndGet(),
                                         RaftGroupId.valueOf(lineage),
                                         false,
                                         false)));
@@ -208,13 +212,13 @@ final class RatisNode {
 
     long takeSnapshot(UUID lineage) throws IOException {
         return requireSuccess(
-                        running()
+                        requireServer()
                                 .snapshotManagement(
                                         SnapshotManagementRequest.newCreate(
                                                 clientId,
                                                 self,
                                                 RaftGroupId.valueOf(lineage),
-                                                calls.incrementAndGet(),
+                                                lastCallId.incrementAndGet(),
                                                 settings.submitTimeout().toMillis(),
                                                 1)))
                 .getLogIndex();
@@ -222,7 +226,7 @@ final class RatisNode {
 
     /** Closes the clients and stops the server. */
     void close() {
-        clients.keySet().forEach(this::forgetClient);
+        clients.keySet().forEach(this::closeClient);
         RaftServer started = server;
         if (started != null) {
             try {
@@ -233,20 +237,20 @@ final class RatisNode {
                 LOG.warn("{}: closing the Raft server failed", self, e);
             }
         }
-        callers.shutdown();
+        executor.shutdown();
     }
 
     // Server state
 
-    List<UUID> lineages() {
+    List<UUID> openLineages() {
         List<UUID> ids = new ArrayList<>();
-        running().getGroupIds().forEach(id -> ids.add(id.getUuid()));
+        requireServer().getGroupIds().forEach(id -> ids.add(id.getUuid()));
         ids.sort(Comparator.naturalOrder());
         return ids;
     }
 
     boolean isOpen(UUID lineage) {
-        return lineages().contains(lineage);
+        return openLineages().contains(lineage);
     }
 
     Optional<RaftServer.Division> division(UUID lineage) {
@@ -298,11 +302,11 @@ final class RatisNode {
                 .map(d -> {
                     RaftConfiguration conf = d.getRaftConf();
                     List<RaftMember> members = new ArrayList<>();
-                    conf.getCurrentPeers().forEach(p -> members.add(member(p, true)));
+                    conf.getCurrentPeers().forEach(p -> members.add(toMember(p, true)));
                     conf.getCurrentPeers(RaftProtos.RaftPeerRole.LISTENER)
-                            .forEach(p -> members.add(member(p, false)));
+                            .forEach(p -> members.add(toMember(p, false)));
                     members.sort(Comparator.comparing(RaftMember::nodeId));
-                    members.forEach(m -> dialled.put(m.raft().toString(), m.nodeId()));
+                    members.forEach(m -> nodesByAddress.put(m.raft().toString(), m.nodeId()));
                     return members;
                 })
                 .orElse(List.of());
@@ -313,7 +317,7 @@ final class RatisNode {
                 "Lineage " + lineage + " is not open at node " + nodeId + ".", null);
     }
 
-    private static RaftPeer peer(RaftMember member) {
+    private static RaftPeer toPeer(RaftMember member) {
         return RaftPeer.newBuilder()
                 .setId(member.memberId())
                 .setAddress(member.raft().toString())
@@ -325,7 +329,7 @@ final class RatisNode {
                 .build();
     }
 
-    private static RaftMember member(RaftPeer peer, boolean voter) {
+    private static RaftMember toMember(RaftPeer peer, boolean voter) {
         String id = peer.getId().toString();
         int hash = id.indexOf('#');
         int colon = peer.getAddress().lastIndexOf(':');
@@ -349,20 +353,21 @@ final class RatisNode {
 
     // Requests
 
-    RaftClientRequest request(UUID lineage, Message message, RaftClientRequest.Type type) {
+    RaftClientRequest newRequest(UUID lineage, Message message, RaftClientRequest.Type type) {
         return RaftClientRequest.newBuilder()
                 .setClientId(clientId)
                 .setServerId(self)
                 .setGroupId(RaftGroupId.valueOf(lineage))
-                .setCallId(calls.incrementAndGet())
+                .setCallId(lastCallId.incrementAndGet())
                 .setMessage(message)
                 .setType(type)
                 .build();
     }
 
     /** Submits a request to the local server, and waits up to the submit timeout. */
-    RaftClientReply ask(RaftClientRequest request) throws IOException {
-        CompletableFuture<RaftClientReply> reply = running().submitClientRequestAsync(request);
+    RaftClientReply submitLocally(RaftClientRequest request) throws IOException {
+        CompletableFuture<RaftClientReply> reply =
+                requireServer().submitClientRequestAsync(request);
         try {
             return reply.get(settings.submitTimeout().toMillis(), TimeUnit.MILLISECONDS);
         } catch (InterruptedException e) {
@@ -388,7 +393,7 @@ final class RatisNode {
                     "Node " + nodeId + " knows no voter of lineage " + lineage + " yet.", null);
         }
         RaftPeerId leader = division.getInfo().getLeaderId();
-        RaftClient made =
+        RaftClient created =
                 RaftClient.newBuilder()
                         .setProperties(properties)
                         .setParameters(parameters)
@@ -402,23 +407,23 @@ final class RatisNode {
                                                         settings.submitTimeout().toMillis() / 200),
                                         RatisProperties.millis(Duration.ofMillis(200))))
                         .build();
-        RaftClient raced = clients.putIfAbsent(lineage, made);
+        RaftClient raced = clients.putIfAbsent(lineage, created);
         if (raced != null) {
-            closeQuietly(made);
+            closeQuietly(created);
             return raced;
         }
-        return made;
+        return created;
     }
 
-    void forgetClient(UUID lineage) {
+    void closeClient(UUID lineage) {
         RaftClient client = clients.remove(lineage);
         if (client != null) {
-            callers.execute(() -> closeQuietly(client));
+            executor.execute(() -> closeQuietly(client));
         }
     }
 
     /** Forgets a client that is closed already, unless a newer one has taken its place. */
-    void forgetClosed(UUID lineage, RaftClient client) {
+    void removeClosedClient(UUID lineage, RaftClient client) {
         clients.remove(lineage, client);
     }
 
@@ -431,18 +436,18 @@ final class RatisNode {
     }
 
     /** Runs calls that block, each on a thread of its own. */
-    Executor callers() {
-        return callers;
+    Executor executor() {
+        return executor;
     }
 
     /** Returns how many retries fit into the submit timeout. */
-    int attempts() {
-        return (int) Math.max(1, settings.submitTimeout().toMillis() / PAUSE_MILLIS);
+    int maxAttempts() {
+        return (int) Math.max(1, settings.submitTimeout().toMillis() / RETRY_DELAY_MILLIS);
     }
 
-    static void pause() throws IOException {
+    static void sleepBeforeRetry() throws IOException {
         try {
-            Thread.sleep(PAUSE_MILLIS);
+            Thread.sleep(RETRY_DELAY_MILLIS);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             throw new IOException("interrupted while waiting for a leader", e);

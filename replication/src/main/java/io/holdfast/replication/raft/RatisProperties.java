@@ -22,13 +22,14 @@ final class RatisProperties {
     static RaftProperties of(Path folder, Endpoint address, RaftSettings s) {
         RaftProperties p = new RaftProperties();
         org.apache.ratis.RaftConfigKeys.Rpc.setType(p, new EagerCommitGrpc());
-        GrpcConfigKeys.Server.setHost(p, BindAddressChooser.host(address.host()));
+        GrpcConfigKeys.Server.setHost(p, BindAddressChooser.bindHost(address.host()));
         GrpcConfigKeys.Server.setPort(p, address.requirePort());
         // A single stream per follower keeps EagerCommitGrpc's commit notices behind their entries.
         GrpcConfigKeys.Server.setHeartbeatChannel(p, false);
         RaftServerConfigKeys.setStorageDir(
-                p, List.of(folder.resolve(RaftFolder.LINEAGES).toFile()));
-        RaftServerConfigKeys.setRemovedGroupsDir(p, folder.resolve(RaftFolder.ARCHIVE).toFile());
+                p, List.of(folder.resolve(RaftFolder.LINEAGES_DIR).toFile()));
+        RaftServerConfigKeys.setRemovedGroupsDir(
+                p, folder.resolve(RaftFolder.ARCHIVE_DIR).toFile());
         RaftServerConfigKeys.setStorageFreeSpaceMin(p, SizeInBytes.valueOf(s.freeSpaceMinBytes()));
         RaftServerConfigKeys.setCloseThreshold(p, seconds(60));
         // Ratis checks for JVM pauses at this interval, and at least twice a second.

@@ -31,12 +31,12 @@ record RevokedPeerFilter(TlsMaterial tls, GrpcTlsConfig config)
     @Override
     public NettyServerBuilder customize(
             NettyServerBuilder builder, EnumSet<GrpcServices.Type> types) {
-        return RaftEventLoops.in(builder)
+        return RaftEventLoops.configure(builder)
                 .protocolNegotiator(
                         new RaftConnectionLimiter(GrpcUtil.buildSslContextForServer(config)))
-                .maxRstFramesPerWindow(GrpcTls.MAX_RESETS, GrpcTls.RESET_SECONDS)
+                .maxRstFramesPerWindow(GrpcTls.MAX_RESETS, GrpcTls.RESET_WINDOW_SECONDS)
                 .maxInboundMetadataSize(GrpcTls.MAX_HEADER_BYTES)
-                .handshakeTimeout(GrpcTls.HANDSHAKE_SECONDS, TimeUnit.SECONDS)
+                .handshakeTimeout(GrpcTls.HANDSHAKE_TIMEOUT_SECONDS, TimeUnit.SECONDS)
                 .intercept(this);
     }
 
@@ -47,17 +47,17 @@ record RevokedPeerFilter(TlsMaterial tls, GrpcTlsConfig config)
                 Objects.requireNonNull(
                         call.getAttributes().get(Grpc.TRANSPORT_ATTR_SSL_SESSION),
                         "Raft is served by TLS alone");
-        require(session);
+        requireNotRevoked(session);
         return new ForwardingServerCallListener.SimpleForwardingServerCallListener<>(
                 next.startCall(call, headers)) {
-            private long judged = tls.version();
+            private long checkedTlsVersion = tls.version();
 
             @Override
             public void onMessage(A message) {
                 long now = tls.version();
-                if (now != judged) {
-                    require(session);
-                    judged = now;
+                if (now != checkedTlsVersion) {
+                    requireNotRevoked(session);
+                    checkedTlsVersion = now;
                 }
                 super.onMessage(message);
             }
@@ -65,7 +65,7 @@ record RevokedPeerFilter(TlsMaterial tls, GrpcTlsConfig config)
     }
 
     /** The exception closes the call. */
-    private void require(SSLSession session) {
+    private void requireNotRevoked(SSLSession session) {
         try {
             Certificate peer = session.getPeerCertificates()[0];
             tls.revocations().check((X509Certificate) peer);

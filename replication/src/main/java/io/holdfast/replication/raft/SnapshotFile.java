@@ -29,8 +29,8 @@ import java.util.Arrays;
 final class SnapshotFile {
     private static final int MAGIC = 0x4846534e;
     private static final int VERSION = 1;
-    private static final int HEADER = 28;
-    private static final int DIGEST = 32;
+    private static final int HEADER_BYTES = 28;
+    private static final int DIGEST_BYTES = 32;
 
     record Content(ClusterState state, long term, long index) {}
 
@@ -39,7 +39,7 @@ final class SnapshotFile {
     static void write(Path file, Content content) throws IOException {
         ByteString state = content.state().toBytes();
         // Make only one copy: the serialized state may take a tenth of the heap.
-        ByteBuffer out = ByteBuffer.allocate(HEADER + state.size() + DIGEST);
+        ByteBuffer out = ByteBuffer.allocate(HEADER_BYTES + state.size() + DIGEST_BYTES);
         out.putInt(MAGIC)
                 .putInt(VERSION)
                 .putLong(content.term())
@@ -54,8 +54,8 @@ final class SnapshotFile {
     static Content read(Path file) throws IOException {
         byte[] bytes = Files.readAllBytes(file);
         ByteBuffer in = ByteBuffer.wrap(bytes);
-        if (bytes.length < HEADER + DIGEST || in.getInt() != MAGIC) {
-            throw damaged(file, "it is not a snapshot, or too short");
+        if (bytes.length < HEADER_BYTES + DIGEST_BYTES || in.getInt() != MAGIC) {
+            throw damagedError(file, "it is not a snapshot, or too short");
         }
         int version = in.getInt();
         if (version != VERSION) {
@@ -71,23 +71,23 @@ final class SnapshotFile {
         long term = in.getLong();
         long index = in.getLong();
         int length = in.getInt();
-        if (length != bytes.length - HEADER - DIGEST) {
-            throw damaged(file, "its length does not match");
+        if (length != bytes.length - HEADER_BYTES - DIGEST_BYTES) {
+            throw damagedError(file, "its length does not match");
         }
-        byte[] expected = Arrays.copyOfRange(bytes, HEADER + length, bytes.length);
-        if (!MessageDigest.isEqual(expected, sha256(bytes, HEADER + length))) {
-            throw damaged(file, "its checksum does not match");
+        byte[] expected = Arrays.copyOfRange(bytes, HEADER_BYTES + length, bytes.length);
+        if (!MessageDigest.isEqual(expected, sha256(bytes, HEADER_BYTES + length))) {
+            throw damagedError(file, "its checksum does not match");
         }
-        ByteString state = UnsafeByteOperations.unsafeWrap(bytes, HEADER, length);
+        ByteString state = UnsafeByteOperations.unsafeWrap(bytes, HEADER_BYTES, length);
         return new Content(ClusterState.parse(state), term, index);
     }
 
-    private static IOException damaged(Path file, String how) {
+    private static IOException damagedError(Path file, String detail) {
         return new IOException(
                 "Snapshot "
                         + file
                         + " is damaged: "
-                        + how
+                        + detail
                         + ". Start this node with an empty Raft folder, as a new member.");
     }
 

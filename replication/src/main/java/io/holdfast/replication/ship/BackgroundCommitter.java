@@ -36,35 +36,35 @@ final class BackgroundCommitter {
     private static final Logger log = LoggerFactory.getLogger(FrameShipper.class);
 
     /** Each client has at most one background commit. */
-    private static final int MOST_SLOW = 8;
+    private static final int MAX_BACKGROUND_COMMITS = 8;
 
-    private static final int MOST_ANSWERS = 32;
+    private static final int MAX_CACHED_RESULTS = 32;
 
     private record Slow(
-            ChunkId piece, StorageSession session, CompletableFuture<List<ChunkId>> lacks) {}
+            ChunkId piece, StorageSession session, CompletableFuture<List<ChunkId>> missing) {}
 
-    private final Duration patience;
-    private final int share;
-    private final LongSupplier nanos;
+    private final Duration foregroundTimeout;
+    private final int shareDivisor;
+    private final LongSupplier nanoClock;
 
     /** By client, the {@code nanoClock} time at which its past commit waits are paid off. */
-    private final Map<UUID, Long> evenAt = new HashMap<>();
+    private final Map<UUID, Long> paidOffAtNanos = new HashMap<>();
 
-    private final Map<UUID, Slow> byClient = new HashMap<>();
+    private final Map<UUID, Slow> commitsByClient = new HashMap<>();
 
     /**
      * The frames that the peer lacked, by piece, kept until the piece is retried. Successes are not kept: the peer reports
      * those.
      */
-    private final SequencedMap<ChunkId, List<ChunkId>> answers = new LinkedHashMap<>();
+    private final SequencedMap<ChunkId, List<ChunkId>> missingByPiece = new LinkedHashMap<>();
 
     /** @param retryInterval how often a piece is retried; the shipper waits a fifth of that for a commit */
-    static BackgroundCommitter atPool(Duration look, LongSupplier nanos) {
-        return new BackgroundCommitter(look.dividedBy(5), 4, nanos);
+    static BackgroundCommitter forPool(Duration retryInterval, LongSupplier nanoClock) {
+        return new BackgroundCommitter(retryInterval.dividedBy(5), 4, nanoClock);
     }
 
     /** A single store caches what it has verified, so few of its commits are slow. */
-    static BackgroundCommitter atOneStore() {
+    static BackgroundCommitter forSingleStore() {
         return new BackgroundCommitter(Duration.ofSeconds(5), 0, System::nanoTime);
     }
 
@@ -72,10 +72,11 @@ final class BackgroundCommitter {
      * @param foregroundTimeout how long the shipper waits for a commit
      * @param shareDivisor one client gets at most 1/{@code shareDivisor} of the shipper's time; 0 for no limit
      */
-    private BackgroundCommitter(Duration patience, int share, LongSupplier nanos) {
-        this.share = share;
-        this.nanos = nanos;
-        this.patience = patience;
+    private BackgroundCommitter(
+            Duration foregroundTimeout, int shareDivisor, LongSupplier nanoClock) {
+        this.shareDivisor = shareDivisor;
+        this.nanoClock = nanoClock;
+        this.foregroundTimeout = foregroundTimeout;
     }
 
     /**
@@ -86,37 +87,38 @@ final class BackgroundCommitter {
     Optional<List<ChunkId>> commit(
             PieceHeader piece, StorageSession session, Callable<List<ChunkId>> call)
             throws IOException {
-        byClient.values().removeIf(this::takeAnswer);
-        List<ChunkId> answered = answers.remove(piece.id());
+        commitsByClient.values().removeIf(this::collectResult);
+        List<ChunkId> answered = missingByPiece.remove(piece.id());
         UUID client = piece.record().client();
-        long began = nanos.getAsLong();
-        evenAt.values().removeIf(at -> at - began <= 0);
-        long even = evenAt.getOrDefault(client, began);
+        long began = nanoClock.getAsLong();
+        paidOffAtNanos.values().removeIf(at -> at - began <= 0);
+        long even = paidOffAtNanos.getOrDefault(client, began);
         if (answered != null
-                || even - began > share * patience.toNanos()
-                || byClient.containsKey(client)
-                || byClient.size() >= MOST_SLOW) {
+                || even - began > shareDivisor * foregroundTimeout.toNanos()
+                || commitsByClient.containsKey(client)
+                || commitsByClient.size() >= MAX_BACKGROUND_COMMITS) {
             return Optional.ofNullable(answered);
         }
-        CompletableFuture<List<ChunkId>> lacks = new CompletableFuture<>();
+        CompletableFuture<List<ChunkId>> missing = new CompletableFuture<>();
         Runnable run =
                 () -> {
                     try {
-                        lacks.complete(call.call());
+                        missing.complete(call.call());
                     } catch (Exception | OutOfMemoryError e) {
-                        lacks.completeExceptionally(e);
+                        missing.completeExceptionally(e);
                     }
                 };
         Thread.ofVirtual().name("ship-commit").start(Context.current().wrap(run));
         try {
-            return Optional.of(lacks.get(patience.toNanos(), TimeUnit.NANOSECONDS));
+            return Optional.of(missing.get(foregroundTimeout.toNanos(), TimeUnit.NANOSECONDS));
         } catch (TimeoutException e) {
-            byClient.put(client, new Slow(piece.id(), session, lacks));
+            commitsByClient.put(client, new Slow(piece.id(), session, missing));
             return Optional.empty();
         } catch (ExecutionException e) {
             if (e.getCause() instanceof RemoteException.Unavailable busy && busy.fromServer()) {
                 return Optional
-                        .empty(); // usually busy verifying the same piece for another member of this site
+                        .empty(); // usually busy verifying the same piece for another member of
+                // this site
             }
             throw e.getCause() instanceof IOException failure
                     ? failure
@@ -125,37 +127,37 @@ final class BackgroundCommitter {
             Thread.currentThread().interrupt();
             throw new InterruptedIOException("while a backup was committed");
         } finally {
-            evenAt.put(client, even + share * (nanos.getAsLong() - began));
+            paidOffAtNanos.put(client, even + shareDivisor * (nanoClock.getAsLong() - began));
         }
     }
 
     /** @return false while the commit is still running */
-    private boolean takeAnswer(Slow slow) {
-        if (!slow.lacks().isDone()) {
+    private boolean collectResult(Slow slow) {
+        if (!slow.missing().isDone()) {
             return false;
         }
-        if (slow.lacks().isCompletedExceptionally()) {
+        if (slow.missing().isCompletedExceptionally()) {
             log.warn(
                     "The commit of backup {} failed; will retry: {}",
                     slow.piece(),
-                    slow.lacks().exceptionNow().getMessage());
-        } else if (!slow.lacks().resultNow().isEmpty()) {
-            answers.put(slow.piece(), slow.lacks().resultNow());
-            if (answers.size() > MOST_ANSWERS) {
-                answers.pollFirstEntry();
+                    slow.missing().exceptionNow().getMessage());
+        } else if (!slow.missing().resultNow().isEmpty()) {
+            missingByPiece.put(slow.piece(), slow.missing().resultNow());
+            if (missingByPiece.size() > MAX_CACHED_RESULTS) {
+                missingByPiece.pollFirstEntry();
             }
         }
         return true;
     }
 
     /** Runs an action once the session has no commit in progress: at once, or on the thread of the last commit. */
-    void after(StorageSession session, Runnable then) {
+    void runAfterCommits(StorageSession session, Runnable action) {
         var _ =
                 CompletableFuture.allOf(
-                                byClient.values().stream()
+                                commitsByClient.values().stream()
                                         .filter(slow -> slow.session().equals(session))
-                                        .map(Slow::lacks)
+                                        .map(Slow::missing)
                                         .toArray(CompletableFuture<?>[]::new))
-                        .whenComplete((_, _) -> then.run());
+                        .whenComplete((_, _) -> action.run());
     }
 }

@@ -8,76 +8,76 @@ import io.holdfast.chunk.LogPosition;
  */
 final class CatchUpMeter {
     private LogPosition end = LogPosition.START;
-    private LogPosition walked = LogPosition.START;
-    private ShipStatus.CatchUp now = ShipStatus.CatchUp.NONE;
+    private LogPosition countedUpTo = LogPosition.START;
+    private ShipStatus.CatchUp current = ShipStatus.CatchUp.NONE;
 
     /** Starts measuring when a peer is reached, unless a catch-up is already in progress. */
     synchronized void begin(LogPosition from, LogPosition upTo, long frames, long bytes) {
-        if (!now.done() || frames == 0) {
+        if (!current.done() || frames == 0) {
             return;
         }
         end = upTo;
-        walked = from;
-        now = new ShipStatus.CatchUp(false, frames, bytes, 0, 0);
+        countedUpTo = from;
+        current = new ShipStatus.CatchUp(false, frames, bytes, 0, 0);
     }
 
     /** Called when the peer's store was replaced. */
-    synchronized void forget() {
-        now = ShipStatus.CatchUp.NONE;
+    synchronized void reset() {
+        current = ShipStatus.CatchUp.NONE;
     }
 
     /** Subtracts a frame that the peer already has, unless it was counted before a reconnect. */
-    synchronized void had(LogPosition after, long bytes) {
-        if (counts(after) && after.compareTo(walked) > 0) {
-            walked = after;
-            now =
+    synchronized void recordAlreadyPresent(LogPosition after, long bytes) {
+        if (isInCatchUp(after) && after.compareTo(countedUpTo) > 0) {
+            countedUpTo = after;
+            current =
                     new ShipStatus.CatchUp(
                             false,
-                            now.framesMissing() - 1,
-                            now.bytesMissing() - bytes,
-                            now.framesMoved(),
-                            now.bytesMoved());
+                            current.framesMissing() - 1,
+                            current.bytesMissing() - bytes,
+                            current.framesMoved(),
+                            current.bytesMoved());
         }
     }
 
-    synchronized void moved(LogPosition after, long bytes) {
-        if (counts(after)) {
-            walked = after.compareTo(walked) > 0 ? after : walked;
-            now =
+    synchronized void recordSent(LogPosition after, long bytes) {
+        if (isInCatchUp(after)) {
+            countedUpTo = after.compareTo(countedUpTo) > 0 ? after : countedUpTo;
+            current =
                     new ShipStatus.CatchUp(
                             false,
-                            now.framesMissing(),
-                            now.bytesMissing(),
-                            now.framesMoved() + 1,
-                            now.bytesMoved() + bytes);
+                            current.framesMissing(),
+                            current.bytesMissing(),
+                            current.framesMoved() + 1,
+                            current.bytesMoved() + bytes);
         }
     }
 
     /** Counts a frame that was sent ahead of log order, at most once. */
-    synchronized void movedAhead(LogPosition after, long bytes) {
-        if (after.compareTo(walked) > 0) {
-            moved(after, bytes);
+    synchronized void recordSentAhead(LogPosition after, long bytes) {
+        if (after.compareTo(countedUpTo) > 0) {
+            recordSent(after, bytes);
         }
     }
 
-    private boolean counts(LogPosition after) {
-        return !now.done() && after.compareTo(end) <= 0;
+    private boolean isInCatchUp(LogPosition after) {
+        return !current.done() && after.compareTo(end) <= 0;
     }
 
     /** Records that all frames up to {@code position} are durable at the peer, or cannot be shipped. */
-    synchronized void reached(LogPosition position) {
-        if (!now.done() && position.compareTo(end) >= 0) {
-            now =
+    synchronized void recordPosition(LogPosition position) {
+        if (!current.done() && position.compareTo(end) >= 0) {
+            current =
                     new ShipStatus.CatchUp(
                             true,
-                            now.framesMissing(),
-                            now.bytesMissing(),
-                            now.framesMoved(),
-                            now.bytesMoved());
+                            current.framesMissing(),
+                            current.bytesMissing(),
+                            current.framesMoved(),
+                            current.bytesMoved());
         }
     }
 
-    synchronized ShipStatus.CatchUp now() {
-        return now;
+    synchronized ShipStatus.CatchUp current() {
+        return current;
     }
 }

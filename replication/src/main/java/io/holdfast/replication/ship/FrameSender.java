@@ -30,91 +30,91 @@ import org.slf4j.event.Level;
  */
 final class FrameSender implements PriorityShipper.PeerLink {
     private static final Logger log = LoggerFactory.getLogger(FrameShipper.class);
-    private static final int COMMIT_ROUNDS = 1_000;
+    private static final int MAX_COMMIT_ROUNDS = 1_000;
 
     /** If a commit still reports missing frames in this round (counted from 0), all frames of the piece are offered. */
-    private static final int LAST_SMALL_ROUND = 2;
+    private static final int FULL_OFFER_ROUND = 2;
 
-    private static final int OFFERED_AT_ONCE = 4_096;
+    private static final int OFFER_BATCH_SIZE = 4_096;
 
     /** The connection that a sender works for. */
     interface Connection {
         StorageSession session();
 
-        StorageClient.PutStream put();
+        StorageClient.PutStream putStream();
 
         /** False once the shipper is paused or closed. */
-        boolean goOn();
+        boolean isRunning();
 
         /** As {@link PriorityShipper.PeerLink#commit}. */
         Optional<List<ChunkId>> commit(byte[] pieceFrame) throws IOException;
 
         /** Whether a piece must not be committed at the peer. */
-        boolean skips(ChunkId piece);
+        boolean shouldSkip(ChunkId piece);
 
         /** Whether a backlog of this size may be a flood of data from a revoked client. */
-        boolean mayBeAFlood(long bytes);
+        boolean mayBeFlood(long bytes);
 
         /** Waits until the rate limit lets a frame of this size go. */
-        void awaitTurn(int bytes) throws IOException;
+        void awaitRateLimit(int bytes) throws IOException;
 
         /** Whether throttling has kept the session open too long. The peer's garbage collector waits for it to end. */
-        boolean endsBatch();
+        boolean shouldEndBatch();
 
-        void heard();
+        void recordContact();
     }
 
-    private final ChunkStore local;
+    private final ChunkStore localStore;
     private final String peerName;
     private final StorageTarget client;
-    private final ShipProgressTracker book;
-    private final CatchUpMeter meter;
-    private final PriorityShipper priority;
-    private final PeerSpaceBudgets room;
+    private final ShipProgressTracker tracker;
+    private final CatchUpMeter catchUpMeter;
+    private final PriorityShipper priorityShipper;
+    private final PeerSpaceBudgets spaceBudgets;
     private final Connection connection;
-    private LogPosition next;
-    private long sent;
+    private LogPosition nextPosition;
+    private long lastSequence;
 
     FrameSender(
-            ChunkStore local,
+            ChunkStore localStore,
             String peerName,
             StorageTarget client,
-            ShipProgressTracker book,
-            CatchUpMeter meter,
-            PriorityShipper priority,
-            PeerSpaceBudgets room,
+            ShipProgressTracker tracker,
+            CatchUpMeter catchUpMeter,
+            PriorityShipper priorityShipper,
+            PeerSpaceBudgets spaceBudgets,
             Connection connection) {
-        this.local = local;
+        this.localStore = localStore;
         this.peerName = peerName;
         this.client = client;
-        this.book = book;
-        this.meter = meter;
-        this.priority = priority;
-        this.room = room;
+        this.tracker = tracker;
+        this.catchUpMeter = catchUpMeter;
+        this.priorityShipper = priorityShipper;
+        this.spaceBudgets = spaceBudgets;
         this.connection = connection;
-        this.next = book.resume();
+        this.nextPosition = tracker.resumePosition();
     }
 
     /** Where in the local log the next batch begins. */
-    LogPosition next() {
-        return next;
+    LogPosition nextPosition() {
+        return nextPosition;
     }
 
     /** Returns the stream sequence number of the last frame sent; 0 if none. */
-    long sent() {
-        return sent;
+    long lastSequence() {
+        return lastSequence;
     }
 
     /** Tries again the pieces that could not be shipped, and goes back to the oldest frame that was damaged. */
     void retry() throws IOException {
-        book.forgetUnshipped(id -> connection.skips(id) || isSwept(id));
-        next = book.resume();
+        tracker.forgetUnshipped(id -> connection.shouldSkip(id) || isSwept(id));
+        nextPosition = tracker.resumePosition();
         for (List<ShipStatus.Unshipped> some :
-                Lists.partition(book.stuckPieces(next), OFFERED_AT_ONCE)) {
+                Lists.partition(tracker.stuckPieces(nextPosition), OFFER_BATCH_SIZE)) {
             BitSet missing = missing(some.stream().map(ShipStatus.Unshipped::piece).toList());
-            for (int i = 0; i < some.size() && connection.goOn(); i++) {
-                var _ = priority.takeTurn(this);
-                piece(
+            for (int i = 0; i < some.size() && connection.isRunning(); i++) {
+                var _ = priorityShipper.takeTurn(this);
+                shipPiece(
                         new ChunkStore.TailEntry(
                                 some.get(i).piece(),
                                 FrameKind.PIECE,
@@ -135,39 +135,39 @@ final class FrameSender implements PriorityShipper.PeerLink {
         List<ChunkId> ids = new ArrayList<>(batch.size());
         batch.forEach(frame -> ids.add(frame.id()));
 
-        var _ = priority.takeTurn(this); // first, in case the first frame keeps failing
+        var _ = priorityShipper.takeTurn(this); // first, in case the first frame keeps failing
         BitSet missing = missing(ids);
-        if (!missing.isEmpty() && yieldsToPieces()) {
+        if (!missing.isEmpty() && yieldToPriorityShipper()) {
             return true;
         }
-        for (int i = 0; i < batch.size() && connection.goOn(); i++) {
+        for (int i = 0; i < batch.size() && connection.isRunning(); i++) {
             ChunkStore.TailEntry frame = batch.get(i);
-            if (!missing.get(i) && priority.hasSent(frame.id())) {
-                meter.movedAhead(frame.after(), frame.frameBytes());
+            if (!missing.get(i) && priorityShipper.hasSent(frame.id())) {
+                catchUpMeter.recordSentAhead(frame.after(), frame.frameBytes());
             }
             if (frame.kind() == FrameKind.PIECE) {
 
-                piece(frame, missing.get(i));
+                shipPiece(frame, missing.get(i));
             } else if (missing.get(i)) {
-                if (!takeRoom(PeerSpaceBudgets.LOG, frame.frameBytes())) {
-                    settle();
+                if (!tryReserveSpace(PeerSpaceBudgets.LOG_ORDER, frame.frameBytes())) {
+                    awaitDurable();
                     return false;
                 }
                 send(frame);
             } else {
-                book.held(frame.id());
-                meter.had(frame.after(), frame.frameBytes());
+                tracker.recordPresentAtPeer(frame.id());
+                catchUpMeter.recordAlreadyPresent(frame.after(), frame.frameBytes());
             }
-            next = frame.after();
-            book.mark(sent, next);
-            if (connection.endsBatch()) {
+            nextPosition = frame.after();
+            tracker.recordPending(lastSequence, nextPosition);
+            if (connection.shouldEndBatch()) {
                 break;
             }
-            if (priority.takeTurn(this)) {
+            if (priorityShipper.takeTurn(this)) {
                 missing = missing(ids);
             }
         }
-        connection.put().flush();
+        connection.putStream().flush();
         return true;
     }
 
@@ -176,66 +176,66 @@ final class FrameSender implements PriorityShipper.PeerLink {
      *
      * @return whether the priority shipper ran
      */
-    private boolean yieldsToPieces() throws IOException {
-        askForRoom();
-        long rest = local.stretch(next, local.durableEnd()).bytes();
-        if (room.isShortOf(rest) || connection.mayBeAFlood(rest)) {
-            return priority.goesFirst(next, this);
+    private boolean yieldToPriorityShipper() throws IOException {
+        refreshPeerSpace();
+        long backlogBytes = localStore.measureRange(nextPosition, localStore.durableEnd()).bytes();
+        if (spaceBudgets.lacksSpaceFor(backlogBytes) || connection.mayBeFlood(backlogBytes)) {
+            return priorityShipper.preemptLogOrder(nextPosition, this);
         }
-        priority.fits();
+        priorityShipper.markBacklogFits();
         return false;
     }
 
     @Override
-    public boolean takeRoom(UUID sender, int bytes) throws IOException {
-        askForRoom();
-        return room.take(sender, bytes);
+    public boolean tryReserveSpace(UUID sender, int bytes) throws IOException {
+        refreshPeerSpace();
+        return spaceBudgets.tryReserve(sender, bytes);
     }
 
-    private void askForRoom() throws IOException {
-        if (room.isStale()) {
-            settle();
-            room.heard(client.status());
+    private void refreshPeerSpace() throws IOException {
+        if (spaceBudgets.isStale()) {
+            awaitDurable();
+            spaceBudgets.update(client.status());
         }
     }
 
     @Override
-    public void settle() throws IOException {
-        connection.put().awaitDurable(sent);
+    public void awaitDurable() throws IOException {
+        connection.putStream().awaitDurable(lastSequence);
     }
 
     @Override
     public BitSet missing(List<ChunkId> ids) throws IOException {
         BitSet missing = client.missing(connection.session(), ids);
-        connection.heard();
+        connection.recordContact();
         return missing;
     }
 
     @Override
     public void put(byte[] frame) throws IOException {
-        connection.awaitTurn(frame.length);
-        sent = connection.put().put(frame);
-        book.moved(frame.length);
+        connection.awaitRateLimit(frame.length);
+        lastSequence = connection.putStream().put(frame);
+        tracker.recordSent(frame.length);
     }
 
     @Override
     public Optional<List<ChunkId>> commit(byte[] pieceFrame) throws IOException {
-        settle();
+        awaitDurable();
         Optional<List<ChunkId>> lacks = connection.commit(pieceFrame);
         if (lacks.isPresent()) {
-            connection.heard();
+            connection.recordContact();
             if (lacks.get().isEmpty()) {
-                book.moved(pieceFrame.length);
+                tracker.recordSent(pieceFrame.length);
             }
         }
         return lacks;
     }
 
     /** Sends the expected pieces that this store has and the peer lacks. */
-    void giveExpected(List<ChunkId> expected, int most) throws IOException {
+    void sendExpected(List<ChunkId> expected, int maxPieces) throws IOException {
         List<ChunkId> pieces = new ArrayList<>();
         for (ChunkId piece : expected) {
-            if (pieces.size() < most && local.holds(piece)) {
+            if (pieces.size() < maxPieces && localStore.holds(piece)) {
                 pieces.add(piece);
             }
         }
@@ -244,12 +244,12 @@ final class FrameSender implements PriorityShipper.PeerLink {
         }
         BitSet missing = missing(pieces);
         for (int i = missing.nextSetBit(0);
-                i >= 0 && connection.goOn();
+                i >= 0 && connection.isRunning();
                 i = missing.nextSetBit(i + 1)) {
             log.warn("Backup {} was shipped to {}, which lacks it", pieces.get(i), peerName);
-            piece(
+            shipPiece(
                     new ChunkStore.TailEntry(
-                            pieces.get(i), FrameKind.PIECE, 0, next, Optional.empty()),
+                            pieces.get(i), FrameKind.PIECE, 0, nextPosition, Optional.empty()),
                     true);
         }
     }
@@ -257,7 +257,7 @@ final class FrameSender implements PriorityShipper.PeerLink {
     /** Whether the local store has garbage-collected a frame, so that the peer does not need it either. */
     private boolean isSwept(ChunkId id) {
         try {
-            local.read(id);
+            localStore.read(id);
             return false;
         } catch (StoreException.Missing e) {
             return true;
@@ -270,20 +270,21 @@ final class FrameSender implements PriorityShipper.PeerLink {
     private void send(ChunkStore.TailEntry frame) throws IOException {
         byte[] bytes;
         try {
-            bytes = local.read(frame.id());
+            bytes = localStore.read(frame.id());
         } catch (StoreException.Corrupt | StoreException.Missing e) {
             if (isSwept(frame.id())) {
-                book.held(frame.id());
+                tracker.recordPresentAtPeer(frame.id());
             } else {
                 String damage = String.valueOf(e.getMessage());
                 log.warn("Not shipped to {}: {}", peerName, damage);
-                book.damaged(next, new ShipStatus.Damage(frame.id(), frame.after(), damage));
+                tracker.recordDamaged(
+                        nextPosition, new ShipStatus.Damage(frame.id(), frame.after(), damage));
             }
             return;
         }
         put(bytes);
-        book.held(frame.id());
-        meter.moved(frame.after(), frame.frameBytes());
+        tracker.recordPresentAtPeer(frame.id());
+        catchUpMeter.recordSent(frame.after(), frame.frameBytes());
     }
 
     /** The client has exhausted its space budget at the peer. */
@@ -295,41 +296,42 @@ final class FrameSender implements PriorityShipper.PeerLink {
      *
      * @return false if the frame is missing or corrupt here
      */
-    private boolean sendAgain(UUID owner, ChunkId id) throws IOException {
+    private boolean resend(UUID owner, ChunkId id) throws IOException {
         byte[] bytes;
         try {
-            bytes = local.read(id);
+            bytes = localStore.read(id);
         } catch (StoreException.Corrupt | StoreException.Missing e) {
             return false;
         }
-        if (!takeRoom(owner, bytes.length)) {
+        if (!tryReserveSpace(owner, bytes.length)) {
             throw new NoRoom();
         }
         put(bytes);
-        book.held(id);
+        tracker.recordPresentAtPeer(id);
         return true;
     }
 
     /** Commits a piece at the peer, giving it whatever it still lacks. */
-    private void piece(ChunkStore.TailEntry frame, boolean missing) throws IOException {
+    private void shipPiece(ChunkStore.TailEntry frame, boolean missing) throws IOException {
         ChunkId id = frame.id();
         if (!missing) {
-            book.committed(id);
-            meter.had(frame.after(), frame.frameBytes());
+            tracker.recordCommitted(id);
+            catchUpMeter.recordAlreadyPresent(frame.after(), frame.frameBytes());
             return;
         }
-        if (connection.skips(id)) {
-            meter.had(frame.after(), frame.frameBytes());
+        if (connection.shouldSkip(id)) {
+            catchUpMeter.recordAlreadyPresent(frame.after(), frame.frameBytes());
             return;
         }
         byte[] bytes;
         try {
-            bytes = local.read(id);
+            bytes = localStore.read(id);
         } catch (StoreException.Missing e) {
             return; // swept since the log was read
         } catch (StoreException.Corrupt e) {
-            book.damaged(
-                    next, new ShipStatus.Damage(id, frame.after(), String.valueOf(e.getMessage())));
+            tracker.recordDamaged(
+                    nextPosition,
+                    new ShipStatus.Damage(id, frame.after(), String.valueOf(e.getMessage())));
             return;
         }
         UUID owner = PieceHeader.parse(bytes).record().client();
@@ -337,38 +339,40 @@ final class FrameSender implements PriorityShipper.PeerLink {
         for (int round = 0; ; round++) {
             Optional<List<ChunkId>> answer = commit(bytes);
             if (answer.isEmpty()) {
-                book.stuck(next, new ShipStatus.Unshipped(id, frame.after(), List.of()));
+                tracker.recordStuck(
+                        nextPosition, new ShipStatus.Unshipped(id, frame.after(), List.of()));
                 return;
             }
             List<ChunkId> lacks = answer.get();
             if (lacks.isEmpty()) {
-                meter.moved(frame.after(), frame.frameBytes());
-                book.committed(id);
+                catchUpMeter.recordSent(frame.after(), frame.frameBytes());
+                tracker.recordCommitted(id);
                 return;
             }
             boolean progress = false;
             try {
                 for (ChunkId lacking : lacks) {
-                    var _ = priority.takeTurn(this);
-                    progress |= tried.add(lacking) && sendAgain(owner, lacking);
+                    var _ = priorityShipper.takeTurn(this);
+                    progress |= tried.add(lacking) && resend(owner, lacking);
                 }
-                if (progress && round == LAST_SMALL_ROUND) {
+                if (progress && round == FULL_OFFER_ROUND) {
                     offerAllBelow(owner, id);
                 }
             } catch (NoRoom e) {
                 progress = false;
             }
-            if (!progress || round == COMMIT_ROUNDS) {
+            if (!progress || round == MAX_COMMIT_ROUNDS) {
                 // In a pool, the last member to finish commits the piece.
-                boolean ofOthers = lacks.stream().allMatch(local.pooling()::isElsewhere);
-                log.atLevel(ofOthers || book.isStuck(id) ? Level.DEBUG : Level.WARN)
+                boolean ofOthers =
+                        lacks.stream().allMatch(localStore.poolMembership()::isOwnedByPeer);
+                log.atLevel(ofOthers || tracker.isStuck(id) ? Level.DEBUG : Level.WARN)
                         .log(
                                 "Backup {} stays unshipped to {}: {} frames are missing there",
                                 id,
                                 peerName,
                                 lacks.size());
-                book.stuck(
-                        next,
+                tracker.recordStuck(
+                        nextPosition,
                         new ShipStatus.Unshipped(
                                 id, frame.after(), lacks.subList(0, Math.min(100, lacks.size()))));
                 return;
@@ -381,32 +385,34 @@ final class FrameSender implements PriorityShipper.PeerLink {
      * round per level, and the client controls the manifest's depth. Uses two bits for each frame of the store.
      */
     private void offerAllBelow(UUID owner, ChunkId piece) throws IOException {
-        settle();
+        awaitDurable();
         UUID pins = UUID.randomUUID();
         try {
-            StoredFrameWalker walk = new StoredFrameWalker(local.frames(pins));
+            StoredFrameWalker walk = new StoredFrameWalker(localStore.frames(pins));
             walk.add(piece);
             List<ChunkId> ids = new ArrayList<>();
             while (walk.hasNext()) {
-                ChunkId id = walk.next(_ -> {}); // the next commit reports frames that are missing here too
+                ChunkId id =
+                        walk.next(_ -> {}); // the next commit reports frames that are missing here
+                // too
                 if (!id.equals(piece)) {
                     ids.add(id);
                 }
-                if (ids.size() == OFFERED_AT_ONCE || !walk.hasNext()) {
+                if (ids.size() == OFFER_BATCH_SIZE || !walk.hasNext()) {
                     offer(owner, ids);
                     ids.clear();
                 }
             }
         } finally {
-            local.release(pins);
+            localStore.release(pins);
         }
     }
 
     private void offer(UUID owner, List<ChunkId> ids) throws IOException {
         BitSet missing = missing(ids);
         for (int i = missing.nextSetBit(0); i >= 0; i = missing.nextSetBit(i + 1)) {
-            var _ = priority.takeTurn(this);
-            var _ = sendAgain(owner, ids.get(i));
+            var _ = priorityShipper.takeTurn(this);
+            var _ = resend(owner, ids.get(i));
         }
     }
 }

@@ -51,23 +51,23 @@ import org.slf4j.LoggerFactory;
  */
 public final class FrameShipper implements AutoCloseable {
     private static final Logger log = LoggerFactory.getLogger(FrameShipper.class);
-    private static final Duration CALM = Duration.ofSeconds(30);
-    private static final Duration SAVE_EVERY = Duration.ofSeconds(1);
-    private static final int RETRY_GROWTH = 60;
+    private static final Duration IDLE_HEARTBEAT_INTERVAL = Duration.ofSeconds(30);
+    private static final Duration CURSOR_SAVE_INTERVAL = Duration.ofSeconds(1);
+    private static final int MAX_RETRY_FACTOR = 60;
 
     /** How long to wait for a small batch to grow, unless it already has {@link #MIN_BATCH_BYTES}. */
-    private static final Duration GATHER = Duration.ofMillis(20);
+    private static final Duration BATCH_LINGER = Duration.ofMillis(20);
 
-    private static final long GATHER_BYTES = 2 << 20;
+    private static final long MIN_BATCH_BYTES = 2 << 20;
 
     /** A backlog counts as long above this multiple of the in-flight limit: by default, a gigabyte. */
-    private static final int LONG_BACKLOG = 32;
+    private static final int LONG_BACKLOG_FACTOR = 32;
 
     /** The rate of a shipper that is not limited. */
     public static final long NO_LIMIT = Long.MAX_VALUE;
 
     /** How often a throttled shipper checks for a changed rate limit. */
-    private static final Duration RATE_POLL = Duration.ofMillis(250);
+    private static final Duration RATE_POLL_INTERVAL = Duration.ofMillis(250);
 
     /** The priority of a piece when the peer lacks space for all. */
     public enum Claim {
@@ -80,7 +80,7 @@ public final class FrameShipper implements AutoCloseable {
         NONE
     }
 
-    private final ChunkStore local;
+    private final ChunkStore localStore;
     private final String peerName;
     private final Supplier<Epoch> epoch;
     private final Path cursorFolder;
@@ -88,44 +88,44 @@ public final class FrameShipper implements AutoCloseable {
     private final ShipPriorities priorities;
     private final InstantSource clock;
     private final StorageTarget client;
-    private final ShipProgressTracker book = new ShipProgressTracker();
-    private final CatchUpMeter meter = new CatchUpMeter();
+    private final ShipProgressTracker tracker = new ShipProgressTracker();
+    private final CatchUpMeter catchUpMeter = new CatchUpMeter();
 
     private volatile long bytesPerSecond = NO_LIMIT;
     private final LongSupplier nanoClock;
     private final SendPacer pacer;
-    private final ShipFlowMeter flow;
+    private final ShipFlowMeter flowMeter;
 
     /** The log position at the start of the flow meter's window. Guarded by {@link #flowMeter}. */
     private LogPosition measuredFrom = LogPosition.START;
 
-    private final PriorityShipper priority;
-    private final PeerSpaceBudgets room;
-    private final BackgroundCommitter slow;
-    private final Context.CancellableContext calls = Context.ROOT.withCancellation();
+    private final PriorityShipper priorityShipper;
+    private final PeerSpaceBudgets spaceBudgets;
+    private final BackgroundCommitter committer;
+    private final Context.CancellableContext rpcContext = Context.ROOT.withCancellation();
     private final Thread thread;
 
     private final ReentrantLock lock = new ReentrantLock();
-    private final Condition wake = lock.newCondition();
+    private final Condition wakeup = lock.newCondition();
     private boolean closed;
     private boolean paused;
-    private volatile boolean calm;
-    private long signals;
+    private volatile boolean idleMode;
+    private long signalCount;
     private boolean connected;
     private String lastError = "";
-    private @Nullable Epoch staleBelow;
-    private long staleSince;
+    private @Nullable Epoch requiredEpoch;
+    private long staleSinceNanos;
     private @Nullable UUID peerIncarnation;
     private @Nullable Instant lastContact;
 
     // Confined to the shipping thread.
     private @Nullable ShipCursor cursor;
-    private LogPosition saved = LogPosition.START;
-    private long savedAt = System.nanoTime();
+    private LogPosition savedPosition = LogPosition.START;
+    private long savedAtNanos = System.nanoTime();
     private long backoffMillis;
     private long retryMillis;
-    private long retryAt;
-    private int problemsBefore;
+    private long retryAtNanos;
+    private int lastProblemCount;
 
     /**
      * Creates a shipper without starting it.
@@ -137,7 +137,7 @@ public final class FrameShipper implements AutoCloseable {
      * @param nanoClock schedules log-order and priority shipping, and measures rates
      */
     public FrameShipper(
-            ChunkStore local,
+            ChunkStore localStore,
             String peerName,
             StorageTarget peer,
             Supplier<Epoch> epoch,
@@ -146,7 +146,7 @@ public final class FrameShipper implements AutoCloseable {
             ShipPriorities priorities,
             InstantSource clock,
             LongSupplier nanoClock) {
-        this.local = local;
+        this.localStore = localStore;
         this.peerName = peerName;
         this.epoch = epoch;
         this.cursorFolder = cursorFolder;
@@ -155,26 +155,26 @@ public final class FrameShipper implements AutoCloseable {
         this.clock = clock;
         this.nanoClock = nanoClock;
         this.pacer = new SendPacer(nanoClock.getAsLong());
-        this.flow = new ShipFlowMeter(nanoClock.getAsLong());
-        this.priority =
+        this.flowMeter = new ShipFlowMeter(nanoClock.getAsLong());
+        this.priorityShipper =
                 new PriorityShipper(
-                        local,
+                        localStore,
                         priorities.expected(),
                         priorities.claims(),
-                        options.retryDamage(),
+                        options.retryInterval(),
                         nanoClock);
-        this.room = new PeerSpaceBudgets(options.retryDamage(), System::nanoTime);
+        this.spaceBudgets = new PeerSpaceBudgets(options.retryInterval(), System::nanoTime);
 
-        this.slow =
+        this.committer =
                 peer instanceof PoolClient
-                        ? BackgroundCommitter.atPool(options.retryDamage(), System::nanoTime)
-                        : BackgroundCommitter.atOneStore();
+                        ? BackgroundCommitter.forPool(options.retryInterval(), System::nanoTime)
+                        : BackgroundCommitter.forSingleStore();
         this.client = peer;
         this.thread =
                 Thread.ofPlatform()
                         .daemon()
                         .name("ship-to-" + peerName)
-                        .unstarted(() -> calls.run(this::run));
+                        .unstarted(() -> rpcContext.run(this::run));
     }
 
     public FrameShipper start() {
@@ -184,47 +184,47 @@ public final class FrameShipper implements AutoCloseable {
 
     /** Stops sending after the frames in progress. */
     public void pause() {
-        change(() -> paused = true);
+        updateAndSignal(() -> paused = true);
     }
 
     /** Sets idle mode, in which the log and the peer are polled rarely. Wakes the shipper. */
-    public void calm(boolean isCalm) {
-        change(() -> calm = isCalm);
+    public void setIdle(boolean idle) {
+        updateAndSignal(() -> idleMode = idle);
     }
 
     public void resume() {
-        change(() -> paused = false);
+        updateAndSignal(() -> paused = false);
     }
 
     /** Sets the limit in bytes of chunks and manifests per second; {@link #NO_LIMIT} removes it. */
-    public void limit(long rate) {
+    public void setRateLimit(long rate) {
         bytesPerSecond = rate;
     }
 
     /** The replication state and lag. */
     public ShipStatus status() {
-        LogPosition position = book.position();
-        LogPosition end = local.durableEnd();
+        LogPosition position = tracker.position();
+        LogPosition end = localStore.durableEnd();
         ChunkStore.LogRange lag = lag(position, end);
         lock.lock();
         try {
             return new ShipStatus(
                     state(lag.frames()),
                     peerName,
-                    local.incarnation(),
+                    localStore.incarnation(),
                     Optional.ofNullable(peerIncarnation),
                     position,
                     end,
                     lag.frames(),
                     lag.bytes(),
-                    book.framesMoved(),
-                    book.bytesMoved(),
-                    book.piecesCommitted(),
-                    meter.now(),
+                    tracker.framesMoved(),
+                    tracker.bytesMoved(),
+                    tracker.piecesCommitted(),
+                    catchUpMeter.current(),
                     Optional.ofNullable(lastContact),
-                    lastError.isEmpty() ? room.complaint() : lastError,
-                    book.damageList(),
-                    book.unshippedList());
+                    lastError.isEmpty() ? spaceBudgets.waitReason() : lastError,
+                    tracker.damageList(),
+                    tracker.unshippedList());
         } finally {
             lock.unlock();
         }
@@ -232,24 +232,24 @@ public final class FrameShipper implements AutoCloseable {
 
     /** The report for other nodes. Its cost is independent of the backlog. */
     public ShipReport report() {
-        return ShipReport.of(meter.now(), book.damageList());
+        return ShipReport.of(catchUpMeter.current(), tracker.damageList());
     }
 
     /** The backlog and the speed, which is measured between calls. */
     public ShipFlow flow() {
-        synchronized (flow) {
-            LogPosition position = book.position();
+        synchronized (flowMeter) {
+            LogPosition position = tracker.position();
             ShipFlowMeter.Sample sample =
                     new ShipFlowMeter.Sample(
                             nanoClock.getAsLong(),
                             isShipping(),
-                            lag(position, local.durableEnd()).bytes(),
+                            lag(position, localStore.durableEnd()).bytes(),
                             lag(measuredFrom, position).bytes(),
-                            book.bytesMoved());
-            if (flow.add(sample)) {
+                            tracker.bytesMoved());
+            if (flowMeter.add(sample)) {
                 measuredFrom = position;
             }
-            return flow.flow(sample);
+            return flowMeter.flow(sample);
         }
     }
 
@@ -264,7 +264,7 @@ public final class FrameShipper implements AutoCloseable {
 
     private ChunkStore.LogRange lag(LogPosition from, LogPosition end) {
         try {
-            return local.stretch(from, end);
+            return localStore.measureRange(from, end);
         } catch (IOException e) {
             log.warn("The lag to {} is not known: {}", peerName, e.getMessage());
             return new ChunkStore.LogRange(0, 0);
@@ -278,7 +278,7 @@ public final class FrameShipper implements AutoCloseable {
         if (paused) {
             return ShipStatus.State.PAUSED;
         }
-        if (staleBelow != null) {
+        if (requiredEpoch != null) {
             return ShipStatus.State.STALE_EPOCH;
         }
         if (!connected) {
@@ -290,8 +290,8 @@ public final class FrameShipper implements AutoCloseable {
     /** Stops, and cancels calls in progress. Closes neither the local store nor the channel. */
     @Override
     public void close() {
-        change(() -> closed = true);
-        calls.cancel(null);
+        updateAndSignal(() -> closed = true);
+        rpcContext.cancel(null);
         if (thread.isAlive() && !thread.equals(Thread.currentThread())) {
             try {
                 thread.join(Duration.ofSeconds(10));
@@ -301,12 +301,12 @@ public final class FrameShipper implements AutoCloseable {
         }
     }
 
-    private void change(Runnable what) {
+    private void updateAndSignal(Runnable update) {
         lock.lock();
         try {
-            what.run();
-            signals++;
-            wake.signalAll();
+            update.run();
+            signalCount++;
+            wakeup.signalAll();
         } finally {
             lock.unlock();
         }
@@ -318,22 +318,22 @@ public final class FrameShipper implements AutoCloseable {
         while (!isClosed()) {
             try {
                 if (mayShip()) {
-                    ship();
+                    runSession();
                 }
             } catch (RemoteException.Refused e) {
-                failed(e);
-                if (e.stale()) {
+                backOffAfter(e);
+                if (e.isStaleEpoch()) {
                     Epoch own = epoch.get();
                     // Do not wait for an implausible epoch.
                     Epoch max = e.maxEpoch().filter(m -> m.mayFollow(own)).orElse(own);
-                    change(() -> {
-                        staleBelow = max;
-                        staleSince = System.nanoTime();
+                    updateAndSignal(() -> {
+                        requiredEpoch = max;
+                        staleSinceNanos = System.nanoTime();
                     });
                 }
             } catch (IOException | RuntimeException | OutOfMemoryError e) {
                 // Off-heap memory may be exhausted briefly, which does not end the process.
-                failed(e);
+                backOffAfter(e);
             }
         }
         saveCursor(true);
@@ -354,16 +354,17 @@ public final class FrameShipper implements AutoCloseable {
         lock.lock();
         try {
             if (closed || paused) {
-                rest(options.poll());
+                awaitSignal(options.pollInterval());
                 return false;
             }
-            if (staleBelow != null) {
-                if (now.compareTo(staleBelow) < 0
-                        && System.nanoTime() - staleSince < options.retryDamage().toNanos()) {
-                    rest(options.poll());
+            if (requiredEpoch != null) {
+                if (now.compareTo(requiredEpoch) < 0
+                        && System.nanoTime() - staleSinceNanos
+                                < options.retryInterval().toNanos()) {
+                    awaitSignal(options.pollInterval());
                     return false;
                 }
-                staleBelow = null;
+                requiredEpoch = null;
             }
             return true;
         } finally {
@@ -371,7 +372,7 @@ public final class FrameShipper implements AutoCloseable {
         }
     }
 
-    private void failed(Throwable e) {
+    private void backOffAfter(Throwable e) {
         if (isClosed()) {
             return;
         }
@@ -386,13 +387,13 @@ public final class FrameShipper implements AutoCloseable {
             }
             backoffMillis =
                     Math.min(
-                            Math.max(options.backoffFirst().toMillis(), backoffMillis * 2),
-                            options.backoffMost().toMillis());
+                            Math.max(options.initialBackoff().toMillis(), backoffMillis * 2),
+                            options.maxBackoff().toMillis());
             long until = System.nanoTime() + Duration.ofMillis(backoffMillis).toNanos();
             for (long left = until - System.nanoTime();
                     left > 0 && !closed;
                     left = until - System.nanoTime()) {
-                rest(Duration.ofNanos(left));
+                awaitSignal(Duration.ofNanos(left));
             }
         } finally {
             lock.unlock();
@@ -400,11 +401,11 @@ public final class FrameShipper implements AutoCloseable {
     }
 
     /** Waits for a signal; the caller holds {@code lock}. The thread is never interrupted, since that would close file channels. */
-    private void rest(Duration atMost) {
+    private void awaitSignal(Duration timeout) {
         try {
-            long seen = signals;
-            for (long nanos = atMost.toNanos(); signals == seen && nanos > 0; ) {
-                nanos = wake.awaitNanos(nanos);
+            long seen = signalCount;
+            for (long nanos = timeout.toNanos(); signalCount == seen && nanos > 0; ) {
+                nanos = wakeup.awaitNanos(nanos);
             }
         } catch (InterruptedException e) {
             closed = true;
@@ -413,24 +414,27 @@ public final class FrameShipper implements AutoCloseable {
     }
 
     /** Ships over one session until it fails or gets too old, or the shipper is paused or closed. */
-    private void ship() throws IOException {
-        StorageSession session = client.replicate(UUID.randomUUID());
-        contacted(session.storeIncarnation());
-        book.reconnect();
-        LogPosition end = local.durableEnd();
-        ChunkStore.LogRange lag = lag(book.resume(), end);
-        meter.begin(book.resume(), end, lag.frames(), lag.bytes());
+    private void runSession() throws IOException {
+        StorageSession session = client.openReplicationSession(UUID.randomUUID());
+        onPeerContact(session.storeIncarnation());
+        tracker.onReconnect();
+        LogPosition end = localStore.durableEnd();
+        ChunkStore.LogRange lag = lag(tracker.resumePosition(), end);
+        catchUpMeter.begin(tracker.resumePosition(), end, lag.frames(), lag.bytes());
         // Pool members use one stream each; otherwise they would together take too many of the
         // peer's streams.
-        try (StorageClient.PutStream put =
-                local.pooling().isPooled() ? client.put(session) : client.putUnordered(session)) {
-            Run run = new Run(session, put);
+        try (StorageClient.PutStream putStream =
+                localStore.poolMembership().isPooled()
+                        ? client.put(session)
+                        : client.putUnordered(session)) {
+            Run run = new Run(session, putStream);
             run.loop();
-            put.finish();
-            book.durable(put.durableSequence());
+            putStream.finish();
+            tracker.recordDurable(putStream.durableSequence());
         } finally {
             saveCursor(true);
-            slow.after(session, () -> Thread.startVirtualThread(() -> release(session)));
+            committer.runAfterCommits(
+                    session, () -> Thread.startVirtualThread(() -> closeSession(session)));
         }
     }
 
@@ -438,7 +442,7 @@ public final class FrameShipper implements AutoCloseable {
      * Closes a session, because a peer limits their number and a pool member with one cannot leave. Runs on its own thread,
      * which {@link #close} neither cancels nor awaits, since the peer may be unreachable.
      */
-    private void release(StorageSession session) {
+    private void closeSession(StorageSession session) {
         try {
             client.closeSession(session);
         } catch (IOException e) {
@@ -447,7 +451,7 @@ public final class FrameShipper implements AutoCloseable {
     }
 
     /** Records an answer from the peer. If its store has a new incarnation, switches to the cursor for that one. */
-    private void contacted(UUID incarnation) {
+    private void onPeerContact(UUID incarnation) {
         boolean other;
         lock.lock();
         try {
@@ -459,28 +463,28 @@ public final class FrameShipper implements AutoCloseable {
             lock.unlock();
         }
         if (other) {
-            cursor = ShipCursor.of(cursorFolder, local.incarnation(), incarnation);
+            cursor = ShipCursor.of(cursorFolder, localStore.incarnation(), incarnation);
             LogPosition from = cursor.load();
-            if (from.compareTo(local.durableEnd()) > 0) {
+            if (from.compareTo(localStore.durableEnd()) > 0) {
                 log.warn(
                         "The cursor to {} is at {}, beyond the end {} of the local log; beginning"
                                 + " from the start",
                         peerName,
                         from,
-                        local.durableEnd());
+                        localStore.durableEnd());
                 from = LogPosition.START;
             }
-            saved = from;
-            book.begin(from);
-            meter.forget();
-            priority.forget();
-            problemsBefore = 0;
+            savedPosition = from;
+            tracker.reset(from);
+            catchUpMeter.reset();
+            priorityShipper.reset();
+            lastProblemCount = 0;
             log.info("Shipping to {}, store {}, from {}", peerName, incarnation, from);
         }
     }
 
     /** Called when frames became durable at the peer or nothing is left to send. A mere reconnect does not clear an error. */
-    private void advanced() {
+    private void clearError() {
         lock.lock();
         try {
             lastError = "";
@@ -490,40 +494,48 @@ public final class FrameShipper implements AutoCloseable {
         }
     }
 
-    private void saveCursor(boolean now) {
+    private void saveCursor(boolean force) {
         ShipCursor to = cursor;
-        LogPosition floor = book.floor();
+        LogPosition floor = tracker.floor();
         if (to == null
-                || floor.equals(saved)
-                || !now && System.nanoTime() - savedAt < SAVE_EVERY.toNanos()) {
+                || floor.equals(savedPosition)
+                || !force && System.nanoTime() - savedAtNanos < CURSOR_SAVE_INTERVAL.toNanos()) {
             return;
         }
         try {
             to.save(floor);
-            saved = floor;
+            savedPosition = floor;
         } catch (IOException e) {
             log.warn("The cursor to {} could not be saved: {}", peerName, e.getMessage());
         }
-        savedAt = System.nanoTime();
+        savedAtNanos = System.nanoTime();
     }
 
     /** One connection, which decides when its {@link FrameSender} sends, waits and retries. */
     private final class Run implements FrameSender.Connection {
         private final StorageSession session;
-        private final StorageClient.PutStream put;
+        private final StorageClient.PutStream putStream;
         private final FrameSender sender;
-        private long heardAt = System.nanoTime();
-        private final long openedAt = heardAt;
-        private long expectedAt = heardAt;
-        private long durable;
-        private long notedAt = nanoClock.getAsLong();
+        private long lastContactNanos = System.nanoTime();
+        private final long openedAtNanos = lastContactNanos;
+        private long lastExpectedCheckNanos = lastContactNanos;
+        private long durableSequence;
+        private long lastProgressNanos = nanoClock.getAsLong();
         private boolean throttled;
 
-        Run(StorageSession session, StorageClient.PutStream put) {
+        Run(StorageSession session, StorageClient.PutStream putStream) {
             this.session = session;
-            this.put = put;
+            this.putStream = putStream;
             this.sender =
-                    new FrameSender(local, peerName, client, book, meter, priority, room, this);
+                    new FrameSender(
+                            localStore,
+                            peerName,
+                            client,
+                            tracker,
+                            catchUpMeter,
+                            priorityShipper,
+                            spaceBudgets,
+                            this);
         }
 
         @Override
@@ -533,115 +545,117 @@ public final class FrameShipper implements AutoCloseable {
 
         @Override
         public Optional<List<ChunkId>> commit(byte[] frame) throws IOException {
-            return slow.commit(
+            return committer.commit(
                     PieceHeader.parse(frame),
                     session,
                     () ->
                             (client instanceof PoolClient pool
-                                            ? pool.commitBeside(session, frame)
+                                            ? pool.commitWithoutFailover(session, frame)
                                             : client.commitPiece(session, frame))
                                     .missing());
         }
 
         @Override
-        public boolean skips(ChunkId piece) {
+        public boolean shouldSkip(ChunkId piece) {
             return priorities.skipped().test(piece);
         }
 
         @Override
-        public boolean mayBeAFlood(long bytes) {
-            return bytes > LONG_BACKLOG * options.inFlightBytes()
-                    && priorities.revokedLately().getAsBoolean();
+        public boolean mayBeFlood(long bytes) {
+            return bytes > LONG_BACKLOG_FACTOR * options.inFlightBytes()
+                    && priorities.recentlyRevoked().getAsBoolean();
         }
 
         @Override
-        public StorageClient.PutStream put() {
-            return put;
+        public StorageClient.PutStream putStream() {
+            return putStream;
         }
 
         void loop() throws IOException {
             boolean waited = false;
             sender.retry();
-            while (goOn() && !isOld()) {
-                List<ChunkStore.TailEntry> batch = local.tail(sender.next(), options.batchFrames());
+            while (isRunning() && !isSessionExpired()) {
+                List<ChunkStore.TailEntry> batch =
+                        localStore.tail(sender.nextPosition(), options.batchFrames());
                 if (batch.isEmpty()) {
                     idle();
-                } else if (waited || isWorthACall(batch)) {
+                } else if (waited || isBatchReady(batch)) {
                     waited = false;
                     if (!sender.ship(batch)) {
-                        overtakeOnly();
+                        shipPriorityOnly();
                     }
                 } else {
                     waited = true;
-                    restUnlessStopped(GATHER);
+                    waitUnlessStopped(BATCH_LINGER);
                 }
-                noteProgress();
+                recordProgress();
             }
         }
 
-        private boolean isOld() {
-            return System.nanoTime() - openedAt >= options.sessionAge().toNanos();
+        private boolean isSessionExpired() {
+            return System.nanoTime() - openedAtNanos >= options.maxSessionAge().toNanos();
         }
 
-        private void noteProgress() {
-            long now = put.durableSequence();
-            if (now > durable) {
-                advanced();
-                durable = now;
+        private void recordProgress() {
+            long now = putStream.durableSequence();
+            if (now > durableSequence) {
+                clearError();
+                durableSequence = now;
             }
-            book.durable(now);
-            meter.reached(book.position());
+            tracker.recordDurable(now);
+            catchUpMeter.recordPosition(tracker.position());
             saveCursor(false);
         }
 
         @Override
-        public void awaitTurn(int bytes) throws IOException {
+        public void awaitRateLimit(int bytes) throws IOException {
             while (true) {
                 long now = nanoClock.getAsLong();
-                if (now - notedAt >= options.poll().toNanos()) {
-                    notedAt = now;
-                    noteProgress(); // on a slow link, one batch takes hours
+                if (now - lastProgressNanos >= options.pollInterval().toNanos()) {
+                    lastProgressNanos = now;
+                    recordProgress(); // on a slow link, one batch takes hours
                 }
                 Duration delay = pacer.delay(bytesPerSecond, now);
-                if (delay.isZero() || !goOn()) {
-                    pacer.sent(bytes);
+                if (delay.isZero() || !isRunning()) {
+                    pacer.recordSent(bytes);
                     return;
                 }
                 throttled = true;
-                flow.waited(now);
-                put.flush();
-                restUnlessStopped(delay.compareTo(RATE_POLL) < 0 ? delay : RATE_POLL);
+                flowMeter.recordThrottled(now);
+                putStream.flush();
+                waitUnlessStopped(
+                        delay.compareTo(RATE_POLL_INTERVAL) < 0 ? delay : RATE_POLL_INTERVAL);
             }
         }
 
         @Override
-        public boolean endsBatch() {
-            return throttled && isOld();
+        public boolean shouldEndBatch() {
+            return throttled && isSessionExpired();
         }
 
         /** Whether to send a batch without waiting for more frames: it is full, large, or ends a job. Each batch costs an RPC. */
-        private boolean isWorthACall(List<ChunkStore.TailEntry> batch) {
+        private boolean isBatchReady(List<ChunkStore.TailEntry> batch) {
             return batch.size() == options.batchFrames()
                     || batch.getLast().kind() == FrameKind.PIECE
                     || batch.stream().mapToLong(ChunkStore.TailEntry::frameBytes).sum()
-                            >= GATHER_BYTES;
+                            >= MIN_BATCH_BYTES;
         }
 
         /** Runs only the priority shipper while log order waits for free space, until the peer is due to be queried again. */
-        private void overtakeOnly() throws IOException {
+        private void shipPriorityOnly() throws IOException {
             long began = System.nanoTime();
-            while (goOn() && System.nanoTime() - began < options.retryDamage().toNanos()) {
-                if (!priority.takeTurn(sender)) {
-                    restUnlessStopped(options.poll());
+            while (isRunning() && System.nanoTime() - began < options.retryInterval().toNanos()) {
+                if (!priorityShipper.takeTurn(sender)) {
+                    waitUnlessStopped(options.pollInterval());
                 }
             }
         }
 
-        private void restUnlessStopped(Duration atMost) {
+        private void waitUnlessStopped(Duration timeout) {
             lock.lock();
             try {
                 if (!closed && !paused) {
-                    rest(atMost);
+                    awaitSignal(timeout);
                 }
             } finally {
                 lock.unlock();
@@ -649,7 +663,7 @@ public final class FrameShipper implements AutoCloseable {
         }
 
         @Override
-        public boolean goOn() {
+        public boolean isRunning() {
             lock.lock();
             try {
                 return !closed && !paused;
@@ -658,54 +672,57 @@ public final class FrameShipper implements AutoCloseable {
             }
         }
 
-        private void keepInTouch() throws IOException {
+        private void heartbeatIfDue() throws IOException {
             long now = System.nanoTime();
-            if (now - heardAt >= (calm ? CALM : options.heartbeat()).toNanos()) {
+            if (now - lastContactNanos
+                    >= (idleMode ? IDLE_HEARTBEAT_INTERVAL : options.heartbeat()).toNanos()) {
                 StoreStatus peer = client.status();
-                room.heard(peer);
+                spaceBudgets.update(peer);
                 UUID incarnation = peer.incarnation();
-                heardAt = now;
+                lastContactNanos = now;
                 if (!incarnation.equals(session.storeIncarnation())) {
                     throw new RemoteException.Unavailable(
                             "The peer's store has a new incarnation, " + incarnation, null);
                 }
-                contacted(incarnation);
+                onPeerContact(incarnation);
             }
         }
 
         /** Called when all is sent: awaits acknowledgements, runs periodic checks and retries, and waits for the log to grow. */
         private void idle() throws IOException {
-            put.awaitDurable(sender.sent());
-            book.durable(sender.sent());
-            priority.forget();
-            room.caughtUp();
-            advanced();
-            meter.reached(book.position());
-            keepInTouch();
+            putStream.awaitDurable(sender.lastSequence());
+            tracker.recordDurable(sender.lastSequence());
+            priorityShipper.reset();
+            spaceBudgets.markCaughtUp();
+            clearError();
+            catchUpMeter.recordPosition(tracker.position());
+            heartbeatIfDue();
             long now = System.nanoTime();
-            if (now - expectedAt >= options.retryDamage().toNanos()) {
-                expectedAt = now;
-                sender.giveExpected(priorities.expected().get(), options.batchFrames());
+            if (now - lastExpectedCheckNanos >= options.retryInterval().toNanos()) {
+                lastExpectedCheckNanos = now;
+                sender.sendExpected(priorities.expected().get(), options.batchFrames());
             }
-            int problems = book.problems();
+            int problems = tracker.problemCount();
             if (problems == 0) {
                 retryMillis = 0;
-            } else if (problems != problemsBefore || retryMillis == 0) {
-                retryMillis = options.retryDamage().toMillis();
-                retryAt = now + Duration.ofMillis(retryMillis).toNanos();
-            } else if (now - retryAt >= 0) {
+            } else if (problems != lastProblemCount || retryMillis == 0) {
+                retryMillis = options.retryInterval().toMillis();
+                retryAtNanos = now + Duration.ofMillis(retryMillis).toNanos();
+            } else if (now - retryAtNanos >= 0) {
                 retryMillis =
-                        Math.min(retryMillis * 2, options.retryDamage().toMillis() * RETRY_GROWTH);
-                retryAt = now + Duration.ofMillis(retryMillis).toNanos();
+                        Math.min(
+                                retryMillis * 2,
+                                options.retryInterval().toMillis() * MAX_RETRY_FACTOR);
+                retryAtNanos = now + Duration.ofMillis(retryMillis).toNanos();
                 sender.retry();
                 return;
             }
-            problemsBefore = problems;
+            lastProblemCount = problems;
             saveCursor(true);
             lock.lock();
             try {
-                if (local.durableEnd().compareTo(sender.next()) <= 0) {
-                    restUnlessStopped(calm ? options.heartbeat() : options.poll());
+                if (localStore.durableEnd().compareTo(sender.nextPosition()) <= 0) {
+                    waitUnlessStopped(idleMode ? options.heartbeat() : options.pollInterval());
                 }
             } finally {
                 lock.unlock();
@@ -713,14 +730,14 @@ public final class FrameShipper implements AutoCloseable {
         }
 
         @Override
-        public void heard() {
-            heardAt = System.nanoTime();
-            contacted(session.storeIncarnation());
+        public void recordContact() {
+            lastContactNanos = System.nanoTime();
+            onPeerContact(session.storeIncarnation());
         }
     }
 
     @Override
     public String toString() {
-        return "Shipper[to " + peerName + " at " + book.position() + "]";
+        return "Shipper[to " + peerName + " at " + tracker.position() + "]";
     }
 }

@@ -17,74 +17,75 @@ import java.util.function.LongSupplier;
  * backlog fits. While it waits, the {@link PriorityShipper} sends complete backups from per-client budgets.
  *
  * <p>A pool counts as its fullest member, since a client can choose chunks that all go to that one. The budgets reset on restart.
- * Confined to the shipper's thread, except for {@link #complaint}.
+ * Confined to the shipper's thread, except for {@link #waitReason}.
  */
 final class PeerSpaceBudgets {
     /** The pseudo client id to which log-order shipping is charged. */
-    static final UUID LOG = new UUID(0, 0);
+    static final UUID LOG_ORDER = new UUID(0, 0);
 
-    private static final String DISK_FULL =
+    private static final String DISK_FULL_MESSAGE =
             "No space left on the other storage's disk except for complete backups of clients that have sent little. Free up space there";
-    private static final String INDEX_FULL =
+    private static final String INDEX_FULL_MESSAGE =
             "No space left in the other storage's index except for complete backups of clients that have sent little. Give its server more memory (-Xmx)";
 
     private final ClientBudgets budgets;
-    private final long freshNanos;
-    private final LongSupplier nanos;
-    private long heardAt;
-    private boolean heard;
-    private int members = 1;
+    private final long statusTtlNanos;
+    private final LongSupplier nanoClock;
+    private long statusAtNanos;
+    private boolean hasStatus;
+    private int memberCount = 1;
 
     /** The bytes that log-order shipping has yet to offer. */
-    private long backlog;
+    private long backlogBytes;
 
     // The free space that the peer last reported, less what was sent since.
-    private FreeSpace disk = new FreeSpace(0, 0);
-    private FreeSpace index = new FreeSpace(0, 0);
+    private FreeSpace diskSpace = new FreeSpace(0, 0);
+    private FreeSpace indexSpace = new FreeSpace(0, 0);
 
-    private volatile String complaint = "";
+    private volatile String waitReason = "";
 
     /** @param statusTtl how long the peer's reported status stays valid */
-    PeerSpaceBudgets(Duration fresh, LongSupplier nanos) {
-        this.freshNanos = fresh.toNanos();
-        this.nanos = nanos;
+    PeerSpaceBudgets(Duration statusTtl, LongSupplier nanoClock) {
+        this.statusTtlNanos = statusTtl.toNanos();
+        this.nanoClock = nanoClock;
         this.budgets =
                 new ClientBudgets(
                         StorageLimits.DEFAULT,
-                        resource -> resource == Kind.STORED_BYTES ? disk : index,
-                        nanos,
+                        resource -> resource == Kind.STORED_BYTES ? diskSpace : indexSpace,
+                        nanoClock,
                         Instant.EPOCH);
     }
 
-    /** Whether the peer must be asked before {@link #take}. */
+    /** Whether the peer must be asked before {@link #tryReserve}. */
     boolean isStale() {
-        return !heard || nanos.getAsLong() - heardAt >= freshNanos;
+        return !hasStatus || nanoClock.getAsLong() - statusAtNanos >= statusTtlNanos;
     }
 
     /** Records the peer's status, which must have been queried with no frames in flight. */
-    void heard(StoreStatus peer) {
-        heard = true;
-        heardAt = nanos.getAsLong();
-        members = peer.members();
-        disk = new FreeSpace(peer.roomBytes() / members, peer.diskBytes() / members);
-        index = FreeSpace.ofIndex(peer.frames() / members, peer.freeFrames() / members);
+    void update(StoreStatus peer) {
+        hasStatus = true;
+        statusAtNanos = nanoClock.getAsLong();
+        memberCount = peer.members();
+        diskSpace = new FreeSpace(peer.roomBytes() / memberCount, peer.diskBytes() / memberCount);
+        indexSpace =
+                FreeSpace.ofIndex(peer.frames() / memberCount, peer.freeFrames() / memberCount);
     }
 
     /** Reserves space for a frame of a client or of {@link #LOG_ORDER}. Returns false if the frame must wait. */
-    boolean take(UUID sender, int bytes) {
+    boolean tryReserve(UUID sender, int bytes) {
         ClientBudget budget = budgets.of(sender.toString());
-        boolean isLog = sender.equals(LOG);
+        boolean isLog = sender.equals(LOG_ORDER);
         boolean fitsDisk =
                 budget.allows(Kind.STORED_BYTES, bytes)
-                        && (!isLog || disk.inLastTenth(bytes) == 0 || coversBacklog());
-        boolean fits = fitsDisk && budget.tryStore(1, bytes);
+                        && (!isLog || diskSpace.inLastTenth(bytes) == 0 || coversBacklog());
+        boolean fits = fitsDisk && budget.tryReserve(1, bytes);
         if (fits) {
-            disk = new FreeSpace(disk.free() - bytes, disk.total());
-            index = new FreeSpace(index.free() - 1, index.total());
+            diskSpace = new FreeSpace(diskSpace.free() - bytes, diskSpace.total());
+            indexSpace = new FreeSpace(indexSpace.free() - 1, indexSpace.total());
         }
         if (isLog) {
-            backlog = Math.max(0, backlog - (fits ? bytes : 0));
-            complaint = fits ? "" : fitsDisk ? INDEX_FULL : DISK_FULL;
+            backlogBytes = Math.max(0, backlogBytes - (fits ? bytes : 0));
+            waitReason = fits ? "" : fitsDisk ? INDEX_FULL_MESSAGE : DISK_FULL_MESSAGE;
         }
         return fits;
     }
@@ -94,23 +95,24 @@ final class PeerSpaceBudgets {
      *
      * @return whether log-order shipping would run out of space before it has sent the backlog
      */
-    boolean isShortOf(long bytes) {
-        backlog = bytes;
-        return !complaint.isEmpty() || !coversBacklog();
+    boolean lacksSpaceFor(long bytes) {
+        backlogBytes = bytes;
+        return !waitReason.isEmpty() || !coversBacklog();
     }
 
     private boolean coversBacklog() {
-        return budgets.of(LOG.toString()).allows(Kind.STORED_BYTES, backlog / members);
+        return budgets.of(LOG_ORDER.toString())
+                .allows(Kind.STORED_BYTES, backlogBytes / memberCount);
     }
 
     /** Notes that the peer has all of the log. */
-    void caughtUp() {
-        backlog = 0;
-        complaint = "";
+    void markCaughtUp() {
+        backlogBytes = 0;
+        waitReason = "";
     }
 
     /** Returns why log-order shipping is waiting, for display; empty if it is not. */
-    String complaint() {
-        return complaint;
+    String waitReason() {
+        return waitReason;
     }
 }

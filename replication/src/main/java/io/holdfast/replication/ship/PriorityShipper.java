@@ -42,25 +42,25 @@ import org.jspecify.annotations.Nullable;
  * that was sent since the backlog began.
  */
 final class PriorityShipper {
-    private static final int OFFERED_AT_ONCE = 1_024;
-    private static final int TURNS_A_LOOK = 10;
+    private static final int OFFER_BATCH_SIZE = 1_024;
+    private static final int TURNS_PER_CHECK = 10;
 
     /**
      * The link drains before and after a turn. A turn lasts this multiple of the drain time, so a high-latency link is rarely
      * idle.
      */
-    private static final int DRAINS_A_TURN = 20;
+    private static final int DRAINS_PER_TURN = 20;
 
     /** The connection to the peer. */
     interface PeerLink {
         /** Waits until all sent frames are durable at the peer. */
-        void settle() throws IOException;
+        void awaitDurable() throws IOException;
 
         /** Returns the indexes of the frames that the peer lacks. */
         BitSet missing(List<ChunkId> ids) throws IOException;
 
         /** Reserves space at the peer for a client's frame. Returns false if the client has none left. */
-        boolean takeRoom(UUID client, int bytes) throws IOException;
+        boolean tryReserveSpace(UUID client, int bytes) throws IOException;
 
         /** Sends a DATA or NODE frame. */
         void put(byte[] frame) throws IOException;
@@ -73,17 +73,17 @@ final class PriorityShipper {
         Optional<List<ChunkId>> commit(byte[] pieceFrame) throws IOException;
     }
 
-    private final ChunkStore local;
+    private final ChunkStore localStore;
 
     /** Used only to map frame ids to numbers, which pins nothing. */
     private final ClientVisibleFrames.Frames frames;
 
     private final Supplier<List<ChunkId>> expected;
     private final Supplier<Function<PieceHeader, FrameShipper.Claim>> claims;
-    private final LongSupplier nanos;
-    private final long lookNanos;
+    private final LongSupplier nanoClock;
+    private final long checkIntervalNanos;
     private final long turnNanos;
-    private final FrameSet sent = new FrameSet();
+    private final FrameSet sentFrames = new FrameSet();
 
     /** The expected pieces at the last check, oldest first. */
     private Map<ChunkId, Piece> pieces = Map.of();
@@ -92,10 +92,10 @@ final class PriorityShipper {
     private @Nullable UnshippedPieces unshipped;
 
     /** The position of log-order shipping while the backlog does not fit at the peer; otherwise null. */
-    private @Nullable LogPosition crampedAt;
+    private @Nullable LogPosition blockedAt;
 
-    private long lookAt;
-    private long turnAt;
+    private long nextCheckNanos;
+    private long nextTurnNanos;
 
     /** An expected piece and its shipping progress. */
     static final class Piece {
@@ -106,19 +106,19 @@ final class PriorityShipper {
         @Nullable UUID client;
 
         long usedNanos;
-        boolean over;
+        boolean done;
 
         /** Whether the piece is charged to the budget of log-order shipping instead of its client's. */
-        boolean isLast;
+        boolean lowPriority;
 
         /**
          * Set until the next check if the client has no space at the peer or a slow commit, or other members must send the
          * rest.
          */
-        boolean waits;
+        boolean waiting;
 
         /** Whether the piece is waiting for free space at the peer. */
-        boolean lacksRoom;
+        boolean lacksSpace;
 
         Piece(ChunkId id) {
             this.id = id;
@@ -131,32 +131,32 @@ final class PriorityShipper {
      * @param checkInterval how often both are queried
      */
     PriorityShipper(
-            ChunkStore local,
+            ChunkStore localStore,
             Supplier<List<ChunkId>> expected,
             Supplier<Function<PieceHeader, FrameShipper.Claim>> claims,
-            Duration look,
-            LongSupplier nanos) {
-        this.nanos = nanos;
-        this.local = local;
-        this.frames = local.frames(UUID.randomUUID());
+            Duration checkInterval,
+            LongSupplier nanoClock) {
+        this.nanoClock = nanoClock;
+        this.localStore = localStore;
+        this.frames = localStore.frames(UUID.randomUUID());
         this.expected = expected;
         this.claims = claims;
-        this.lookNanos = look.toNanos();
-        this.turnNanos = lookNanos / TURNS_A_LOOK;
-        this.lookAt = nanos.getAsLong();
-        this.turnAt = lookAt;
+        this.checkIntervalNanos = checkInterval.toNanos();
+        this.turnNanos = checkIntervalNanos / TURNS_PER_CHECK;
+        this.nextCheckNanos = nanoClock.getAsLong();
+        this.nextTurnNanos = nextCheckNanos;
     }
 
     /** Called when the backlog is cleared, or the peer's store was replaced. */
-    void forget() {
+    void reset() {
         pieces = Map.of();
-        sent.clear();
+        sentFrames.clear();
         unshipped = null;
-        crampedAt = null;
+        blockedAt = null;
     }
 
-    void fits() {
-        crampedAt = null;
+    void markBacklogFits() {
+        blockedAt = null;
     }
 
     /**
@@ -164,24 +164,25 @@ final class PriorityShipper {
      *
      * @return whether a turn was taken
      */
-    boolean goesFirst(LogPosition at, PeerLink line) throws IOException {
-        UnshippedPieces all = unshipped == null ? new UnshippedPieces(local, frames) : unshipped;
+    boolean preemptLogOrder(LogPosition at, PeerLink link) throws IOException {
+        UnshippedPieces all =
+                unshipped == null ? new UnshippedPieces(localStore, frames) : unshipped;
         unshipped = all;
-        if (crampedAt == null) {
-            all.look(at, claims.get(), line);
+        if (blockedAt == null) {
+            all.refresh(at, claims.get(), link);
         }
-        crampedAt = at;
-        if (!all.hasFresh()) {
+        blockedAt = at;
+        if (!all.hasUntried()) {
             return false;
         }
-        turnAt = nanos.getAsLong();
-        return takeTurn(line);
+        nextTurnNanos = nanoClock.getAsLong();
+        return takeTurn(link);
     }
 
     /** Whether this has sent a frame, or committed a piece. */
     boolean hasSent(ChunkId id) {
-        int number = sent.isEmpty() ? -1 : frames.find(id);
-        return number >= 0 && sent.contains(number);
+        int number = sentFrames.isEmpty() ? -1 : frames.find(id);
+        return number >= 0 && sentFrames.contains(number);
     }
 
     /**
@@ -189,168 +190,174 @@ final class PriorityShipper {
      *
      * @return whether a turn was taken
      */
-    boolean takeTurn(PeerLink line) throws IOException {
-        if (nanos.getAsLong() - turnAt < 0) {
+    boolean takeTurn(PeerLink link) throws IOException {
+        if (nanoClock.getAsLong() - nextTurnNanos < 0) {
             return false;
         }
-        if (nanos.getAsLong() - lookAt >= 0) {
-            if (unshipped != null && crampedAt != null) {
-                unshipped.look(crampedAt, claims.get(), line);
+        if (nanoClock.getAsLong() - nextCheckNanos >= 0) {
+            if (unshipped != null && blockedAt != null) {
+                unshipped.refresh(blockedAt, claims.get(), link);
             }
-            look();
+            refreshExpected();
         }
-        Optional<Piece> next = next();
+        Optional<Piece> next = nextPiece();
         if (next.isEmpty()) {
-            turnAt = lookAt;
+            nextTurnNanos = nextCheckNanos;
             return false;
         }
-        long asked = nanos.getAsLong();
-        line.settle();
-        long began = nanos.getAsLong();
-        long end = began + Math.clamp(DRAINS_A_TURN * (began - asked), turnNanos, lookNanos);
+        long asked = nanoClock.getAsLong();
+        link.awaitDurable();
+        long began = nanoClock.getAsLong();
+        long deadlineNanos =
+                began
+                        + Math.clamp(
+                                DRAINS_PER_TURN * (began - asked), turnNanos, checkIntervalNanos);
         try {
             do {
-                step(next.get(), line, end);
-                next = next();
-            } while (next.isPresent() && nanos.getAsLong() - end < 0);
+                step(next.get(), link, deadlineNanos);
+                next = nextPiece();
+            } while (next.isPresent() && nanoClock.getAsLong() - deadlineNanos < 0);
         } finally {
-            long now = nanos.getAsLong();
-            turnAt = now + Math.max(turnNanos, now - began);
+            long now = nanoClock.getAsLong();
+            nextTurnNanos = now + Math.max(turnNanos, now - began);
         }
         return true;
     }
 
-    private void look() throws IOException {
+    private void refreshExpected() throws IOException {
         Map<ChunkId, Piece> now = new LinkedHashMap<>();
         for (ChunkId id : expected.get()) {
             Piece piece = pieces.get(id);
             if (piece == null) {
                 piece = new Piece(id);
-            } else if (piece.client == null && !piece.over) {
+            } else if (piece.client == null && !piece.done) {
                 try {
-                    piece.client = PieceHeader.parse(local.read(id)).record().client();
+                    piece.client = PieceHeader.parse(localStore.read(id)).record().client();
                 } catch (StoreException e) {
-                    piece.over = true;
+                    piece.done = true;
                 }
             }
-            piece.waits = false;
+            piece.waiting = false;
             now.put(id, piece);
         }
         pieces = now;
-        lookAt = nanos.getAsLong() + lookNanos;
+        nextCheckNanos = nanoClock.getAsLong() + checkIntervalNanos;
     }
 
-    private Optional<Piece> next() throws IOException {
+    private Optional<Piece> nextPiece() throws IOException {
         Map<@Nullable UUID, Piece> oldest = new HashMap<>();
         for (Piece piece : pieces.values()) {
-            if (piece.client != null && !piece.over) {
+            if (piece.client != null && !piece.done) {
                 oldest.putIfAbsent(piece.client, piece);
             }
         }
-        oldest.values().removeIf(piece -> piece.waits);
-        if (unshipped != null && crampedAt != null) {
+        oldest.values().removeIf(piece -> piece.waiting);
+        if (unshipped != null && blockedAt != null) {
             unshipped
-                    .ready(FrameShipper.Claim.FIRST)
+                    .readyPieces(FrameShipper.Claim.FIRST)
                     .forEach(piece -> oldest.putIfAbsent(piece.client, piece));
             if (oldest.isEmpty()) {
                 unshipped
-                        .ready(FrameShipper.Claim.LAST)
+                        .readyPieces(FrameShipper.Claim.LAST)
                         .forEach(piece -> oldest.put(piece.client, piece));
             }
         }
         return oldest.values().stream().min(Comparator.comparingLong(piece -> piece.usedNanos));
     }
 
-    private void step(Piece piece, PeerLink line, long end) throws IOException {
-        long began = nanos.getAsLong();
+    private void step(Piece piece, PeerLink link, long deadlineNanos) throws IOException {
+        long began = nanoClock.getAsLong();
         // Charge a full turn on failure, so that a piece that breaks the connection does not go
         // first after each reconnect.
-        long least = turnNanos;
+        long minChargeNanos = turnNanos;
         try {
             if (piece.toOffer.isEmpty()) {
-                commit(piece, line);
+                commit(piece, link);
             } else {
-                offer(piece, line, end);
+                offer(piece, link, deadlineNanos);
             }
-            least = 0;
+            minChargeNanos = 0;
         } catch (StoreException e) {
-            piece.over = true;
+            piece.done = true;
         } finally {
-            piece.usedNanos += Math.max(least, nanos.getAsLong() - began);
+            piece.usedNanos += Math.max(minChargeNanos, nanoClock.getAsLong() - began);
         }
     }
 
-    private void commit(Piece piece, PeerLink line) throws IOException {
-        piece.lacksRoom = false;
-        if (line.missing(List.of(piece.id)).isEmpty()) {
-            piece.over = true;
+    private void commit(Piece piece, PeerLink link) throws IOException {
+        piece.lacksSpace = false;
+        if (link.missing(List.of(piece.id)).isEmpty()) {
+            piece.done = true;
             return;
         }
-        Optional<List<ChunkId>> answer = line.commit(local.read(piece.id));
+        Optional<List<ChunkId>> answer = link.commit(localStore.read(piece.id));
         if (answer.isEmpty()) {
-            piece.waits = true;
+            piece.waiting = true;
             return;
         }
         List<ChunkId> lacking = answer.get();
         if (lacking.isEmpty()) {
-            piece.over = true;
-            sent.add(number(piece.id));
+            piece.done = true;
+            sentFrames.add(frameNumber(piece.id));
         }
         for (ChunkId id : lacking) {
-            toOffer(piece, id);
+            enqueue(piece, id);
         }
-        piece.waits = piece.toOffer.isEmpty();
+        piece.waiting = piece.toOffer.isEmpty();
     }
 
     /** Offers a batch of the piece's frames. Skips the subtree of a node that the peer has; the commit reports any gaps in it. */
-    private void offer(Piece piece, PeerLink line, long end) throws IOException {
+    private void offer(Piece piece, PeerLink link, long deadlineNanos) throws IOException {
         List<Integer> numbers = new ArrayList<>();
-        while (numbers.size() < OFFERED_AT_ONCE && !piece.toOffer.isEmpty()) {
+        while (numbers.size() < OFFER_BATCH_SIZE && !piece.toOffer.isEmpty()) {
             numbers.add(piece.toOffer.next());
         }
         numbers.sort(null); // read in pack order
         List<ChunkId> ids = numbers.stream().map(frames::id).toList();
-        BitSet missing = line.missing(ids);
+        BitSet missing = link.missing(ids);
         int first = missing.nextSetBit(0);
-        boolean over = false;
+        boolean done = false;
         for (int i = first; i >= 0; i = missing.nextSetBit(i + 1)) {
             int number = numbers.get(i);
-            over = over || i > first && nanos.getAsLong() - end >= 0;
-            over = over || !send(piece, ids.get(i), line);
-            if (over) {
+            done = done || i > first && nanoClock.getAsLong() - deadlineNanos >= 0;
+            done = done || !send(piece, ids.get(i), link);
+            if (done) {
                 piece.toOffer.add(number);
                 continue;
             }
-            sent.add(number);
+            sentFrames.add(number);
             if (frames.kind(number) == FrameKind.NODE) {
                 for (ChunkId child : frames.children(ids.get(i))) {
-                    toOffer(piece, child);
+                    enqueue(piece, child);
                 }
             }
         }
-        line.settle();
+        link.awaitDurable();
     }
 
     /** False when the piece's client has no space for it. */
-    private boolean send(Piece piece, ChunkId id, PeerLink line) throws IOException {
-        byte[] frame = local.read(id);
-        UUID payer = piece.isLast ? PeerSpaceBudgets.LOG : Objects.requireNonNull(piece.client);
-        piece.waits = !line.takeRoom(payer, frame.length);
-        piece.lacksRoom = piece.waits;
-        if (!piece.waits) {
-            line.put(frame);
+    private boolean send(Piece piece, ChunkId id, PeerLink link) throws IOException {
+        byte[] frame = localStore.read(id);
+        UUID payer =
+                piece.lowPriority
+                        ? PeerSpaceBudgets.LOG_ORDER
+                        : Objects.requireNonNull(piece.client);
+        piece.waiting = !link.tryReserveSpace(payer, frame.length);
+        piece.lacksSpace = piece.waiting;
+        if (!piece.waiting) {
+            link.put(frame);
         }
-        return !piece.waits;
+        return !piece.waiting;
     }
 
     /** Queues a frame to be offered, unless it is at another pool member, which sends it itself. */
-    private void toOffer(Piece piece, ChunkId id) throws StoreException.Missing {
-        if (frames.find(id) >= 0 || !local.pooling().isElsewhere(id)) {
-            piece.toOffer.add(number(id));
+    private void enqueue(Piece piece, ChunkId id) throws StoreException.Missing {
+        if (frames.find(id) >= 0 || !localStore.poolMembership().isOwnedByPeer(id)) {
+            piece.toOffer.add(frameNumber(id));
         }
     }
 
-    private int number(ChunkId id) throws StoreException.Missing {
+    private int frameNumber(ChunkId id) throws StoreException.Missing {
         int number = frames.find(id);
         if (number < 0) {
             throw new StoreException.Missing("Chunk " + id + " is not intact here");

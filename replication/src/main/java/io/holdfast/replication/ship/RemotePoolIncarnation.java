@@ -25,13 +25,13 @@ public final class RemotePoolIncarnation implements Function<List<UUID>, UUID> {
     private static final Logger log = LoggerFactory.getLogger(RemotePoolIncarnation.class);
 
     private final Path file;
-    private final List<UUID> seen = new ArrayList<>();
+    private final List<UUID> knownStores = new ArrayList<>();
 
     /** Loads the known store incarnations from the cursor folder. */
     public RemotePoolIncarnation(Path folder) {
         this.file = folder.resolve("peer-pool");
         try {
-            seen.addAll(Files.readAllLines(file).stream().map(UUID::fromString).toList());
+            knownStores.addAll(Files.readAllLines(file).stream().map(UUID::fromString).toList());
         } catch (IOException | IllegalArgumentException e) {
             log.debug("Nothing is known of the other site's pool: {}", e.toString());
         }
@@ -40,23 +40,25 @@ public final class RemotePoolIncarnation implements Function<List<UUID>, UUID> {
     /** @param stores the incarnations of the members that answer */
     @Override
     public synchronized UUID apply(List<UUID> stores) {
-        if (!seen.containsAll(stores)) {
-            if (Collections.disjoint(seen, stores)) {
-                seen.clear();
+        if (!knownStores.containsAll(stores)) {
+            if (Collections.disjoint(knownStores, stores)) {
+                knownStores.clear();
             }
-            stores.stream().filter(store -> !seen.contains(store)).forEach(seen::add);
+            stores.stream().filter(store -> !knownStores.contains(store)).forEach(knownStores::add);
             try {
                 Files.createDirectories(file.resolveSibling("."));
                 DurableFile.write(
                         file,
-                        seen.stream()
+                        knownStores.stream()
                                 .map(store -> store + "\n")
                                 .collect(Collectors.joining())
                                 .getBytes(StandardCharsets.US_ASCII));
             } catch (IOException e) {
-                log.warn("Could not save the store list of the other site's pool: {}", e.getMessage());
+                log.warn(
+                        "Could not save the store list of the other site's pool: {}",
+                        e.getMessage());
             }
         }
-        return seen.getFirst();
+        return knownStores.getFirst();
     }
 }

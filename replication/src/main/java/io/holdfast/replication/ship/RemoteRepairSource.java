@@ -24,12 +24,12 @@ import org.slf4j.LoggerFactory;
 /** Another storage as the source for repairing a store; reads run in the caller's thread. Thread-safe. */
 public final class RemoteRepairSource implements FrameRepairer.RemoteStore {
     private static final Logger log = LoggerFactory.getLogger(RemoteRepairSource.class);
-    private static final int PAGE_BATCHES = 32;
+    private static final int BATCHES_PER_PAGE = 32;
 
     /** With this limit, all members of the largest pool together use less than half of a store's streams. */
-    private static final int OF_CALLER = 2;
+    private static final int MAX_READS_PER_CALLER = 2;
 
-    private static final Map<PeerIdentity, Semaphore> CALLERS = new ConcurrentHashMap<>();
+    private static final Map<PeerIdentity, Semaphore> PERMITS_BY_CALLER = new ConcurrentHashMap<>();
 
     private final StorageClient client;
     private final int pageFrames;
@@ -37,7 +37,7 @@ public final class RemoteRepairSource implements FrameRepairer.RemoteStore {
     /** The caller keeps ownership of the client's channel. */
     public RemoteRepairSource(StorageClient client, ShipOptions options) {
         this.client = client;
-        this.pageFrames = PAGE_BATCHES * options.batchFrames();
+        this.pageFrames = BATCHES_PER_PAGE * options.batchFrames();
     }
 
     /**
@@ -52,27 +52,29 @@ public final class RemoteRepairSource implements FrameRepairer.RemoteStore {
             readInSession(ids, sink);
             return;
         }
-        Semaphore turns = CALLERS.computeIfAbsent(caller, _ -> new Semaphore(OF_CALLER, true));
-        turns.acquireUninterruptibly();
+        Semaphore permits =
+                PERMITS_BY_CALLER.computeIfAbsent(
+                        caller, _ -> new Semaphore(MAX_READS_PER_CALLER, true));
+        permits.acquireUninterruptibly();
         Context before = Context.ROOT.attach();
         try {
             readInSession(ids, sink);
         } finally {
             Context.ROOT.detach(before);
-            turns.release();
+            permits.release();
         }
     }
 
     private void readInSession(List<ChunkId> ids, FrameRepairer.Sink sink) throws IOException {
-        StorageSession session = client.replicate(UUID.randomUUID());
+        StorageSession session = client.openReplicationSession(UUID.randomUUID());
         try {
             BitSet missing = client.missing(session, ids);
-            List<ChunkId> there = new ArrayList<>();
+            List<ChunkId> available = new ArrayList<>();
             for (int i = missing.nextClearBit(0); i < ids.size(); i = missing.nextClearBit(i + 1)) {
-                there.add(ids.get(i));
+                available.add(ids.get(i));
             }
-            while (!there.isEmpty()) {
-                there = fetch(session, there, sink);
+            while (!available.isEmpty()) {
+                available = fetch(session, available, sink);
             }
         } finally {
             try {

@@ -14,7 +14,7 @@ import java.util.regex.Pattern;
 
 /** The file that records a scrub's progress. Losing it costs one extra pass over the store. */
 final class ScrubCheckpointFile {
-    private static final Pattern FORM =
+    private static final Pattern CONTENT_PATTERN =
             Pattern.compile(
                     """
                     holdfast-scrub 1
@@ -34,19 +34,19 @@ final class ScrubCheckpointFile {
      * @param lastCompleted when the previous round ended
      * @param wasInSync whether the store has ever had all pieces that the cluster state confirms
      */
-    record Mark(LogPosition at, Instant began, Instant through, boolean wasLevel) {
+    record Mark(LogPosition position, Instant began, Instant lastCompleted, boolean wasInSync) {
         static final Mark NONE = new Mark(LogPosition.START, Instant.EPOCH, Instant.EPOCH, false);
 
-        Mark at(LogPosition next) {
-            return new Mark(next, began, through, wasLevel);
+        Mark withPosition(LogPosition next) {
+            return new Mark(next, began, lastCompleted, wasInSync);
         }
 
-        Mark begun(Instant now) {
-            return new Mark(at, now, through, wasLevel);
+        Mark withStart(Instant now) {
+            return new Mark(position, now, lastCompleted, wasInSync);
         }
 
-        Mark level() {
-            return new Mark(at, began, through, true);
+        Mark asInSync() {
+            return new Mark(position, began, lastCompleted, true);
         }
     }
 
@@ -64,14 +64,16 @@ final class ScrubCheckpointFile {
             if (!Files.exists(file) || Files.size(file) > 256) {
                 return Mark.NONE;
             }
-            Matcher is = FORM.matcher(Files.readString(file, StandardCharsets.ISO_8859_1));
-            return is.matches()
+            Matcher matcher =
+                    CONTENT_PATTERN.matcher(Files.readString(file, StandardCharsets.ISO_8859_1));
+            return matcher.matches()
                     ? new Mark(
                             new LogPosition(
-                                    Long.parseLong(is.group(1)), Long.parseLong(is.group(2))),
-                            Instant.ofEpochSecond(Long.parseLong(is.group(3))),
-                            Instant.ofEpochSecond(Long.parseLong(is.group(4))),
-                            Boolean.parseBoolean(is.group(5)))
+                                    Long.parseLong(matcher.group(1)),
+                                    Long.parseLong(matcher.group(2))),
+                            Instant.ofEpochSecond(Long.parseLong(matcher.group(3))),
+                            Instant.ofEpochSecond(Long.parseLong(matcher.group(4))),
+                            Boolean.parseBoolean(matcher.group(5)))
                     : Mark.NONE;
         } catch (IOException | DateTimeException e) {
             return Mark.NONE;
@@ -87,10 +89,10 @@ final class ScrubCheckpointFile {
         String text =
                 "holdfast-scrub 1\nposition %s\nbegan %d\nthrough %d\nlevel %s\n"
                         .formatted(
-                                mark.at(),
+                                mark.position(),
                                 mark.began().getEpochSecond(),
-                                mark.through().getEpochSecond(),
-                                mark.wasLevel());
+                                mark.lastCompleted().getEpochSecond(),
+                                mark.wasInSync());
         DurableFile.write(file, text.getBytes(StandardCharsets.ISO_8859_1));
     }
 }

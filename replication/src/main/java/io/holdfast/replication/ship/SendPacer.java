@@ -11,24 +11,24 @@ final class SendPacer {
     private static final double CREDIT_SECONDS = 0.1;
 
     private double owedBytes;
-    private long atNanos;
+    private long updatedAtNanos;
 
     SendPacer(long nowNanos) {
-        atNanos = nowNanos;
+        updatedAtNanos = nowNanos;
     }
 
     /** How long the next frame must wait at this rate; zero when it may go. */
     Duration delay(long bytesPerSecond, long nowNanos) {
-        double paid = (nowNanos - atNanos) / 1e9 * bytesPerSecond;
+        double paid = (nowNanos - updatedAtNanos) / 1e9 * bytesPerSecond;
         owedBytes =
                 bytesPerSecond == FrameShipper.NO_LIMIT
                         ? 0
                         : Math.max(-CREDIT_SECONDS * bytesPerSecond, owedBytes - paid);
-        atNanos = nowNanos;
+        updatedAtNanos = nowNanos;
         return Duration.ofNanos((long) (Math.max(0, owedBytes) / bytesPerSecond * 1e9));
     }
 
-    void sent(int bytes) {
+    void recordSent(int bytes) {
         owedBytes += bytes;
     }
 }

@@ -23,7 +23,7 @@ import java.util.zip.CRC32C;
  * </pre>
  */
 final class ShipCursor {
-    private static final Pattern FORM =
+    private static final Pattern CONTENT_PATTERN =
             Pattern.compile(
                     """
                     holdfast-ship-cursor 1
@@ -38,8 +38,9 @@ final class ShipCursor {
     }
 
     /** Returns the cursor for a pair of store incarnations, without any I/O. */
-    static ShipCursor of(Path folder, UUID own, UUID peer) {
-        return new ShipCursor(folder.resolve("ship-" + own + "-to-" + peer + ".cursor"));
+    static ShipCursor of(Path folder, UUID localIncarnation, UUID peerIncarnation) {
+        return new ShipCursor(
+                folder.resolve("ship-" + localIncarnation + "-to-" + peerIncarnation + ".cursor"));
     }
 
     /** Returns the saved position; START if the file is missing, damaged or unreadable. */
@@ -53,7 +54,7 @@ final class ShipCursor {
         } catch (IOException e) {
             return LogPosition.START;
         }
-        Matcher matcher = FORM.matcher(text);
+        Matcher matcher = CONTENT_PATTERN.matcher(text);
         if (!matcher.matches()
                 || !checksum(text.substring(0, text.indexOf("crc32c "))).equals(matcher.group(3))) {
             return LogPosition.START;

@@ -4,9 +4,9 @@ import java.time.Duration;
 
 /** Derives a {@link ShipFlow} from samples of a shipper's counters. Thread-safe. */
 final class ShipFlowMeter {
-    private static final long WINDOW = Duration.ofSeconds(3).toNanos();
-    private static final long STALLED = Duration.ofMinutes(1).toNanos();
-    private static final double NEW_WEIGHT = 0.3;
+    private static final long WINDOW_NANOS = Duration.ofSeconds(3).toNanos();
+    private static final long STALL_TIMEOUT_NANOS = Duration.ofMinutes(1).toNanos();
+    private static final double SMOOTHING_FACTOR = 0.3;
 
     /**
      * A shipper's counters at one time.
@@ -17,61 +17,64 @@ final class ShipFlowMeter {
     record Sample(
             long nanos, boolean connected, long backlogBytes, long passedBytes, long movedBytes) {}
 
-    private Sample start;
-    private long lastMoved;
-    private long sentAt;
-    private long waitedAt;
-    private long progressAt;
-    private double speed;
+    private Sample windowStart;
+    private long lastMovedBytes;
+    private long sentAtNanos;
+    private long throttledAtNanos;
+    private long progressAtNanos;
+    private double bytesPerSecond;
 
     ShipFlowMeter(long nowNanos) {
-        start = new Sample(nowNanos, false, 0, 0, 0);
-        sentAt = nowNanos - WINDOW;
-        waitedAt = nowNanos - WINDOW;
-        progressAt = nowNanos;
+        windowStart = new Sample(nowNanos, false, 0, 0, 0);
+        sentAtNanos = nowNanos - WINDOW_NANOS;
+        throttledAtNanos = nowNanos - WINDOW_NANOS;
+        progressAtNanos = nowNanos;
     }
 
-    synchronized void waited(long nowNanos) {
-        waitedAt = nowNanos;
-        progressAt = nowNanos;
+    synchronized void recordThrottled(long nowNanos) {
+        throttledAtNanos = nowNanos;
+        progressAtNanos = nowNanos;
     }
 
     /** Takes a sample. @return whether it begins a new window */
-    synchronized boolean add(Sample now) {
-        if (now.movedBytes() != lastMoved) {
-            lastMoved = now.movedBytes();
-            sentAt = now.nanos();
-            progressAt = now.nanos();
-        } else if (now.backlogBytes() == 0 || now.passedBytes() > 0) {
-            progressAt = now.nanos();
+    synchronized boolean add(Sample sample) {
+        if (sample.movedBytes() != lastMovedBytes) {
+            lastMovedBytes = sample.movedBytes();
+            sentAtNanos = sample.nanos();
+            progressAtNanos = sample.nanos();
+        } else if (sample.backlogBytes() == 0 || sample.passedBytes() > 0) {
+            progressAtNanos = sample.nanos();
         }
-        long nanos = now.nanos() - start.nanos();
-        if (nanos < WINDOW) {
+        long nanos = sample.nanos() - windowStart.nanos();
+        if (nanos < WINDOW_NANOS) {
             return false;
         }
         // Only a window that was busy throughout and never throttled shows the link's capacity.
-        if (start.connected()
-                && now.connected()
-                && now.passedBytes() < start.backlogBytes()
-                && waitedAt - start.nanos() < 0) {
+        if (windowStart.connected()
+                && sample.connected()
+                && sample.passedBytes() < windowStart.backlogBytes()
+                && throttledAtNanos - windowStart.nanos() < 0) {
             // Sent bytes include those in buffers, and passed bytes those that the peer had.
             double measured =
-                    Math.min(now.passedBytes(), now.movedBytes() - start.movedBytes())
+                    Math.min(sample.passedBytes(), sample.movedBytes() - windowStart.movedBytes())
                             * 1e9
                             / nanos;
-            speed = speed == 0 ? measured : speed + NEW_WEIGHT * (measured - speed);
+            bytesPerSecond =
+                    bytesPerSecond == 0
+                            ? measured
+                            : bytesPerSecond + SMOOTHING_FACTOR * (measured - bytesPerSecond);
         }
-        start = now;
+        windowStart = sample;
         return true;
     }
 
-    synchronized ShipFlow flow(Sample now) {
-        boolean limited = now.nanos() - waitedAt < WINDOW;
+    synchronized ShipFlow flow(Sample sample) {
+        boolean limited = sample.nanos() - throttledAtNanos < WINDOW_NANOS;
         return new ShipFlow(
-                now.backlogBytes(),
-                now.connected() && now.nanos() - progressAt < STALLED,
-                limited || now.nanos() - sentAt < WINDOW,
+                sample.backlogBytes(),
+                sample.connected() && sample.nanos() - progressAtNanos < STALL_TIMEOUT_NANOS,
+                limited || sample.nanos() - sentAtNanos < WINDOW_NANOS,
                 limited,
-                (long) speed);
+                (long) bytesPerSecond);
     }
 }

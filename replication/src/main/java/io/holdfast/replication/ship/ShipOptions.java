@@ -20,13 +20,13 @@ import java.time.Duration;
 public record ShipOptions(
         int batchFrames,
         long inFlightBytes,
-        Duration poll,
+        Duration pollInterval,
         Duration heartbeat,
         Duration callTimeout,
-        Duration backoffFirst,
-        Duration backoffMost,
-        Duration retryDamage,
-        Duration sessionAge) {
+        Duration initialBackoff,
+        Duration maxBackoff,
+        Duration retryInterval,
+        Duration maxSessionAge) {
     /** For two sites on a wide-area link. */
     public static final ShipOptions DEFAULT =
             new ShipOptions(
@@ -41,22 +41,22 @@ public record ShipOptions(
                     Duration.ofMinutes(5));
 
     /** Returns a copy whose session age is capped at {@code age}, or at one second if that is longer. */
-    public ShipOptions sessionsWithin(Duration age) {
+    public ShipOptions withMaxSessionAge(Duration age) {
         Duration second = Duration.ofSeconds(1);
         Duration wanted = age.compareTo(second) < 0 ? second : age;
         return new ShipOptions(
                 batchFrames,
                 inFlightBytes,
-                poll,
+                pollInterval,
                 heartbeat,
                 callTimeout,
-                backoffFirst,
-                backoffMost,
-                retryDamage,
-                wanted.compareTo(sessionAge) < 0 ? wanted : sessionAge);
+                initialBackoff,
+                maxBackoff,
+                retryInterval,
+                wanted.compareTo(maxSessionAge) < 0 ? wanted : maxSessionAge);
     }
 
-    public StorageClient.Options ofClient() {
+    public StorageClient.Options toClientOptions() {
         return new StorageClient.Options(callTimeout, callTimeout, inFlightBytes);
     }
 

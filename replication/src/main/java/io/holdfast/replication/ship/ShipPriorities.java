@@ -21,7 +21,7 @@ public record ShipPriorities(
         Supplier<List<ChunkId>> expected,
         Supplier<Function<PieceHeader, FrameShipper.Claim>> claims,
         Predicate<ChunkId> skipped,
-        BooleanSupplier revokedLately) {
+        BooleanSupplier recentlyRevoked) {
 
     /** Only these pieces have priority, and none is skipped. */
     public static ShipPriorities expecting(Supplier<List<ChunkId>> pieces) {

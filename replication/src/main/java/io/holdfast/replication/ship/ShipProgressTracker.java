@@ -14,18 +14,18 @@ import java.util.function.Predicate;
  *
  * <p>{@link #position} is how far everything has been processed and acknowledged. {@link #floor} is where a later run must restart,
  * because something before {@code position} could not be shipped. Only the floor is persisted. While this tracker lives, failed
- * pieces are retried individually ({@link #resume}): offered frames are not collected at the peer, so one piece must not cause the
+ * pieces are retried individually ({@link #resumePosition}): offered frames are not collected at the peer, so one piece must not cause the
  * whole log after it to be offered again.
  */
 final class ShipProgressTracker {
     /** Further problems are not listed, but still hold back the {@link #floor}. */
-    static final int MAX_LISTED = 1_000;
+    static final int MAX_LISTED_PROBLEMS = 1_000;
 
     /** Further unshipped pieces are not tracked, but still hold back the {@link #floor}. */
-    private static final int MAX_STUCK = 100_000;
+    private static final int MAX_STUCK_PIECES = 100_000;
 
     /** How many committed pieces are remembered, to avoid counting one twice. */
-    static final int MAX_PIECES = 100_000;
+    static final int MAX_COMMITTED_PIECES = 100_000;
 
     private record Mark(long sequence, LogPosition position) {}
 
@@ -33,64 +33,65 @@ final class ShipProgressTracker {
 
     private record Stuck(LogPosition before, ShipStatus.Unshipped unshipped) {}
 
-    private final ArrayDeque<Mark> marks = new ArrayDeque<>();
+    private final ArrayDeque<Mark> pendingMarks = new ArrayDeque<>();
     private final Map<ChunkId, Problem> damage = new LinkedHashMap<>();
     private final Map<ChunkId, Stuck> unshipped = new LinkedHashMap<>();
-    private final Map<ChunkId, Boolean> pieces = new LinkedHashMap<>();
+    private final Map<ChunkId, Boolean> committedPieces = new LinkedHashMap<>();
     private LogPosition position = LogPosition.START;
-    private LogPosition unlisted = NOTHING;
+    private LogPosition firstUnlistedProblem = NO_POSITION;
     private long framesMoved;
     private long bytesMoved;
     private long piecesCommitted;
 
-    private static final LogPosition NOTHING = new LogPosition(Long.MAX_VALUE, Long.MAX_VALUE);
+    private static final LogPosition NO_POSITION = new LogPosition(Long.MAX_VALUE, Long.MAX_VALUE);
 
     /** Resets the tracker to a position, for a new peer. */
-    synchronized void begin(LogPosition from) {
-        marks.clear();
+    synchronized void reset(LogPosition from) {
+        pendingMarks.clear();
         damage.clear();
         unshipped.clear();
-        pieces.clear();
-        unlisted = NOTHING;
+        committedPieces.clear();
+        firstUnlistedProblem = NO_POSITION;
         position = from;
     }
 
     /** Forgets the frames in flight, which will be offered again. */
-    synchronized void reconnect() {
-        marks.clear();
+    synchronized void onReconnect() {
+        pendingMarks.clear();
     }
 
     /** Records that the position may advance to {@code after} once {@code sequence} is durable at the peer. */
-    synchronized void mark(long sequence, LogPosition after) {
-        Mark last = marks.peekLast();
+    synchronized void recordPending(long sequence, LogPosition after) {
+        Mark last = pendingMarks.peekLast();
         if (last != null && last.sequence() == sequence) {
-            marks.removeLast();
+            pendingMarks.removeLast();
         }
-        marks.add(new Mark(sequence, after));
+        pendingMarks.add(new Mark(sequence, after));
     }
 
     /** Advances the position, now that all frames up to {@code sequence} are durable at the peer. */
-    synchronized void durable(long sequence) {
-        for (Mark mark = marks.peek();
+    synchronized void recordDurable(long sequence) {
+        for (Mark mark = pendingMarks.peek();
                 mark != null && mark.sequence() <= sequence;
-                mark = marks.peek()) {
+                mark = pendingMarks.peek()) {
             if (mark.position().compareTo(position) > 0) {
-                position = mark.position(); // never backwards: a walk from the floor starts behind it
+                position =
+                        mark.position(); // never backwards: a walk from the floor starts behind it
             }
-            marks.remove();
+            pendingMarks.remove();
         }
     }
 
-    synchronized void moved(int bytes) {
+    synchronized void recordSent(int bytes) {
         framesMoved++;
         bytesMoved += bytes;
     }
 
-    synchronized void damaged(LogPosition before, ShipStatus.Damage what) {
-        if (damage.size() < MAX_LISTED || damage.containsKey(what.id())) {
-            damage.put(what.id(), new Problem(before, what));
+    synchronized void recordDamaged(LogPosition before, ShipStatus.Damage frame) {
+        if (damage.size() < MAX_LISTED_PROBLEMS || damage.containsKey(frame.id())) {
+            damage.put(frame.id(), new Problem(before, frame));
         } else {
-            unlisted = least(unlisted, before);
+            firstUnlistedProblem = min(firstUnlistedProblem, before);
         }
     }
 
@@ -98,47 +99,49 @@ final class ShipProgressTracker {
         return unshipped.containsKey(piece);
     }
 
-    synchronized void stuck(LogPosition before, ShipStatus.Unshipped what) {
-        Stuck was = unshipped.get(what.piece());
-        if (was != null || unshipped.size() < MAX_STUCK) {
+    synchronized void recordStuck(LogPosition before, ShipStatus.Unshipped piece) {
+        Stuck was = unshipped.get(piece.piece());
+        if (was != null || unshipped.size() < MAX_STUCK_PIECES) {
             ShipStatus.Unshipped kept =
-                    unshipped.size() < MAX_LISTED
-                            ? what
-                            : new ShipStatus.Unshipped(what.piece(), what.after(), List.of());
+                    unshipped.size() < MAX_LISTED_PROBLEMS
+                            ? piece
+                            : new ShipStatus.Unshipped(piece.piece(), piece.after(), List.of());
             unshipped.put(
-                    what.piece(),
-                    new Stuck(was == null ? before : least(was.before(), before), kept));
+                    piece.piece(),
+                    new Stuck(was == null ? before : min(was.before(), before), kept));
         } else {
-            unlisted = least(unlisted, before);
+            firstUnlistedProblem = min(firstUnlistedProblem, before);
         }
     }
 
-    synchronized void held(ChunkId id) {
+    synchronized void recordPresentAtPeer(ChunkId id) {
         damage.remove(id);
     }
 
     /** Forgets the unshipped pieces and damaged frames that no longer need shipping. */
-    synchronized void forgetUnshipped(Predicate<ChunkId> gone) {
-        unshipped.keySet().removeIf(gone);
-        damage.keySet().removeIf(gone);
+    synchronized void forgetUnshipped(Predicate<ChunkId> obsolete) {
+        unshipped.keySet().removeIf(obsolete);
+        damage.keySet().removeIf(obsolete);
     }
 
     /** Records that the peer has the complete piece. Returns false if that was already known. */
-    synchronized boolean committed(ChunkId piece) {
+    synchronized boolean recordCommitted(ChunkId piece) {
         unshipped.remove(piece);
         damage.remove(piece);
-        if (pieces.put(piece, true) != null) {
+        if (committedPieces.put(piece, true) != null) {
             return false;
         }
         piecesCommitted++;
-        if (pieces.size() > MAX_PIECES) {
-            pieces.remove(pieces.keySet().iterator().next());
+        if (committedPieces.size() > MAX_COMMITTED_PIECES) {
+            committedPieces.remove(committedPieces.keySet().iterator().next());
         }
         return true;
     }
 
-    synchronized int problems() {
-        return damage.size() + unshipped.size() + (unlisted.equals(NOTHING) ? 0 : 1);
+    synchronized int problemCount() {
+        return damage.size()
+                + unshipped.size()
+                + (firstUnlistedProblem.equals(NO_POSITION) ? 0 : 1);
     }
 
     synchronized LogPosition position() {
@@ -149,19 +152,19 @@ final class ShipProgressTracker {
      * Returns where the next walk starts: no later than the oldest damage. Earlier {@link #stuckPieces} are retried
      * individually.
      */
-    synchronized LogPosition resume() {
-        LogPosition from = least(position, unlisted);
+    synchronized LogPosition resumePosition() {
+        LogPosition from = min(position, firstUnlistedProblem);
         for (Problem problem : damage.values()) {
-            from = least(from, problem.before());
+            from = min(from, problem.before());
         }
         return from;
     }
 
     /** Returns where shipping must start after a restart: no later than the oldest problem. */
     synchronized LogPosition floor() {
-        LogPosition floor = resume();
+        LogPosition floor = resumePosition();
         for (Stuck stuck : unshipped.values()) {
-            floor = least(floor, stuck.before());
+            floor = min(floor, stuck.before());
         }
         return floor;
     }
@@ -182,7 +185,9 @@ final class ShipProgressTracker {
 
     synchronized List<ShipStatus.Unshipped> unshippedList() {
         List<ShipStatus.Unshipped> list = new ArrayList<>();
-        unshipped.values().stream().limit(MAX_LISTED).forEach(stuck -> list.add(stuck.unshipped()));
+        unshipped.values().stream()
+                .limit(MAX_LISTED_PROBLEMS)
+                .forEach(stuck -> list.add(stuck.unshipped()));
         return list;
     }
 
@@ -198,7 +203,7 @@ final class ShipProgressTracker {
         return piecesCommitted;
     }
 
-    private static LogPosition least(LogPosition a, LogPosition b) {
+    private static LogPosition min(LogPosition a, LogPosition b) {
         return a.compareTo(b) <= 0 ? a : b;
     }
 }

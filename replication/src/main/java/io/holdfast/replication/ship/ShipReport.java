@@ -21,22 +21,22 @@ public record ShipReport(
     /** The maximum number of damaged frames in a report. */
     public static final int MAX_DAMAGE = 20;
 
-    private static final int MAX_TEXT = BrokenBackups.MAX_CHARS;
+    private static final int MAX_TEXT_CHARS = BrokenBackups.MAX_CHARS;
 
     /** The report of a node without a store, or whose store has no peer. */
     public static final ShipReport NONE = new ShipReport(ShipStatus.CatchUp.NONE, List.of());
 
     /** Truncates long lists and texts. */
     public ShipReport {
-        damage = brief(damage);
-        notes = brief(notes);
+        damage = truncate(damage);
+        notes = truncate(notes);
     }
 
     public ShipReport(ShipStatus.CatchUp catchUp, List<String> damage, List<String> notes) {
         this(catchUp, damage, notes, Optional.empty());
     }
 
-    public ShipReport with(Optional<ShipFlow> measured) {
+    public ShipReport withFlow(Optional<ShipFlow> measured) {
         return new ShipReport(catchUp, damage, notes, measured);
     }
 
@@ -44,10 +44,10 @@ public record ShipReport(
         this(catchUp, damage, List.of());
     }
 
-    private static List<String> brief(List<String> said) {
-        return said.stream()
+    private static List<String> truncate(List<String> messages) {
+        return messages.stream()
                 .limit(MAX_DAMAGE)
-                .map(d -> d.substring(0, Math.min(d.length(), MAX_TEXT)))
+                .map(d -> d.substring(0, Math.min(d.length(), MAX_TEXT_CHARS)))
                 .toList();
     }
 

@@ -37,28 +37,28 @@ import org.slf4j.LoggerFactory;
  * <ol>
  *   <li>When the store is opened, and at the end of each round, it repairs every piece that the cluster state places here: this
  *       finds packs that are gone. Not before a new store has been in sync once: that is the shipper's work.
- *   <li>Once in {@link Options#retry} it checks whether packs were removed under the store.
- *   <li>Frames found damaged are repaired within five times {@link Options#look}.
+ *   <li>Once in {@link Options#retryInterval} it checks whether packs were removed under the store.
+ *   <li>Frames found damaged are repaired within five times {@link Options#tickInterval}.
  *   <li>It reads the log from its start to its end once in {@link Options#period}, at no more than the rate that this takes, or
- *       {@link Options#leastBytesPerSecond}. A small store is read more often: one of 1 GB in each quarter of an hour, one of 30 MB
+ *       {@link Options#minBytesPerSecond}. A small store is read more often: one of 1 GB in each quarter of an hour, one of 30 MB
  *       in each half minute. Its position survives restarts.
  * </ol>
  * Frames that neither site has intact, or that do not fit, are listed in {@link #report} and retried. Thread-safe.
  */
 public final class StoreScrubber implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(StoreScrubber.class);
-    private static final int BATCH = 256;
+    private static final int BATCH_SIZE = 256;
 
     /** Limits reading to a seventh of the time: 1.1 MB/s on average at a rate of 8 MB/s. */
-    private static final int RESTS = 6;
+    private static final int IDLE_FACTOR = 6;
 
-    private static final Duration LEAST = Duration.ofSeconds(1);
+    private static final Duration MIN_SCAN_TIME = Duration.ofSeconds(1);
 
     /** How many ticks to wait before a retry when the cluster state, the other site or its shipper is not ready. */
-    private static final int SOON_LOOKS = 5;
+    private static final int SHORT_RETRY_TICKS = 5;
 
     /** The maximum number of lost frames in a report. */
-    public static final int MAX_TOLD = 1_000;
+    public static final int MAX_REPORTED = 1_000;
 
     /**
      * The pace of scrubbing.
@@ -71,10 +71,10 @@ public final class StoreScrubber implements AutoCloseable {
      */
     public record Options(
             Duration period,
-            long leastBytesPerSecond,
-            Duration look,
-            Duration retry,
-            boolean sooner) {
+            long minBytesPerSecond,
+            Duration tickInterval,
+            Duration retryInterval,
+            boolean rescanEarly) {
         /** Once a month; 8 MB/s at least. */
         public static final Options DEFAULT =
                 new Options(
@@ -85,8 +85,8 @@ public final class StoreScrubber implements AutoCloseable {
                         true);
 
         /** Returns options that scan only once per period, for a store whose reads cost money. */
-        public Options onceIn(Duration other) {
-            return new Options(other, leastBytesPerSecond, look, retry, false);
+        public Options withFixedPeriod(Duration other) {
+            return new Options(other, minBytesPerSecond, tickInterval, retryInterval, false);
         }
     }
 
@@ -101,15 +101,15 @@ public final class StoreScrubber implements AutoCloseable {
      * @param noSpace a message, to follow the store's name, about the first piece that did not fit; other repairs continue
      */
     public record Report(
-            Instant through,
-            long mended,
+            Instant lastCompleted,
+            long repaired,
             long damaged,
-            long gone,
+            long missingPieces,
             Map<ChunkId, String> lost,
-            Optional<String> noRoom) {
+            Optional<String> noSpace) {
         /** Whether any data is known to be damaged or missing. */
-        public boolean isHurt() {
-            return damaged > 0 || gone > 0 || !lost.isEmpty() || noRoom.isPresent();
+        public boolean hasDamage() {
+            return damaged > 0 || missingPieces > 0 || !lost.isEmpty() || noSpace.isPresent();
         }
     }
 
@@ -118,36 +118,36 @@ public final class StoreScrubber implements AutoCloseable {
 
     private final CollectableStore store;
     private final FrameRepairer repairer;
-    private final Supplier<Optional<Set<ChunkId>>> proven;
-    private final Supplier<Set<ChunkId>> excused;
-    private final BooleanSupplier yields;
-    private final ScrubCheckpointFile file;
+    private final Supplier<Optional<Set<ChunkId>>> confirmedPieces;
+    private final Supplier<Set<ChunkId>> optionalPieces;
+    private final BooleanSupplier externallyScheduled;
+    private final ScrubCheckpointFile checkpointFile;
     private final Options options;
     private final InstantSource clock;
     private final Thread thread;
 
     private final ReentrantLock lock = new ReentrantLock();
-    private final Condition wake = lock.newCondition();
+    private final Condition wakeup = lock.newCondition();
     private boolean closed;
 
     /** Held during a round. */
-    private final ReentrantLock working = new ReentrantLock();
+    private final ReentrantLock roundLock = new ReentrantLock();
 
     // Written only during a round.
-    private volatile ScrubCheckpointFile.Mark mark;
-    private volatile long gone;
+    private volatile ScrubCheckpointFile.Mark checkpoint;
+    private volatile long missingPieces;
     private volatile Optional<Progress> progress = Optional.empty();
     private volatile Map<ChunkId, String> lost = Map.of();
-    private volatile Optional<String> noRoom = Optional.empty();
-    private volatile Optional<String> excusedNoRoom = Optional.empty();
+    private volatile Optional<String> noSpace = Optional.empty();
+    private volatile Optional<String> optionalNoSpace = Optional.empty();
 
     // Accessed only during a round.
-    private final Map<ChunkId, String> putOff = new LinkedHashMap<>();
+    private final Map<ChunkId, String> deferredPieces = new LinkedHashMap<>();
     private long knownDamage;
-    private long packsChecked = System.nanoTime();
-    private boolean piecesLookedAt;
-    private boolean endSaved;
-    private Instant mendAt = Instant.EPOCH;
+    private long packsCheckedAtNanos = System.nanoTime();
+    private boolean piecesVerified;
+    private boolean scanEndSaved;
+    private Instant nextRepairAt = Instant.EPOCH;
 
     /**
      * Creates a scrubber without starting it.
@@ -162,27 +162,27 @@ public final class StoreScrubber implements AutoCloseable {
     public StoreScrubber(
             CollectableStore store,
             FrameRepairer repairer,
-            Supplier<Optional<Set<ChunkId>>> proven,
-            Supplier<Set<ChunkId>> excused,
-            BooleanSupplier yields,
+            Supplier<Optional<Set<ChunkId>>> confirmedPieces,
+            Supplier<Set<ChunkId>> optionalPieces,
+            BooleanSupplier externallyScheduled,
             Path folder,
             Options options,
             InstantSource clock) {
         this.store = store;
         this.repairer = repairer;
-        this.proven = proven;
-        this.excused = excused;
-        this.yields = yields;
-        this.file = ScrubCheckpointFile.of(folder, store.incarnation());
+        this.confirmedPieces = confirmedPieces;
+        this.optionalPieces = optionalPieces;
+        this.externallyScheduled = externallyScheduled;
+        this.checkpointFile = ScrubCheckpointFile.of(folder, store.incarnation());
         this.options = options;
         this.clock = clock;
-        this.mark = file.load();
+        this.checkpoint = checkpointFile.load();
         this.thread = Thread.ofPlatform().daemon().name("scrub").unstarted(this::run);
     }
 
     /** Like {@link Report#noSpace}, for the optional pieces. */
-    public Optional<String> excusedNoRoom() {
-        return excusedNoRoom;
+    public Optional<String> optionalNoSpace() {
+        return optionalNoSpace;
     }
 
     /** Returns the progress of the running scan, if any. */
@@ -197,7 +197,12 @@ public final class StoreScrubber implements AutoCloseable {
 
     public Report report() {
         return new Report(
-                mark.through(), repairer.mended(), store.damagedFrames(), gone, lost, noRoom);
+                checkpoint.lastCompleted(),
+                repairer.repairedCount(),
+                store.damagedFrames(),
+                missingPieces,
+                lost,
+                noSpace);
     }
 
     @Override
@@ -205,13 +210,13 @@ public final class StoreScrubber implements AutoCloseable {
         lock.lock();
         try {
             closed = true;
-            wake.signalAll();
+            wakeup.signalAll();
         } finally {
             lock.unlock();
         }
         try {
-            if (working.tryLock(10, TimeUnit.SECONDS)) {
-                working.unlock();
+            if (roundLock.tryLock(10, TimeUnit.SECONDS)) {
+                roundLock.unlock();
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
@@ -219,9 +224,12 @@ public final class StoreScrubber implements AutoCloseable {
     }
 
     private void run() {
-        Duration pause = options.look();
-        while (rest(pause)) {
-            pause = yields.getAsBoolean() ? options.look().multipliedBy(SOON_LOOKS) : readThrough();
+        Duration pause = options.tickInterval();
+        while (sleepUnlessClosed(pause)) {
+            pause =
+                    externallyScheduled.getAsBoolean()
+                            ? options.tickInterval().multipliedBy(SHORT_RETRY_TICKS)
+                            : scrub();
         }
     }
 
@@ -230,47 +238,48 @@ public final class StoreScrubber implements AutoCloseable {
      *
      * @return the delay before the next call
      */
-    public Duration readThrough() {
-        working.lock();
+    public Duration scrub() {
+        roundLock.lock();
         try {
             Duration pause = Duration.ZERO;
-            while (rest(pause)) {
-                if (!round()) {
-                    return options.retry();
+            while (sleepUnlessClosed(pause)) {
+                if (!runRound()) {
+                    return options.retryInterval();
                 }
-                if (mark.at().equals(LogPosition.START)) {
+                if (checkpoint.position().equals(LogPosition.START)) {
                     break;
                 }
-                pause = options.look();
+                pause = options.tickInterval();
             }
-            return options.look().multipliedBy(SOON_LOOKS);
+            return options.tickInterval().multipliedBy(SHORT_RETRY_TICKS);
         } finally {
-            working.unlock();
+            roundLock.unlock();
         }
     }
 
     /** @return false if the scan failed */
-    private boolean round() {
+    private boolean runRound() {
         checkPacksWhenDue();
         Instant now = clock.instant();
         long damaged = store.damagedFrames();
         boolean setBack =
-                mendAt.isAfter(
-                        now.plus(options.retry()).plus(options.look().multipliedBy(SOON_LOOKS)));
-        if (damaged > knownDamage || !now.isBefore(mendAt) || setBack) {
-            mendAt = now.plus(options.retry());
+                nextRepairAt.isAfter(
+                        now.plus(options.retryInterval())
+                                .plus(options.tickInterval().multipliedBy(SHORT_RETRY_TICKS)));
+        if (damaged > knownDamage || !now.isBefore(nextRepairAt) || setBack) {
+            nextRepairAt = now.plus(options.retryInterval());
             knownDamage = damaged;
             try {
-                mendAll();
+                repairAll();
                 knownDamage = store.damagedFrames();
             } catch (IOException | RuntimeException e) {
                 LOG.warn("Repair of the store is postponed: {}", e.toString());
-                soon();
+                retryRepairSoon();
             }
         }
         try {
-            if (isToRead(now)) {
-                read();
+            if (shouldScan(now)) {
+                continueScan();
             }
             return true;
         } catch (IOException | RuntimeException e) {
@@ -280,10 +289,10 @@ public final class StoreScrubber implements AutoCloseable {
     }
 
     private void checkPacksWhenDue() {
-        if (System.nanoTime() - packsChecked < options.retry().toNanos()) {
+        if (System.nanoTime() - packsCheckedAtNanos < options.retryInterval().toNanos()) {
             return;
         }
-        packsChecked = System.nanoTime();
+        packsCheckedAtNanos = System.nanoTime();
         try {
             store.checkPacks();
         } catch (IOException | RuntimeException e) {
@@ -292,19 +301,19 @@ public final class StoreScrubber implements AutoCloseable {
     }
 
     /** Whether a scan is in progress or due. A scan that ended in the future was timed by a wrong clock, and is repeated. */
-    private boolean isToRead(Instant now) {
-        return !mark.at().equals(LogPosition.START)
-                || !now.isBefore(mark.began())
-                || now.isBefore(mark.through());
+    private boolean shouldScan(Instant now) {
+        return !checkpoint.position().equals(LogPosition.START)
+                || !now.isBefore(checkpoint.began())
+                || now.isBefore(checkpoint.lastCompleted());
     }
 
     /** @return false if closed or interrupted */
-    private boolean rest(Duration time) {
+    private boolean sleepUnlessClosed(Duration time) {
         long nanos = time.toNanos();
         lock.lock();
         try {
             while (!closed && nanos > 0) {
-                nanos = wake.awaitNanos(nanos);
+                nanos = wakeup.awaitNanos(nanos);
             }
             return !closed;
         } catch (InterruptedException e) {
@@ -314,54 +323,57 @@ public final class StoreScrubber implements AutoCloseable {
         }
     }
 
-    private void soon() {
-        mendAt = clock.instant().plus(options.look().multipliedBy(SOON_LOOKS));
+    private void retryRepairSoon() {
+        nextRepairAt = clock.instant().plus(options.tickInterval().multipliedBy(SHORT_RETRY_TICKS));
     }
 
-    private void mendAll() throws IOException {
+    private void repairAll() throws IOException {
         if (store.failure().isPresent()) {
             return; // a failed store would reject the fetched frames
         }
-        Map<ChunkId, String> left = new LinkedHashMap<>();
-        piecesLookedAt &= putOff.isEmpty();
-        putOff.clear();
+        Map<ChunkId, String> unrepaired = new LinkedHashMap<>();
+        piecesVerified &= deferredPieces.isEmpty();
+        deferredPieces.clear();
         if (store.damagedFrames() > 0) {
-            mendKnownDamage(left);
+            repairKnownDamage(unrepaired);
         }
-        Optional<Set<ChunkId>> pieces = proven.get();
-        Set<ChunkId> mayWait = excused.get();
+        Optional<Set<ChunkId>> pieces = confirmedPieces.get();
+        Set<ChunkId> optional = optionalPieces.get();
         if (pieces.isPresent()) {
-            complete(pieces.get(), mayWait, left);
+            repairPieces(pieces.get(), optional, unrepaired);
         } else {
-            soon();
+            retryRepairSoon();
         }
-        lost = Map.copyOf(left);
-        excusedNoRoom = Maps.filterKeys(putOff, mayWait::contains).values().stream().findFirst();
-        noRoom =
-                Maps.filterKeys(putOff, piece -> !mayWait.contains(piece)).values().stream()
+        lost = Map.copyOf(unrepaired);
+        optionalNoSpace =
+                Maps.filterKeys(deferredPieces, optional::contains).values().stream().findFirst();
+        noSpace =
+                Maps.filterKeys(deferredPieces, piece -> !optional.contains(piece))
+                        .values()
+                        .stream()
                         .findFirst();
     }
 
-    private void mendKnownDamage(Map<ChunkId, String> left) throws IOException {
+    private void repairKnownDamage(Map<ChunkId, String> unrepaired) throws IOException {
         LogPosition at = LogPosition.START;
-        List<ChunkStore.TailEntry> batch = store.tail(at, 16 * BATCH);
+        List<ChunkStore.TailEntry> batch = store.tail(at, 16 * BATCH_SIZE);
         while (!batch.isEmpty()) {
-            mend(batch.stream().filter(f -> f.damage().isPresent()).toList(), left);
+            repair(batch.stream().filter(f -> f.damage().isPresent()).toList(), unrepaired);
             at = batch.getLast().after();
-            batch = store.tail(at, 16 * BATCH);
+            batch = store.tail(at, 16 * BATCH_SIZE);
         }
     }
 
     /** Repairs the given frames, unless the store already has an intact copy. */
-    private void mend(List<ChunkStore.TailEntry> damaged, Map<ChunkId, String> left)
+    private void repair(List<ChunkStore.TailEntry> damaged, Map<ChunkId, String> unrepaired)
             throws IOException {
         List<ChunkId> frames = new ArrayList<>();
         for (ChunkStore.TailEntry frame : damaged) {
             if (store.holds(frame.id())) {
                 continue;
             }
-            if (frame.kind() == FrameKind.PIECE && !store.pooling().isPooled()) {
-                complete(frame.id(), left);
+            if (frame.kind() == FrameKind.PIECE && !store.poolMembership().isPooled()) {
+                repairPiece(frame.id(), unrepaired);
             } else {
                 frames.add(frame.id());
             }
@@ -369,8 +381,8 @@ public final class StoreScrubber implements AutoCloseable {
         if (frames.isEmpty()) {
             return;
         }
-        List<ChunkId> lacking = repairer.mend(frames);
-        lacking.forEach(id -> note(id, "damaged at both sites", left));
+        List<ChunkId> lacking = repairer.repair(frames);
+        lacking.forEach(id -> recordLost(id, "damaged at both sites", unrepaired));
         LOG.warn(
                 "{} damaged frames of the store were repaired from the other site, which lacks {}",
                 frames.size() - lacking.size(),
@@ -378,7 +390,8 @@ public final class StoreScrubber implements AutoCloseable {
     }
 
     /** Restores missing pieces, and once per scan checks that all frames below every piece are present. */
-    private void complete(Set<ChunkId> pieces, Set<ChunkId> mayWait, Map<ChunkId, String> left)
+    private void repairPieces(
+            Set<ChunkId> pieces, Set<ChunkId> optional, Map<ChunkId, String> unrepaired)
             throws IOException {
         Set<ChunkId> lacking = new HashSet<>();
         for (ChunkId piece : pieces) {
@@ -386,73 +399,75 @@ public final class StoreScrubber implements AutoCloseable {
                 lacking.add(piece);
             }
         }
-        gone = Sets.difference(lacking, mayWait).size();
-        if (!mark.wasLevel()) {
-            if (gone > 0) {
-                soon();
+        missingPieces = Sets.difference(lacking, optional).size();
+        if (!checkpoint.wasInSync()) {
+            if (missingPieces > 0) {
+                retryRepairSoon();
                 return;
             }
-            mark = mark.level();
-            file.save(mark);
+            checkpoint = checkpoint.asInSync();
+            checkpointFile.save(checkpoint);
         }
-        if (lacking.isEmpty() && piecesLookedAt) {
+        if (lacking.isEmpty() && piecesVerified) {
             return;
         }
-        long before = repairer.mended();
+        long before = repairer.repairedCount();
         for (ChunkId piece : pieces) {
-            if (!piecesLookedAt || !store.holds(piece)) {
-                complete(piece, left);
+            if (!piecesVerified || !store.holds(piece)) {
+                repairPiece(piece, unrepaired);
             }
         }
         // Other pieces that could not be restored count as lost.
-        gone = Sets.difference(putOff.keySet(), mayWait).size();
-        piecesLookedAt = left.isEmpty();
-        if (repairer.mended() > before) {
+        missingPieces = Sets.difference(deferredPieces.keySet(), optional).size();
+        piecesVerified = unrepaired.isEmpty();
+        if (repairer.repairedCount() > before) {
             LOG.warn(
                     "{} frames that the store should have were missing, and were restored from the other site",
-                    repairer.mended() - before);
+                    repairer.repairedCount() - before);
         }
     }
 
-    private void complete(ChunkId piece, Map<ChunkId, String> left) throws IOException {
+    private void repairPiece(ChunkId piece, Map<ChunkId, String> unrepaired) throws IOException {
         try {
-            for (ChunkId id : repairer.complete(piece)) {
-                if (!left.containsKey(id)) {
-                    note(id, "of backup " + piece, left);
+            for (ChunkId id : repairer.repairPiece(piece)) {
+                if (!unrepaired.containsKey(id)) {
+                    recordLost(id, "of backup " + piece, unrepaired);
                 }
             }
         } catch (StoreException.Full e) {
-            putOff.put(piece, String.valueOf(e.getMessage()));
+            deferredPieces.put(piece, String.valueOf(e.getMessage()));
         }
     }
 
-    private static void note(ChunkId id, String reason, Map<ChunkId, String> left) {
-        if (left.size() < MAX_TOLD) {
-            left.put(id, reason);
+    private static void recordLost(ChunkId id, String reason, Map<ChunkId, String> unrepaired) {
+        if (unrepaired.size() < MAX_REPORTED) {
+            unrepaired.put(id, reason);
         }
     }
 
     /** Continues the scan until the end of the store, or until one tick's byte budget is used. */
-    private void read() throws IOException {
-        if (mark.at().equals(LogPosition.START)) {
-            mark = mark.begun(clock.instant());
+    private void continueScan() throws IOException {
+        if (checkpoint.position().equals(LogPosition.START)) {
+            checkpoint = checkpoint.withStart(clock.instant());
         }
         long total = store.usage().frameBytes();
         long before =
                 progress.map(Progress::done)
-                        .orElseGet(
-                                () -> total / (store.durableEnd().pack() + 1) * mark.at().pack());
+                        .orElseGet(() ->
+                                total
+                                        / (store.durableEnd().pack() + 1)
+                                        * checkpoint.position().pack());
         progress = Optional.of(new Progress(Math.min(before, total), total));
         long rate =
                 Math.max(
-                        options.leastBytesPerSecond(),
+                        options.minBytesPerSecond(),
                         total / Math.max(1, options.period().toSeconds()));
-        long budget = rate * options.look().toMillis() / 1000;
+        long budget = rate * options.tickInterval().toMillis() / 1000;
         long allowed = budget;
         while (allowed > 0) {
-            List<ChunkStore.TailEntry> batch = store.tail(mark.at(), BATCH);
+            List<ChunkStore.TailEntry> batch = store.tail(checkpoint.position(), BATCH_SIZE);
             if (batch.isEmpty()) {
-                ended();
+                finishScan();
                 return;
             }
             for (ChunkStore.TailEntry frame : batch) {
@@ -463,11 +478,11 @@ public final class StoreScrubber implements AutoCloseable {
                     verify(frame.id());
                 }
                 allowed -= frame.frameBytes();
-                mark = mark.at(frame.after());
+                checkpoint = checkpoint.withPosition(frame.after());
             }
         }
         progress = Optional.of(new Progress(Math.min(before + budget - allowed, total), total));
-        file.save(mark);
+        checkpointFile.save(checkpoint);
     }
 
     /** The store remembers any damage that the read finds, and a later round repairs it. */
@@ -482,24 +497,24 @@ public final class StoreScrubber implements AutoCloseable {
     }
 
     /** Schedules the next scan one period after this one began or, if sooner, after {@link #IDLE_FACTOR} times its duration. */
-    private void ended() throws IOException {
+    private void finishScan() throws IOException {
         progress = Optional.empty();
         Instant now = clock.instant();
-        Instant latest = mark.began().plus(options.period());
-        Duration took = Duration.between(mark.began(), now);
-        Duration rest = took.compareTo(LEAST) > 0 ? took : LEAST;
-        Instant soon = now.plus(rest.multipliedBy(RESTS));
-        mark =
+        Instant latest = checkpoint.began().plus(options.period());
+        Duration took = Duration.between(checkpoint.began(), now);
+        Duration rest = took.compareTo(MIN_SCAN_TIME) > 0 ? took : MIN_SCAN_TIME;
+        Instant soon = now.plus(rest.multipliedBy(IDLE_FACTOR));
+        checkpoint =
                 new ScrubCheckpointFile.Mark(
                         LogPosition.START,
-                        options.sooner() && soon.isBefore(latest) ? soon : latest,
+                        options.rescanEarly() && soon.isBefore(latest) ? soon : latest,
                         now,
-                        mark.wasLevel());
-        piecesLookedAt = false;
+                        checkpoint.wasInSync());
+        piecesVerified = false;
         // A very short scan is not worth an fsync each time; it is simply repeated after a restart.
-        if (took.compareTo(LEAST) > 0 || !options.sooner() || !endSaved) {
-            file.save(mark);
-            endSaved = true;
+        if (took.compareTo(MIN_SCAN_TIME) > 0 || !options.rescanEarly() || !scanEndSaved) {
+            checkpointFile.save(checkpoint);
+            scanEndSaved = true;
         }
     }
 }

@@ -25,77 +25,80 @@ import org.jspecify.annotations.Nullable;
  * peer or may be a flood. One number per piece; not thread-safe.
  */
 final class UnshippedPieces {
-    private static final int PAGE = 1_024;
+    private static final int PAGE_SIZE = 1_024;
 
-    private final ChunkStore local;
+    private final ChunkStore localStore;
     private final ClientVisibleFrames.Frames frames;
-    private final Map<UUID, Queue> clients = new HashMap<>();
+    private final Map<UUID, Queue> queuesByClient = new HashMap<>();
     private Function<PieceHeader, FrameShipper.Claim> claims = _ -> FrameShipper.Claim.NONE;
-    private LogPosition found = LogPosition.START;
+    private LogPosition scannedUpTo = LogPosition.START;
 
     /** The unshipped pieces of one client. */
     private static final class Queue {
-        final Deque<Integer> fresh = new ArrayDeque<>();
+        final Deque<Integer> untried = new ArrayDeque<>();
 
         /** Pieces already tried, which wait for other pool members or a slow commit. */
-        final Deque<Integer> again = new ArrayDeque<>();
+        final Deque<Integer> retries = new ArrayDeque<>();
 
         /** How many of {@code retries} may still be tried before the next refresh. */
-        int due;
+        int retriesDue;
 
         PriorityShipper.@Nullable Piece piece;
-        int number;
-        boolean isFresh;
+        int frameNumber;
+        boolean firstAttempt;
         FrameShipper.Claim claim = FrameShipper.Claim.NONE;
         long usedNanos;
     }
 
-    UnshippedPieces(ChunkStore local, ClientVisibleFrames.Frames frames) {
-        this.local = local;
+    UnshippedPieces(ChunkStore localStore, ClientVisibleFrames.Frames frames) {
+        this.localStore = localStore;
         this.frames = frames;
     }
 
     /** Queues newly found pieces after a position, and makes all waiting pieces eligible again. */
-    void look(
+    void refresh(
             LogPosition from,
-            Function<PieceHeader, FrameShipper.Claim> now,
-            PriorityShipper.PeerLink line)
+            Function<PieceHeader, FrameShipper.Claim> newClaims,
+            PriorityShipper.PeerLink link)
             throws IOException {
-        claims = now;
-        for (Queue queue : clients.values()) {
-            queue.due = queue.again.size();
+        claims = newClaims;
+        for (Queue queue : queuesByClient.values()) {
+            queue.retriesDue = queue.retries.size();
             PriorityShipper.Piece piece = queue.piece;
             if (piece != null) {
                 queue.claim = claimOf(piece.id);
-                piece.over |= queue.claim == FrameShipper.Claim.NONE;
-                piece.waits = false;
+                piece.done |= queue.claim == FrameShipper.Claim.NONE;
+                piece.waiting = false;
             }
         }
         List<ChunkStore.TailEntry> page =
-                local.pieces(from.compareTo(found) > 0 ? from : found, PAGE);
+                localStore.pieces(from.compareTo(scannedUpTo) > 0 ? from : scannedUpTo, PAGE_SIZE);
         while (!page.isEmpty()) {
             List<ChunkId> ids = page.stream().map(ChunkStore.TailEntry::id).toList();
-            BitSet missing = line.missing(ids);
+            BitSet missing = link.missing(ids);
             for (int i = missing.nextSetBit(0); i >= 0; i = missing.nextSetBit(i + 1)) {
-                Optional<PieceHeader> header = header(ids.get(i));
-                int number = frames.find(ids.get(i));
-                if (header.isPresent() && number >= 0) {
+                Optional<PieceHeader> header = readHeader(ids.get(i));
+                int frameNumber = frames.find(ids.get(i));
+                if (header.isPresent() && frameNumber >= 0) {
                     UUID client = header.get().record().client();
-                    clients.computeIfAbsent(client, _ -> new Queue()).fresh.add(number);
+                    queuesByClient
+                            .computeIfAbsent(client, _ -> new Queue())
+                            .untried
+                            .add(frameNumber);
                 }
             }
-            found = page.getLast().after();
-            page = local.pieces(found, PAGE);
+            scannedUpTo = page.getLast().after();
+            page = localStore.pieces(scannedUpTo, PAGE_SIZE);
         }
     }
 
     /** Returns the sendable piece of each client with the given priority. */
-    List<PriorityShipper.Piece> ready(FrameShipper.Claim claim) throws IOException {
+    List<PriorityShipper.Piece> readyPieces(FrameShipper.Claim claim) throws IOException {
         List<PriorityShipper.Piece> ready = new ArrayList<>();
-        for (Map.Entry<UUID, Queue> client : clients.entrySet()) {
-            PriorityShipper.Piece piece = current(client.getKey(), client.getValue());
-            if (piece != null && !piece.waits && client.getValue().claim == claim) {
-                piece.isLast = claim == FrameShipper.Claim.LAST;
+        for (Map.Entry<UUID, Queue> client : queuesByClient.entrySet()) {
+            PriorityShipper.Piece piece = currentPiece(client.getKey(), client.getValue());
+            if (piece != null && !piece.waiting && client.getValue().claim == claim) {
+                piece.lowPriority = claim == FrameShipper.Claim.LAST;
                 ready.add(piece);
             }
         }
@@ -103,10 +106,10 @@ final class UnshippedPieces {
     }
 
     /** Whether an untried piece can be sent now. */
-    boolean hasFresh() throws IOException {
-        for (Map.Entry<UUID, Queue> client : clients.entrySet()) {
-            PriorityShipper.Piece piece = current(client.getKey(), client.getValue());
-            if (piece != null && !piece.waits && client.getValue().isFresh) {
+    boolean hasUntried() throws IOException {
+        for (Map.Entry<UUID, Queue> client : queuesByClient.entrySet()) {
+            PriorityShipper.Piece piece = currentPiece(client.getKey(), client.getValue());
+            if (piece != null && !piece.waiting && client.getValue().firstAttempt) {
                 return true;
             }
         }
@@ -114,23 +117,24 @@ final class UnshippedPieces {
     }
 
     /** Returns the client's current piece, advancing its queue if possible. Only a piece that waits for space blocks later ones. */
-    private PriorityShipper.@Nullable Piece current(UUID client, Queue queue) throws IOException {
+    private PriorityShipper.@Nullable Piece currentPiece(UUID client, Queue queue)
+            throws IOException {
         PriorityShipper.Piece last = queue.piece;
         if (last != null) {
-            if (!last.over && (!last.waits || last.lacksRoom)) {
+            if (!last.done && (!last.waiting || last.lacksSpace)) {
                 return last;
             }
-            if (!last.over) {
-                queue.again.add(queue.number);
+            if (!last.done) {
+                queue.retries.add(queue.frameNumber);
             }
             queue.usedNanos = last.usedNanos;
             queue.piece = null;
         }
-        while (queue.piece == null && (!queue.fresh.isEmpty() || queue.due > 0)) {
-            queue.isFresh = !queue.fresh.isEmpty();
-            queue.due -= queue.isFresh ? 0 : 1;
-            queue.number = (queue.isFresh ? queue.fresh : queue.again).remove();
-            ChunkId id = frames.id(queue.number);
+        while (queue.piece == null && (!queue.untried.isEmpty() || queue.retriesDue > 0)) {
+            queue.firstAttempt = !queue.untried.isEmpty();
+            queue.retriesDue -= queue.firstAttempt ? 0 : 1;
+            queue.frameNumber = (queue.firstAttempt ? queue.untried : queue.retries).remove();
+            ChunkId id = frames.id(queue.frameNumber);
             queue.claim = claimOf(id);
             if (queue.claim != FrameShipper.Claim.NONE) {
                 PriorityShipper.Piece piece = new PriorityShipper.Piece(id);
@@ -144,12 +148,12 @@ final class UnshippedPieces {
     }
 
     private FrameShipper.Claim claimOf(ChunkId piece) throws IOException {
-        return header(piece).map(claims).orElse(FrameShipper.Claim.NONE);
+        return readHeader(piece).map(claims).orElse(FrameShipper.Claim.NONE);
     }
 
-    private Optional<PieceHeader> header(ChunkId piece) throws IOException {
+    private Optional<PieceHeader> readHeader(ChunkId piece) throws IOException {
         try {
-            return Optional.of(PieceHeader.parse(local.read(piece)));
+            return Optional.of(PieceHeader.parse(localStore.read(piece)));
         } catch (StoreException e) {
             return Optional.empty(); // swept, or damaged, which log-order shipping reports
         }

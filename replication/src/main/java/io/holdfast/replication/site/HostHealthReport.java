@@ -23,35 +23,35 @@ public record HostHealthReport(
         long clockMicros,
         List<Disk> disks,
         List<ExpiringCertificate> certificates,
-        List<UnsentAlert> mute,
+        List<UnsentAlert> unsentAlerts,
         Optional<BucketState> bucket,
         Optional<Intake> intake,
         List<Flood> floods,
         List<Alarm> alarms) {
     /** The maximum length of each list in a report. */
-    public static final int MOST = 20;
+    public static final int MAX_ITEMS = 20;
 
-    private static final int MAX_TEXT = 500;
+    private static final int MAX_TEXT_CHARS = 500;
 
     /** The report of a node that provides no health data. */
     public static final HostHealthReport NONE = new HostHealthReport(0, List.of(), List.of());
 
     public HostHealthReport {
-        disks = disks.stream().limit(MOST).toList();
-        certificates = certificates.stream().limit(MOST).toList();
-        floods = floods.stream().limit(MOST).toList();
+        disks = disks.stream().limit(MAX_ITEMS).toList();
+        certificates = certificates.stream().limit(MAX_ITEMS).toList();
+        floods = floods.stream().limit(MAX_ITEMS).toList();
         alarms =
                 alarms.stream()
-                        .limit(MOST)
+                        .limit(MAX_ITEMS)
                         .map(a ->
                                 new Alarm(
-                                        cut(a.subject()),
-                                        cut(a.kind()),
+                                        truncate(a.subject()),
+                                        truncate(a.kind()),
                                         a.count(),
                                         a.last(),
-                                        cut(a.message())))
+                                        truncate(a.message())))
                         .toList();
-        mute = mute.stream().limit(MOST).toList();
+        unsentAlerts = unsentAlerts.stream().limit(MAX_ITEMS).toList();
     }
 
     /** Creates the report of a node that has no store and no unsent alerts. */
@@ -77,11 +77,12 @@ public record HostHealthReport(
      */
     public record Intake(String folder, boolean refuses, List<Sender> senders) {
         public Intake {
-            folder = cut(folder);
+            folder = truncate(folder);
             senders =
                     senders.stream()
-                            .limit(MOST)
-                            .map(one -> new Sender(cut(one.client()), one.bytes(), one.lately()))
+                            .limit(MAX_ITEMS)
+                            .map(one ->
+                                    new Sender(truncate(one.client()), one.bytes(), one.lately()))
                             .toList();
         }
     }
@@ -97,16 +98,16 @@ public record HostHealthReport(
     public record BucketState(
             String location, String trouble, long sinceMicros, long waitingBytes) {
         public BucketState {
-            location = cut(location);
-            trouble = cut(trouble);
+            location = truncate(location);
+            trouble = truncate(trouble);
         }
     }
 
     /** An alert, by its name, that the node cannot send, and why. */
     public record UnsentAlert(String alert, String why) {
         public UnsentAlert {
-            alert = cut(alert);
-            why = cut(why);
+            alert = truncate(alert);
+            why = truncate(why);
         }
     }
 
@@ -119,7 +120,7 @@ public record HostHealthReport(
      */
     public record Disk(String folder, long freeBytes, long totalBytes, long fullMicros) {
         public Disk {
-            folder = cut(folder);
+            folder = truncate(folder);
         }
     }
 
@@ -134,13 +135,13 @@ public record HostHealthReport(
     public record ExpiringCertificate(
             String identity, String name, long untilMicros, String problem) {
         public ExpiringCertificate {
-            identity = cut(identity);
-            name = cut(name);
-            problem = cut(problem);
+            identity = truncate(identity);
+            name = truncate(name);
+            problem = truncate(problem);
         }
     }
 
-    private static String cut(String text) {
-        return text.substring(0, Math.min(text.length(), MAX_TEXT));
+    private static String truncate(String text) {
+        return text.substring(0, Math.min(text.length(), MAX_TEXT_CHARS));
     }
 }

@@ -33,10 +33,10 @@ public class RaftSiteRpcHandler implements SiteRpcHandler {
     private final RaftHost host;
     private final UUID incarnation;
     private final String nodeId;
-    private final EpochGuard guard;
-    private final SiteAckSender sender;
+    private final EpochGuard epochGuard;
+    private final SiteAckSender ackSender;
     private final Supplier<NodeSiteStatus> status;
-    private volatile @Nullable SiteAckWaiter watch;
+    private volatile @Nullable SiteAckWaiter ackWaiter;
 
     /**
      * @param epochGuard holds the node's durable promise
@@ -45,30 +45,30 @@ public class RaftSiteRpcHandler implements SiteRpcHandler {
      */
     public RaftSiteRpcHandler(
             RaftHost host,
-            EpochGuard guard,
-            SiteAckSender sender,
+            EpochGuard epochGuard,
+            SiteAckSender ackSender,
             Supplier<NodeSiteStatus> status) {
         this.host = host;
-        this.nodeId = host.self(false, 0).nodeId();
-        this.incarnation = host.self(false, 0).incarnation();
-        this.guard = guard;
-        this.sender = sender;
+        this.nodeId = host.localMember(false, 0).nodeId();
+        this.incarnation = host.localMember(false, 0).incarnation();
+        this.epochGuard = epochGuard;
+        this.ackSender = ackSender;
         this.status = status;
     }
 
     /** Sets the receiver of acknowledgements: present while this node leads, otherwise empty. */
-    public void watch(Optional<SiteAckWaiter> newWatch) {
-        watch = newWatch.orElse(null);
+    public void setAckWaiter(Optional<SiteAckWaiter> waiter) {
+        ackWaiter = waiter.orElse(null);
     }
 
     @Override
     public AckAnswer ack(SiteAck ack) {
-        SiteAckWaiter current = watch;
-        if (current == null || !current.book().lineage().equals(ack.lineage())) {
+        SiteAckWaiter current = ackWaiter;
+        if (current == null || !current.tracker().lineage().equals(ack.lineage())) {
             return new AckAnswer(-1, false);
         }
         try {
-            boolean counts = current.enter(ack, host.lastIndex(ack.lineage()));
+            boolean counts = current.recordAck(ack, host.lastIndex(ack.lineage()));
             return new AckAnswer(current.protectedIndex(), counts);
         } catch (SubmitException.Unavailable e) {
             return new AckAnswer(-1, false);
@@ -93,7 +93,7 @@ public class RaftSiteRpcHandler implements SiteRpcHandler {
                 node.site(),
                 node.state(),
                 state.isSeeded() ? Optional.of(state.epoch()) : Optional.empty(),
-                Optional.of(guard.max()),
+                Optional.of(epochGuard.max()),
                 true,
                 lineage,
                 applied,
@@ -101,8 +101,8 @@ public class RaftSiteRpcHandler implements SiteRpcHandler {
                 last,
                 node.lastContactMicros(),
                 lineage.map(host::isLeader).orElse(false),
-                state.repl().mode().name(),
-                state.repl().sinceMicros(),
+                state.replicationStatus().mode().name(),
+                state.replicationStatus().sinceMicros(),
                 node.version(),
                 node.shipping(),
                 node.machine(),
@@ -111,27 +111,27 @@ public class RaftSiteRpcHandler implements SiteRpcHandler {
 
     @Override
     public Epoch promise(Epoch epoch, String reason) throws IOException, StaleEpochException {
-        raise(epoch);
-        return guard.max();
+        raisePromise(epoch);
+        return epochGuard.max();
     }
 
     /** Persists the promise, then stops acknowledgements of lower epochs. Both must precede the reply. */
-    private void raise(Epoch epoch) throws IOException, StaleEpochException {
-        guard.promise(epoch);
-        sender.gate(epoch);
+    private void raisePromise(Epoch epoch) throws IOException, StaleEpochException {
+        epochGuard.promise(epoch);
+        ackSender.closeGateBelow(epoch);
     }
 
     @Override
     public LogTail readTail(UUID lineage, Epoch epoch) throws IOException, StaleEpochException {
-        raise(epoch);
+        raisePromise(epoch);
         return host.readTail(lineage);
     }
 
     @Override
     public LogTail readNewestTail(Epoch epoch) throws IOException, StaleEpochException {
-        raise(epoch);
+        raisePromise(epoch);
         List<LogTail> open = new ArrayList<>();
-        for (UUID lineage : host.lineages()) {
+        for (UUID lineage : host.openLineages()) {
             open.add(host.readTail(lineage));
         }
         return LogTail.newest(open)
@@ -144,7 +144,7 @@ public class RaftSiteRpcHandler implements SiteRpcHandler {
     @Override
     public long openLineage(RaftGroupSpec spec, Epoch epoch, boolean join)
             throws IOException, StaleEpochException {
-        raise(epoch);
+        raisePromise(epoch);
         if (join) {
             host.joinLineage(spec);
         } else {
@@ -156,13 +156,13 @@ public class RaftSiteRpcHandler implements SiteRpcHandler {
     @Override
     public Optional<Path> closeLineage(UUID lineage, Epoch epoch, String reason)
             throws IOException, StaleEpochException {
-        raise(epoch);
-        sender.forget(lineage);
+        raisePromise(epoch);
+        ackSender.forget(lineage);
         return host.closeLineage(lineage);
     }
 
     @Override
-    public void handOver(Epoch epoch, CommandEntry part) throws IOException {
+    public void receiveReportPart(Epoch epoch, CommandEntry part) throws IOException {
         boolean report =
                 switch (part.command()) {
                     case StateCommand.ReportBegin _,
@@ -178,7 +178,8 @@ public class RaftSiteRpcHandler implements SiteRpcHandler {
                             + ".");
         }
         CommittedWrite written =
-                RaftHost.await(host.submit(lineage(), epoch, part.command(), part.operation()));
+                RaftHost.await(
+                        host.submit(requireLineage(), epoch, part.command(), part.operation()));
         if (written.reply() instanceof CommandReply.Refused refused) {
             throw new IllegalArgumentException(refused.message() + " " + refused.next());
         }
@@ -190,7 +191,7 @@ public class RaftSiteRpcHandler implements SiteRpcHandler {
         throw new IllegalArgumentException("Node " + nodeId + " is not a witness.");
     }
 
-    private UUID lineage() throws SubmitException.Unavailable {
+    private UUID requireLineage() throws SubmitException.Unavailable {
         return status.get()
                 .lineage()
                 .orElseThrow(() ->
@@ -199,9 +200,9 @@ public class RaftSiteRpcHandler implements SiteRpcHandler {
     }
 
     @Override
-    public JobMergeResult recover(Epoch epoch, UUID fromLineage, List<JobRecord> jobs)
+    public JobMergeResult mergeJobs(Epoch epoch, UUID fromLineage, List<JobRecord> jobs)
             throws IOException {
-        UUID lineage = lineage();
+        UUID lineage = requireLineage();
         List<UUID> merged = new ArrayList<>();
         List<UUID> known = new ArrayList<>();
         for (JobRecord job : jobs) {

@@ -22,37 +22,37 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Reports this member's applied index to each lineage's leader. A {@link RaftHostEventListener} with one virtual thread, which sends only
- * the newest index, reconnects after failures, and resends every {@link #REPEAT} as a heartbeat.
+ * the newest index, reconnects after failures, and resends every {@link #RESEND_INTERVAL} as a heartbeat.
  *
- * <p>It keeps the promise: once {@link #gate} has returned, nothing of a lower epoch is acknowledged.
+ * <p>It keeps the promise: once {@link #closeGateBelow} has returned, nothing of a lower epoch is acknowledged.
  */
 public final class SiteAckSender implements RaftHostEventListener, AutoCloseable {
     /** How often the last index is resent. */
-    public static final Duration REPEAT = Duration.ofSeconds(1);
+    public static final Duration RESEND_INTERVAL = Duration.ofSeconds(1);
 
     /** The resend interval once the log has been idle for half a minute. A new index is still sent immediately. */
-    public static final Duration SELDOM = Duration.ofSeconds(4);
+    public static final Duration IDLE_RESEND_INTERVAL = Duration.ofSeconds(4);
 
     private static final Logger LOG = LoggerFactory.getLogger(SiteAckSender.class);
     private static final long RETRY_MILLIS = 200;
-    private static final Duration STILL = Duration.ofSeconds(30);
+    private static final Duration IDLE_THRESHOLD = Duration.ofSeconds(30);
 
     private final String nodeId;
     private final UUID incarnation;
     private final Function<UUID, Optional<Channel>> leaderChannel;
-    private final Consumer<SiteRpcHandler.AckAnswer> answers;
+    private final Consumer<SiteRpcHandler.AckAnswer> replyListener;
     private final ReentrantLock lock = new ReentrantLock();
-    private final Condition news = lock.newCondition();
-    private final Map<UUID, Progress> lineages = new HashMap<>();
+    private final Condition ackPending = lock.newCondition();
+    private final Map<UUID, Progress> progressByLineage = new HashMap<>();
     private final Thread thread;
     private Epoch promise;
     private boolean closed;
-    private long appliedNanos = System.nanoTime();
+    private long lastAppliedNanos = System.nanoTime();
 
     private static final class Progress {
         Epoch epoch = ClusterState.NO_EPOCH;
         long index = -1;
-        boolean fresh;
+        boolean needsSend;
         SiteRpcClient.@Nullable AckStream stream;
         @Nullable Channel channel;
     }
@@ -70,12 +70,12 @@ public final class SiteAckSender implements RaftHostEventListener, AutoCloseable
             UUID incarnation,
             Epoch promise,
             Function<UUID, Optional<Channel>> leaderChannel,
-            Consumer<SiteRpcHandler.AckAnswer> answers) {
+            Consumer<SiteRpcHandler.AckAnswer> replyListener) {
         this.nodeId = nodeId;
         this.incarnation = incarnation;
         this.promise = promise;
         this.leaderChannel = leaderChannel;
-        this.answers = answers;
+        this.replyListener = replyListener;
         this.thread = Thread.ofVirtual().name("site-ack-" + nodeId).start(this::run);
     }
 
@@ -83,12 +83,12 @@ public final class SiteAckSender implements RaftHostEventListener, AutoCloseable
     public void applied(UUID lineage, long term, long index, ClusterState state) {
         lock.lock();
         try {
-            Progress progress = lineages.computeIfAbsent(lineage, l -> new Progress());
+            Progress progress = progressByLineage.computeIfAbsent(lineage, l -> new Progress());
             progress.epoch = state.epoch();
             progress.index = index;
-            appliedNanos = System.nanoTime();
-            progress.fresh = true;
-            news.signal();
+            lastAppliedNanos = System.nanoTime();
+            progress.needsSend = true;
+            ackPending.signal();
         } finally {
             lock.unlock();
         }
@@ -99,8 +99,8 @@ public final class SiteAckSender implements RaftHostEventListener, AutoCloseable
     public void leaderChanged(UUID lineage, Optional<String> node, long term) {
         lock.lock();
         try {
-            lineages.values().forEach(p -> p.fresh = true);
-            news.signal();
+            progressByLineage.values().forEach(p -> p.needsSend = true);
+            ackPending.signal();
         } finally {
             lock.unlock();
         }
@@ -110,7 +110,7 @@ public final class SiteAckSender implements RaftHostEventListener, AutoCloseable
      * Closes the gate: when this returns, nothing of an epoch below {@code epoch} is sent any more.
      * Call it after the promise is durable, and before it is answered.
      */
-    public void gate(Epoch epoch) {
+    public void closeGateBelow(Epoch epoch) {
         lock.lock();
         try {
             if (epoch.compareTo(promise) > 0) {
@@ -125,9 +125,9 @@ public final class SiteAckSender implements RaftHostEventListener, AutoCloseable
     public void forget(UUID lineage) {
         lock.lock();
         try {
-            Progress progress = lineages.remove(lineage);
+            Progress progress = progressByLineage.remove(lineage);
             if (progress != null) {
-                drop(progress);
+                closeStream(progress);
             }
         } finally {
             lock.unlock();
@@ -137,18 +137,19 @@ public final class SiteAckSender implements RaftHostEventListener, AutoCloseable
     private void run() {
         lock.lock();
         try {
-            long pause = REPEAT.toMillis();
+            long pause = RESEND_INTERVAL.toMillis();
             while (!closed) {
-                if (lineages.values().stream().noneMatch(p -> p.fresh) || pause == RETRY_MILLIS) {
-                    boolean woken = news.await(pause, TimeUnit.MILLISECONDS);
+                if (progressByLineage.values().stream().noneMatch(p -> p.needsSend)
+                        || pause == RETRY_MILLIS) {
+                    boolean woken = ackPending.await(pause, TimeUnit.MILLISECONDS);
                     if (!woken) {
-                        lineages.values().forEach(p -> p.fresh = true);
+                        progressByLineage.values().forEach(p -> p.needsSend = true);
                     }
                 }
-                boolean still = System.nanoTime() - appliedNanos > STILL.toNanos();
-                pause = (still ? SELDOM : REPEAT).toMillis();
-                for (Map.Entry<UUID, Progress> lineage : lineages.entrySet()) {
-                    if (!closed && lineage.getValue().fresh && !send(lineage)) {
+                boolean idle = System.nanoTime() - lastAppliedNanos > IDLE_THRESHOLD.toNanos();
+                pause = (idle ? IDLE_RESEND_INTERVAL : RESEND_INTERVAL).toMillis();
+                for (Map.Entry<UUID, Progress> lineage : progressByLineage.entrySet()) {
+                    if (!closed && lineage.getValue().needsSend && !send(lineage)) {
                         pause = RETRY_MILLIS;
                     }
                 }
@@ -156,7 +157,7 @@ public final class SiteAckSender implements RaftHostEventListener, AutoCloseable
         } catch (InterruptedException e) {
             LOG.debug("{}: the sender of site acknowledgements ends", nodeId);
         } finally {
-            lineages.values().forEach(SiteAckSender::drop);
+            progressByLineage.values().forEach(SiteAckSender::closeStream);
             lock.unlock();
         }
     }
@@ -164,21 +165,21 @@ public final class SiteAckSender implements RaftHostEventListener, AutoCloseable
     /** Sends under the lock, so that the gate is exact. @return false to try again soon */
     private boolean send(Map.Entry<UUID, Progress> lineage) {
         Progress progress = lineage.getValue();
-        progress.fresh = false;
+        progress.needsSend = false;
         if (progress.epoch.n() == 0 || progress.epoch.compareTo(promise) < 0) {
-            drop(progress);
+            closeStream(progress);
             return true;
         }
         Optional<Channel> to = leaderChannel.apply(lineage.getKey());
         if (to.isEmpty()) {
-            drop(progress);
+            closeStream(progress);
             return true;
         }
         try {
             SiteRpcClient.AckStream stream = progress.stream;
             if (stream == null || !Objects.equals(progress.channel, to.get())) {
-                drop(progress);
-                stream = open(to.get(), progress);
+                closeStream(progress);
+                stream = openStream(to.get(), progress);
             }
             stream.send(
                     new SiteAck(
@@ -191,8 +192,8 @@ public final class SiteAckSender implements RaftHostEventListener, AutoCloseable
             return true;
         } catch (RuntimeException e) {
             LOG.debug("{}: an acknowledgement was not sent", nodeId, e);
-            drop(progress);
-            progress.fresh = true;
+            closeStream(progress);
+            progress.needsSend = true;
             return false;
         }
     }
@@ -203,26 +204,27 @@ public final class SiteAckSender implements RaftHostEventListener, AutoCloseable
         boolean ended;
     }
 
-    private SiteRpcClient.AckStream open(Channel channel, Progress progress) {
+    private SiteRpcClient.AckStream openStream(Channel channel, Progress progress) {
         // The stream's end is reported on another thread, possibly after a newer stream was opened,
         // or before this one is recorded: a refused connection ends it at once.
-        StreamState life = new StreamState();
+        StreamState streamState = new StreamState();
         SiteRpcClient.AckStream stream =
-                new SiteRpcClient(channel, REPEAT).acks(answers, e -> broken(progress, life, e));
-        life.opened = stream;
-        if (!life.ended) {
+                new SiteRpcClient(channel, RESEND_INTERVAL)
+                        .openAckStream(replyListener, e -> onStreamEnded(progress, streamState, e));
+        streamState.opened = stream;
+        if (!streamState.ended) {
             progress.channel = channel;
             progress.stream = stream;
         }
         return stream;
     }
 
-    private void broken(Progress progress, StreamState life, Throwable cause) {
+    private void onStreamEnded(Progress progress, StreamState streamState, Throwable cause) {
         LOG.debug("{}: a stream of acknowledgements ended", nodeId, cause);
         lock.lock();
         try {
-            life.ended = true;
-            if (life.opened != null && Objects.equals(progress.stream, life.opened)) {
+            streamState.ended = true;
+            if (streamState.opened != null && Objects.equals(progress.stream, streamState.opened)) {
                 progress.stream = null;
                 progress.channel = null;
             }
@@ -231,7 +233,7 @@ public final class SiteAckSender implements RaftHostEventListener, AutoCloseable
         }
     }
 
-    private static void drop(Progress progress) {
+    private static void closeStream(Progress progress) {
         SiteRpcClient.AckStream stream = progress.stream;
         progress.stream = null;
         progress.channel = null;
@@ -249,7 +251,7 @@ public final class SiteAckSender implements RaftHostEventListener, AutoCloseable
         lock.lock();
         try {
             closed = true;
-            news.signal();
+            ackPending.signal();
         } finally {
             lock.unlock();
         }

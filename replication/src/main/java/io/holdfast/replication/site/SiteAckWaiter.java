@@ -15,32 +15,34 @@ import java.util.concurrent.CompletableFuture;
  * it on losing leadership. Thread-safe.
  */
 public final class SiteAckWaiter implements AutoCloseable {
-    private final SiteAckTracker book;
+    private final SiteAckTracker tracker;
 
     /** The pending futures, by log index and waiter id. */
-    private final NavigableMap<Long, Map<Long, CompletableFuture<Long>>> waiting = new TreeMap<>();
+    private final NavigableMap<Long, Map<Long, CompletableFuture<Long>>> waitersByIndex =
+            new TreeMap<>();
 
-    private long tickets;
+    private long nextWaiterId;
     private boolean closed;
 
     /** All acknowledgements for the tracker must go through {@link #recordAck}. */
-    public SiteAckWaiter(SiteAckTracker book) {
-        this.book = book;
+    public SiteAckWaiter(SiteAckTracker tracker) {
+        this.tracker = tracker;
     }
 
-    public SiteAckTracker book() {
-        return book;
+    public SiteAckTracker tracker() {
+        return tracker;
     }
 
     /** Records an acknowledgement, and completes the futures that it satisfies. See {@link SiteAckTracker#recordAck}. */
-    public boolean enter(SiteAck ack, long leaderLastIndex) {
+    public boolean recordAck(SiteAck ack, long leaderLastIndex) {
         List<CompletableFuture<Long>> ready = new ArrayList<>();
         boolean counts;
         long index;
         synchronized (this) {
-            counts = book.enter(ack, leaderLastIndex);
-            index = book.protectedIndex();
-            Map<Long, Map<Long, CompletableFuture<Long>>> reached = waiting.headMap(index, true);
+            counts = tracker.recordAck(ack, leaderLastIndex);
+            index = tracker.protectedIndex();
+            Map<Long, Map<Long, CompletableFuture<Long>>> reached =
+                    waitersByIndex.headMap(index, true);
             reached.values().forEach(w -> ready.addAll(w.values()));
             reached.clear();
         }
@@ -54,33 +56,33 @@ public final class SiteAckWaiter implements AutoCloseable {
     public CompletableFuture<Long> whenProtected(long index) {
         CompletableFuture<Long> future = new CompletableFuture<>();
         synchronized (this) {
-            long now = book.protectedIndex();
+            long now = tracker.protectedIndex();
             if (now >= index) {
                 future.complete(now);
             } else if (closed) {
                 future.cancel(false);
             } else {
-                long ticket = tickets++;
-                waiting.computeIfAbsent(index, i -> new HashMap<>()).put(ticket, future);
-                var _ = future.whenComplete((i, e) -> forget(index, ticket));
+                long waiterId = nextWaiterId++;
+                waitersByIndex.computeIfAbsent(index, i -> new HashMap<>()).put(waiterId, future);
+                var _ = future.whenComplete((i, e) -> removeWaiter(index, waiterId));
             }
         }
         return future;
     }
 
-    private synchronized void forget(long index, long ticket) {
-        Map<Long, CompletableFuture<Long>> others = waiting.get(index);
+    private synchronized void removeWaiter(long index, long waiterId) {
+        Map<Long, CompletableFuture<Long>> others = waitersByIndex.get(index);
         if (others != null) {
-            others.remove(ticket);
+            others.remove(waiterId);
             if (others.isEmpty()) {
-                waiting.remove(index);
+                waitersByIndex.remove(index);
             }
         }
     }
 
     /** Returns the highest index up to which the other site has all entries; -1 for none. */
     public long protectedIndex() {
-        return book.protectedIndex();
+        return tracker.protectedIndex();
     }
 
     /** Cancels all pending futures. */
@@ -89,8 +91,8 @@ public final class SiteAckWaiter implements AutoCloseable {
         List<CompletableFuture<Long>> all = new ArrayList<>();
         synchronized (this) {
             closed = true;
-            waiting.values().forEach(w -> all.addAll(w.values()));
-            waiting.clear();
+            waitersByIndex.values().forEach(w -> all.addAll(w.values()));
+            waitersByIndex.clear();
         }
         all.forEach(f -> f.cancel(false));
     }

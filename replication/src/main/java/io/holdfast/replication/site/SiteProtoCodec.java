@@ -43,16 +43,17 @@ final class SiteProtoCodec {
 
     private SiteProtoCodec() {}
 
-    static Optional<Epoch> epoch(long encoded) {
+    static Optional<Epoch> decodeEpoch(long encoded) {
         return encoded == 0 ? Optional.empty() : Optional.of(Epoch.decode(encoded));
     }
 
-    static long epoch(Optional<Epoch> epoch) {
+    static long encodeEpoch(Optional<Epoch> epoch) {
         return epoch.map(Epoch::encoded).orElse(0L);
     }
 
-    static Epoch requireEpoch(long encoded, String what) {
-        return epoch(encoded).orElseThrow(() -> new FormatException(what, "0", 0, "an epoch"));
+    static Epoch requireEpoch(long encoded, String fieldName) {
+        return decodeEpoch(encoded)
+                .orElseThrow(() -> new FormatException(fieldName, "0", 0, "an epoch"));
     }
 
     static io.holdfast.replication.proto.site.v1.SiteAck toProto(SiteAck ack) {
@@ -66,7 +67,7 @@ final class SiteProtoCodec {
                 .build();
     }
 
-    static SiteAck of(io.holdfast.replication.proto.site.v1.SiteAck p) {
+    static SiteAck fromProto(io.holdfast.replication.proto.site.v1.SiteAck p) {
         return new SiteAck(
                 WireCodec.uuid(p.getLineage(), "lineage"),
                 requireEpoch(p.getEpoch(), "epoch"),
@@ -83,8 +84,8 @@ final class SiteProtoCodec {
                 .setIncarnation(WireCodec.bytes(d.incarnation()))
                 .setSite(d.site().word())
                 .setState(d.state())
-                .setEpoch(epoch(d.epoch()))
-                .setPromise(epoch(d.promise()))
+                .setEpoch(encodeEpoch(d.epoch()))
+                .setPromise(encodeEpoch(d.promise()))
                 .setAdmitted(d.admitted())
                 .setLineage(d.lineage().map(WireCodec::bytes).orElse(ByteString.EMPTY))
                 .setAppliedIndex(d.appliedIndex())
@@ -111,7 +112,7 @@ final class SiteProtoCodec {
                                                 .build())
                                 .toList())
                 .addAllMute(
-                        d.machine().mute().stream()
+                        d.machine().unsentAlerts().stream()
                                 .map(x ->
                                         Mute.newBuilder()
                                                 .setAlert(x.alert())
@@ -143,14 +144,14 @@ final class SiteProtoCodec {
                 .build();
     }
 
-    static NodeDescription of(DescribeReply p) {
+    static NodeDescription fromProto(DescribeReply p) {
         return new NodeDescription(
                 p.getNode(),
                 WireCodec.uuid(p.getIncarnation(), "incarnation"),
                 Site.ofWord(p.getSite()),
                 p.getState(),
-                epoch(p.getEpoch()),
-                epoch(p.getPromise()),
+                decodeEpoch(p.getEpoch()),
+                decodeEpoch(p.getPromise()),
                 p.getAdmitted(),
                 p.getLineage().isEmpty()
                         ? Optional.<UUID>empty()
@@ -164,14 +165,14 @@ final class SiteProtoCodec {
                 p.getReplSinceMicros(),
                 p.getVersion(),
                 new ShipReport(
-                        p.hasCatchUp() ? of(p.getCatchUp()) : ShipStatus.CatchUp.NONE,
+                        p.hasCatchUp() ? fromProto(p.getCatchUp()) : ShipStatus.CatchUp.NONE,
                         p.getDamageList(),
                         p.getStoreNotesList(),
-                        p.hasFlow() ? Optional.of(of(p.getFlow())) : Optional.empty()),
+                        p.hasFlow() ? Optional.of(fromProto(p.getFlow())) : Optional.empty()),
                 new HostHealthReport(
                         p.getClockMicros(),
                         p.getDisksList().stream()
-                                .limit(HostHealthReport.MOST)
+                                .limit(HostHealthReport.MAX_ITEMS)
                                 .map(x ->
                                         new HostHealthReport.Disk(
                                                 x.getFolder(),
@@ -180,7 +181,7 @@ final class SiteProtoCodec {
                                                 x.getFullMicros()))
                                 .toList(),
                         p.getEndingsList().stream()
-                                .limit(HostHealthReport.MOST)
+                                .limit(HostHealthReport.MAX_ITEMS)
                                 .map(x ->
                                         new HostHealthReport.ExpiringCertificate(
                                                 x.getIdentity(),
@@ -189,19 +190,19 @@ final class SiteProtoCodec {
                                                 x.getProblem()))
                                 .toList(),
                         p.getMuteList().stream()
-                                .limit(HostHealthReport.MOST)
+                                .limit(HostHealthReport.MAX_ITEMS)
                                 .map(x ->
                                         new HostHealthReport.UnsentAlert(x.getAlert(), x.getWhy()))
                                 .toList(),
-                        of(p.getBucket()),
-                        of(p.getIntake()),
+                        fromProto(p.getBucket()),
+                        fromProto(p.getIntake()),
                         p.getFloodsList().stream()
-                                .limit(HostHealthReport.MOST)
+                                .limit(HostHealthReport.MAX_ITEMS)
                                 .map(x -> new Flood(x.getPort(), x.getFrom(), x.getWho()))
                                 .toList(),
                         p.getAlarmsList().stream()
-                                .limit(HostHealthReport.MOST)
-                                .map(SiteProtoCodec::of)
+                                .limit(HostHealthReport.MAX_ITEMS)
+                                .map(SiteProtoCodec::fromProto)
                                 .toList()),
                 p.getMbrRevision());
     }
@@ -216,7 +217,7 @@ final class SiteProtoCodec {
                 .build();
     }
 
-    private static Alarm of(RaisedAlarm p) {
+    private static Alarm fromProto(RaisedAlarm p) {
         Instant last = Instant.EPOCH.plus(Math.max(0, p.getLastMicros()), ChronoUnit.MICROS);
         return new Alarm(p.getSubject(), p.getKind(), p.getCount(), last, p.getMessage());
     }
@@ -236,10 +237,10 @@ final class SiteProtoCodec {
         return intake.build();
     }
 
-    private static Optional<HostHealthReport.Intake> of(Intake p) {
+    private static Optional<HostHealthReport.Intake> fromProto(Intake p) {
         List<ClientBudgets.Sender> senders =
                 p.getSendersList().stream()
-                        .limit(HostHealthReport.MOST)
+                        .limit(HostHealthReport.MAX_ITEMS)
                         .map(x ->
                                 new ClientBudgets.Sender(
                                         x.getClient(),
@@ -260,7 +261,7 @@ final class SiteProtoCodec {
                 .build();
     }
 
-    private static Optional<HostHealthReport.BucketState> of(Bucket p) {
+    private static Optional<HostHealthReport.BucketState> fromProto(Bucket p) {
         return p.getLocation().isEmpty()
                 ? Optional.empty()
                 : Optional.of(
@@ -281,7 +282,7 @@ final class SiteProtoCodec {
                 .build();
     }
 
-    private static ShipFlow of(Flow p) {
+    private static ShipFlow fromProto(Flow p) {
         return new ShipFlow(
                 Math.max(0, p.getBacklogBytes()),
                 p.getMoving(),
@@ -300,7 +301,7 @@ final class SiteProtoCodec {
                 .build();
     }
 
-    private static ShipStatus.CatchUp of(CatchUp p) {
+    private static ShipStatus.CatchUp fromProto(CatchUp p) {
         return new ShipStatus.CatchUp(
                 p.getDone(),
                 Math.max(0, p.getFramesMissing()),
@@ -309,8 +310,8 @@ final class SiteProtoCodec {
                 Math.max(0, p.getBytesMoved()));
     }
 
-    static void send(LogTail tail, Consumer<TailPart> to) {
-        to.accept(
+    static void writeTail(LogTail tail, Consumer<TailPart> sink) {
+        sink.accept(
                 TailPart.newBuilder()
                         .setHeader(
                                 TailHeader.newBuilder()
@@ -321,14 +322,14 @@ final class SiteProtoCodec {
                                         .setLastIndex(tail.lastIndex())
                                         .setStateBytes(tail.state().size())
                                         .setEntries(tail.entries().size())
-                                        .setJoined(tail.joined().encoded()))
+                                        .setJoined(tail.joinedEpoch().encoded()))
                         .build());
         for (int at = 0; at < tail.state().size(); at += PART_BYTES) {
             int end = Math.min(tail.state().size(), at + PART_BYTES);
-            to.accept(TailPart.newBuilder().setState(tail.state().substring(at, end)).build());
+            sink.accept(TailPart.newBuilder().setState(tail.state().substring(at, end)).build());
         }
         for (LogTail.LogEntry entry : tail.entries()) {
-            to.accept(
+            sink.accept(
                     TailPart.newBuilder()
                             .setEntry(
                                     TailEntry.newBuilder()
@@ -339,8 +340,8 @@ final class SiteProtoCodec {
         }
     }
 
-    /** Reads what {@link #send} sent. @throws FormatException when something is missing */
-    static LogTail receive(Iterator<TailPart> parts) {
+    /** Reads what {@link #writeTail} sent. @throws FormatException when something is missing */
+    static LogTail readTail(Iterator<TailPart> parts) {
         if (!parts.hasNext()) {
             throw new FormatException("log tail", "nothing", 0, "a header");
         }
@@ -378,6 +379,6 @@ final class SiteProtoCodec {
                         entries,
                         header.getLastTerm(),
                         header.getLastIndex())
-                .joinedIn(epoch(header.getJoined()).orElse(ClusterState.NO_EPOCH));
+                .withJoinedEpoch(decodeEpoch(header.getJoined()).orElse(ClusterState.NO_EPOCH));
     }
 }

@@ -55,9 +55,9 @@ public final class SiteRpcClient {
         this.timeout = timeout;
     }
 
-    private SiteGrpc.SiteBlockingStub stub(int times) {
+    private SiteGrpc.SiteBlockingStub stub(int timeoutFactor) {
         return SiteGrpc.newBlockingStub(channel)
-                .withDeadlineAfter(timeout.toMillis() * times, TimeUnit.MILLISECONDS);
+                .withDeadlineAfter(timeout.toMillis() * timeoutFactor, TimeUnit.MILLISECONDS);
     }
 
     private static <T> T call(Supplier<T> call) throws RemoteException {
@@ -71,10 +71,10 @@ public final class SiteRpcClient {
     /** Returns the node's identity and status. */
     public NodeDescription describe(Optional<Epoch> ownEpoch) throws RemoteException {
         return call(() ->
-                SiteProtoCodec.of(
+                SiteProtoCodec.fromProto(
                         stub(1).describe(
                                         DescribeRequest.newBuilder()
-                                                .setEpoch(SiteProtoCodec.epoch(ownEpoch))
+                                                .setEpoch(SiteProtoCodec.encodeEpoch(ownEpoch))
                                                 .build())));
     }
 
@@ -103,17 +103,17 @@ public final class SiteRpcClient {
 
     /** Reads the peer's state and log tail of a lineage. The peer first promises {@code epoch}. */
     public LogTail readTail(UUID lineage, Epoch epoch) throws RemoteException {
-        return tail(ReadTailRequest.newBuilder().setLineage(WireCodec.bytes(lineage)), epoch);
+        return fetchTail(ReadTailRequest.newBuilder().setLineage(WireCodec.bytes(lineage)), epoch);
     }
 
     /** Like {@link #readTail}, for the newest lineage of which the peer has a complete copy. */
     public LogTail readNewestTail(Epoch epoch) throws RemoteException {
-        return tail(ReadTailRequest.newBuilder(), epoch);
+        return fetchTail(ReadTailRequest.newBuilder(), epoch);
     }
 
-    private LogTail tail(ReadTailRequest.Builder request, Epoch epoch) throws RemoteException {
+    private LogTail fetchTail(ReadTailRequest.Builder request, Epoch epoch) throws RemoteException {
         return call(() ->
-                SiteProtoCodec.receive(
+                SiteProtoCodec.readTail(
                         stub(10).readTail(request.setEpoch(epoch.encoded()).build())));
     }
 
@@ -146,7 +146,7 @@ public final class SiteRpcClient {
     }
 
     /** Offers the completed jobs of a superseded lineage for merging. Idempotent. */
-    public JobMergeResult recover(Epoch epoch, UUID fromLineage, List<JobRecord> jobs)
+    public JobMergeResult mergeJobs(Epoch epoch, UUID fromLineage, List<JobRecord> jobs)
             throws RemoteException {
         return call(() -> {
             RecoverReply reply =
@@ -168,20 +168,22 @@ public final class SiteRpcClient {
      *
      * @param member the sending node
      */
-    public void handOver(Epoch epoch, String member, DivergenceReport report)
+    public void sendReport(Epoch epoch, String member, DivergenceReport report)
             throws RemoteException {
         ByteString bytes = report.toBytes();
         UUID id = UUID.randomUUID();
-        handOver(epoch, new StateCommand.ReportBegin(member, id, bytes.size(), sha256(bytes)));
+        sendReportPart(
+                epoch, new StateCommand.ReportBegin(member, id, bytes.size(), sha256(bytes)));
         int sequence = 0;
-        for (int at = 0; at < bytes.size(); at += StateCommand.MAX_SEED_CHUNK) {
-            int end = Math.min(bytes.size(), at + StateCommand.MAX_SEED_CHUNK);
-            handOver(epoch, new StateCommand.ReportChunk(id, sequence++, bytes.substring(at, end)));
+        for (int at = 0; at < bytes.size(); at += StateCommand.MAX_CHUNK_BYTES) {
+            int end = Math.min(bytes.size(), at + StateCommand.MAX_CHUNK_BYTES);
+            sendReportPart(
+                    epoch, new StateCommand.ReportChunk(id, sequence++, bytes.substring(at, end)));
         }
-        handOver(epoch, new StateCommand.ReportEnd(id));
+        sendReportPart(epoch, new StateCommand.ReportEnd(id));
     }
 
-    private void handOver(Epoch epoch, StateCommand part) throws RemoteException {
+    private void sendReportPart(Epoch epoch, StateCommand part) throws RemoteException {
         CommandEntry entry = new CommandEntry(UUID.randomUUID(), epoch, 0, part);
         var _ =
                 call(() ->
@@ -229,14 +231,15 @@ public final class SiteRpcClient {
      * @param onReply receives the leader's replies
      * @param onEnd called once, when the stream breaks or the leader ends it
      */
-    public AckStream acks(Consumer<SiteRpcHandler.AckAnswer> answers, Consumer<Throwable> ended) {
+    public AckStream openAckStream(
+            Consumer<SiteRpcHandler.AckAnswer> onReply, Consumer<Throwable> onEnd) {
         StreamObserver<io.holdfast.replication.proto.site.v1.SiteAck> out =
                 SiteGrpc.newStub(channel)
                         .ack(
                                 new StreamObserver<AckReply>() {
                                     @Override
                                     public void onNext(AckReply reply) {
-                                        answers.accept(
+                                        onReply.accept(
                                                 new SiteRpcHandler.AckAnswer(
                                                         reply.getProtectedIndex(),
                                                         reply.getAdmitted()));
@@ -244,12 +247,12 @@ public final class SiteRpcClient {
 
                                     @Override
                                     public void onError(Throwable t) {
-                                        ended.accept(t);
+                                        onEnd.accept(t);
                                     }
 
                                     @Override
                                     public void onCompleted() {
-                                        ended.accept(
+                                        onEnd.accept(
                                                 new java.io.IOException("ended by the leader"));
                                     }
                                 });

@@ -70,7 +70,7 @@ public interface SiteRpcHandler {
             throws IOException, StaleEpochException;
 
     /** Records the jobs that a returned site had completed. Served by the leader. */
-    JobMergeResult recover(Epoch epoch, UUID fromLineage, List<JobRecord> jobs)
+    JobMergeResult mergeJobs(Epoch epoch, UUID fromLineage, List<JobRecord> jobs)
             throws IOException, StaleEpochException;
 
     /**
@@ -86,5 +86,5 @@ public interface SiteRpcHandler {
      * Records a part of a returned site's divergence report: a {@link
      * io.holdfast.replication.state.StateCommand.ReportBegin}, a chunk, or the end. Served by the leader.
      */
-    void handOver(Epoch epoch, CommandEntry part) throws IOException, StaleEpochException;
+    void receiveReportPart(Epoch epoch, CommandEntry part) throws IOException, StaleEpochException;
 }

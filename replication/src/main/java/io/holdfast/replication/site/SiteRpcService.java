@@ -42,7 +42,7 @@ import java.util.concurrent.locks.LockSupport;
  * {@code GrpcServerHost.builder(tls).service(service, Set.of(PeerIdentity.NODE))}.
  */
 public final class SiteRpcService extends SiteGrpc.SiteImplBase {
-    private static final long SEND_PAUSE_NANOS = 1_000_000;
+    private static final long READY_POLL_NANOS = 1_000_000;
 
     private final SiteRpcHandler handler;
     private final UUID incarnation;
@@ -59,9 +59,9 @@ public final class SiteRpcService extends SiteGrpc.SiteImplBase {
     }
 
     /** @throws IllegalArgumentException if the claimed node id differs from that in the peer's certificate */
-    private void requireSelf(PeerIdentity peer, String named) {
-        if (!peer.id().equals(named)) {
-            String message = "Refused " + peer + ": it speaks in the name of node " + named;
+    private void requireIdentity(PeerIdentity peer, String claimedId) {
+        if (!peer.id().equals(claimedId)) {
+            String message = "Refused " + peer + ": it speaks in the name of node " + claimedId;
             alarms.raise(peer.uri(), SecurityAlarmSink.WRONG_IDENTITY, message);
             throw new IllegalArgumentException(message);
         }
@@ -71,19 +71,19 @@ public final class SiteRpcService extends SiteGrpc.SiteImplBase {
         T get() throws Exception;
     }
 
-    private <T> void answer(StreamObserver<T> to, Answer<T> answer) {
+    private <T> void respond(StreamObserver<T> responses, Answer<T> answer) {
         T value;
         try {
             value = answer.get();
         } catch (Exception e) {
-            to.onError(status(e));
+            responses.onError(toStatus(e));
             return;
         }
-        to.onNext(value);
-        to.onCompleted();
+        responses.onNext(value);
+        responses.onCompleted();
     }
 
-    private io.grpc.StatusRuntimeException status(Exception e) {
+    private io.grpc.StatusRuntimeException toStatus(Exception e) {
         return switch (e) {
             case ImpossibleEpochException impossible -> {
                 alarms.raise(
@@ -113,7 +113,7 @@ public final class SiteRpcService extends SiteGrpc.SiteImplBase {
 
     @Override
     public StreamObserver<io.holdfast.replication.proto.site.v1.SiteAck> ack(
-            StreamObserver<AckReply> to) {
+            StreamObserver<AckReply> responses) {
         PeerIdentity peer = PeerIdentity.current();
         return new StreamObserver<>() {
             private boolean failed;
@@ -124,16 +124,16 @@ public final class SiteRpcService extends SiteGrpc.SiteImplBase {
                     return;
                 }
                 try {
-                    requireSelf(peer, ack.getNode());
-                    SiteRpcHandler.AckAnswer answer = handler.ack(SiteProtoCodec.of(ack));
-                    to.onNext(
+                    requireIdentity(peer, ack.getNode());
+                    SiteRpcHandler.AckAnswer answer = handler.ack(SiteProtoCodec.fromProto(ack));
+                    responses.onNext(
                             AckReply.newBuilder()
                                     .setProtectedIndex(answer.protectedIndex())
                                     .setAdmitted(answer.admitted())
                                     .build());
                 } catch (RuntimeException e) {
                     failed = true;
-                    to.onError(status(e));
+                    responses.onError(toStatus(e));
                 }
             }
 
@@ -145,25 +145,25 @@ public final class SiteRpcService extends SiteGrpc.SiteImplBase {
             @Override
             public void onCompleted() {
                 if (!failed) {
-                    to.onCompleted();
+                    responses.onCompleted();
                 }
             }
         };
     }
 
     @Override
-    public void describe(DescribeRequest request, StreamObserver<DescribeReply> to) {
-        answer(
-                to,
+    public void describe(DescribeRequest request, StreamObserver<DescribeReply> responses) {
+        respond(
+                responses,
                 () ->
                         SiteProtoCodec.toProto(
-                                handler.describe(SiteProtoCodec.epoch(request.getEpoch()))));
+                                handler.describe(SiteProtoCodec.decodeEpoch(request.getEpoch()))));
     }
 
     @Override
-    public void promise(PromiseRequest request, StreamObserver<PromiseReply> to) {
-        answer(
-                to,
+    public void promise(PromiseRequest request, StreamObserver<PromiseReply> responses) {
+        respond(
+                responses,
                 () -> {
                     Epoch promise =
                             handler.promise(
@@ -177,11 +177,11 @@ public final class SiteRpcService extends SiteGrpc.SiteImplBase {
     }
 
     @Override
-    public void readTail(ReadTailRequest request, StreamObserver<TailPart> to) {
-        ServerCallStreamObserver<TailPart> call = (ServerCallStreamObserver<TailPart>) to;
+    public void readTail(ReadTailRequest request, StreamObserver<TailPart> responses) {
+        ServerCallStreamObserver<TailPart> call = (ServerCallStreamObserver<TailPart>) responses;
         try {
             Epoch promise = SiteProtoCodec.requireEpoch(request.getEpoch(), "promise");
-            SiteProtoCodec.send(
+            SiteProtoCodec.writeTail(
                     request.getLineage().isEmpty()
                             ? handler.readNewestTail(promise)
                             : handler.readTail(
@@ -189,26 +189,27 @@ public final class SiteRpcService extends SiteGrpc.SiteImplBase {
                     part -> {
                         // On a virtual thread: the receiver sets the pace.
                         while (!call.isReady() && !call.isCancelled()) {
-                            LockSupport.parkNanos(SEND_PAUSE_NANOS);
+                            LockSupport.parkNanos(READY_POLL_NANOS);
                         }
                         call.onNext(part);
                     });
         } catch (Exception e) {
-            to.onError(status(e));
+            responses.onError(toStatus(e));
             return;
         }
-        to.onCompleted();
+        responses.onCompleted();
     }
 
     @Override
-    public void openLineage(OpenLineageRequest request, StreamObserver<OpenLineageReply> to) {
-        answer(
-                to,
+    public void openLineage(
+            OpenLineageRequest request, StreamObserver<OpenLineageReply> responses) {
+        respond(
+                responses,
                 () ->
                         OpenLineageReply.newBuilder()
                                 .setAppliedIndex(
                                         handler.openLineage(
-                                                LineageProtoCodec.of(request.getSpec()),
+                                                LineageProtoCodec.fromProto(request.getSpec()),
                                                 SiteProtoCodec.requireEpoch(
                                                         request.getEpoch(), "epoch"),
                                                 request.getJoin()))
@@ -216,9 +217,10 @@ public final class SiteRpcService extends SiteGrpc.SiteImplBase {
     }
 
     @Override
-    public void closeLineage(CloseLineageRequest request, StreamObserver<CloseLineageReply> to) {
-        answer(
-                to,
+    public void closeLineage(
+            CloseLineageRequest request, StreamObserver<CloseLineageReply> responses) {
+        respond(
+                responses,
                 () ->
                         CloseLineageReply.newBuilder()
                                 .setArchive(
@@ -234,15 +236,17 @@ public final class SiteRpcService extends SiteGrpc.SiteImplBase {
     }
 
     @Override
-    public void recover(RecoverRequest request, StreamObserver<RecoverReply> to) {
-        answer(
-                to,
+    public void recover(RecoverRequest request, StreamObserver<RecoverReply> responses) {
+        respond(
+                responses,
                 () -> {
                     JobMergeResult recovered =
-                            handler.recover(
+                            handler.mergeJobs(
                                     SiteProtoCodec.requireEpoch(request.getEpoch(), "epoch"),
                                     WireCodec.uuid(request.getLineage(), "lineage"),
-                                    request.getJobsList().stream().map(JobRecord::of).toList());
+                                    request.getJobsList().stream()
+                                            .map(JobRecord::fromProto)
+                                            .toList());
                     return RecoverReply.newBuilder()
                             .addAllMerged(bytes(recovered.merged()))
                             .addAllKnown(bytes(recovered.known()))
@@ -251,11 +255,11 @@ public final class SiteRpcService extends SiteGrpc.SiteImplBase {
     }
 
     @Override
-    public void handOver(HandOverRequest request, StreamObserver<HandOverReply> to) {
-        answer(
-                to,
+    public void handOver(HandOverRequest request, StreamObserver<HandOverReply> responses) {
+        respond(
+                responses,
                 () -> {
-                    handler.handOver(
+                    handler.receiveReportPart(
                             SiteProtoCodec.requireEpoch(request.getEpoch(), "epoch"),
                             CommandEntry.parse(request.getEntry()));
                     return HandOverReply.getDefaultInstance();
@@ -263,11 +267,11 @@ public final class SiteRpcService extends SiteGrpc.SiteImplBase {
     }
 
     @Override
-    public void askWitness(WitnessRequest request, StreamObserver<WitnessReply> to) {
-        answer(
-                to,
+    public void askWitness(WitnessRequest request, StreamObserver<WitnessReply> responses) {
+        respond(
+                responses,
                 () -> {
-                    requireSelf(PeerIdentity.current(), request.getCandidate());
+                    requireIdentity(PeerIdentity.current(), request.getCandidate());
                     return WitnessReply.newBuilder()
                             .setLost(
                                     handler.askWitness(

@@ -9,17 +9,17 @@ import java.util.UUID;
 /** The state of sent alerts, so that a new leader at either site does not repeat them. */
 final class AlertSection extends ClusterStateSection {
     /** Keyed by the id of the alert resource; an entry is created and removed with that resource. */
-    PersistentMap<UUID, SentAlerts> books = PersistentMap.empty();
+    PersistentMap<UUID, SentAlerts> sentByAlert = PersistentMap.empty();
 
-    AlertSection(StateSections all) {
-        super(all);
+    AlertSection(StateSections sections) {
+        super(sections);
     }
 
     @Override
-    void write(State.Builder b) {
-        books.forEach(e -> {
+    void write(State.Builder builder) {
+        sentByAlert.forEach(e -> {
             var book =
-                    b.addAlertBooksBuilder()
+                    builder.addAlertBooksBuilder()
                             .setAlert(StateValueCodec.uuid(e.getKey()))
                             .setMessages(e.getValue().messages())
                             .setEpoch(StateValueCodec.epoch(e.getValue().epoch()));
@@ -30,12 +30,12 @@ final class AlertSection extends ClusterStateSection {
     }
 
     @Override
-    void read(State p) {
-        for (var book : p.getAlertBooksList()) {
+    void read(State proto) {
+        for (var book : proto.getAlertBooksList()) {
             Map<String, Long> open = new TreeMap<>();
             book.getOpenList().forEach(o -> open.put(o.getKey(), o.getMicros()));
-            books =
-                    books.with(
+            sentByAlert =
+                    sentByAlert.with(
                             StateValueCodec.uuid(book.getAlert()),
                             new SentAlerts(
                                     book.getMessages(),
@@ -44,19 +44,26 @@ final class AlertSection extends ClusterStateSection {
         }
     }
 
-    void written(Resource resource) {
-        if (resource.type() == Resource.Type.ALERT && !books.containsKey(resource.id())) {
-            books = books.with(resource.id(), new SentAlerts(0, all.site.epoch, Map.of()));
+    void onResourceWritten(Resource resource) {
+        if (resource.type() == Resource.Type.ALERT && !sentByAlert.containsKey(resource.id())) {
+            sentByAlert =
+                    sentByAlert.with(
+                            resource.id(), new SentAlerts(0, sections.site.epoch, Map.of()));
         }
     }
 
-    void removed(UUID resource) {
-        books = books.without(resource);
+    void onResourceRemoved(UUID resource) {
+        sentByAlert = sentByAlert.without(resource);
     }
 
     /** Does nothing if the alert was removed in the meantime. */
-    CommandReply told(StateCommand.AlertTold c, long now) {
-        books.get(c.alert()).ifPresent(book -> books = books.with(c.alert(), book.after(c, now)));
+    CommandReply recordSent(StateCommand.AlertTold command, long nowMicros) {
+        sentByAlert
+                .get(command.alert())
+                .ifPresent(book ->
+                        sentByAlert =
+                                sentByAlert.with(
+                                        command.alert(), book.withSent(command, nowMicros)));
         return new CommandReply.Done(0);
     }
 }

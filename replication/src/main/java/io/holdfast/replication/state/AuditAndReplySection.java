@@ -16,11 +16,11 @@ import java.util.UUID;
 /** The audit log, and the replies to the newest operations, kept for retries. */
 final class AuditAndReplySection extends ClusterStateSection {
     /** Keyed by sequence number, which keeps counting when old records are dropped. */
-    PersistentMap<Long, AuditRecord> audit = PersistentMap.empty();
+    PersistentMap<Long, AuditRecord> auditRecords = PersistentMap.empty();
 
     long auditDropped;
     AuditChain chain = AuditChain.EMPTY;
-    PersistentMap<UUID, CachedReply> operations = PersistentMap.empty();
+    PersistentMap<UUID, CachedReply> repliesByOperation = PersistentMap.empty();
     PersistentMap<Ordered, UUID> operationOrder = PersistentMap.empty();
 
     /** A reply that is cached for retries. */
@@ -35,58 +35,58 @@ final class AuditAndReplySection extends ClusterStateSection {
         }
     }
 
-    AuditAndReplySection(StateSections all) {
-        super(all);
+    AuditAndReplySection(StateSections sections) {
+        super(sections);
     }
 
     /** Writes everything except the operations, which are numerous and written separately. */
     @Override
-    void write(State.Builder b) {
-        chain.write(b);
-        b.setAuditDropped(auditDropped);
-        audit.values().forEach(a -> b.addAudit(audit(a)));
+    void write(State.Builder builder) {
+        chain.write(builder);
+        builder.setAuditDropped(auditDropped);
+        auditRecords.values().forEach(a -> builder.addAudit(audit(a)));
     }
 
     @Override
-    void read(State p) {
-        chain = AuditChain.read(p);
-        auditDropped = p.getAuditDropped();
+    void read(State proto) {
+        chain = AuditChain.read(proto);
+        auditDropped = proto.getAuditDropped();
         if (auditDropped < 0 || auditDropped > Long.MAX_VALUE / 2) {
             throw new FormatException(
                     "audit records that are kept no more", "" + auditDropped, 0, "a count");
         }
         long sequence = auditDropped;
-        for (var a : p.getAuditList()) {
-            audit = audit.with(sequence++, audit(a));
+        for (var a : proto.getAuditList()) {
+            auditRecords = auditRecords.with(sequence++, audit(a));
         }
     }
 
     CommandReply add(AuditRecord record) {
-        all.tell(new StateChangeEvent.Noted(record));
-        audit = audit.with(auditDropped + audit.size(), record);
-        if (audit.size() > ClusterState.MAX_AUDIT) {
-            audit = audit.without(audit.iterator().next().getKey());
+        sections.emit(new StateChangeEvent.Noted(record));
+        auditRecords = auditRecords.with(auditDropped + auditRecords.size(), record);
+        if (auditRecords.size() > ClusterState.MAX_AUDIT_RECORDS) {
+            auditRecords = auditRecords.without(auditRecords.iterator().next().getKey());
             auditDropped++;
         }
         return new Done(0);
     }
 
     /** Records an event that no user requested. It is also appended to the audit chain, once that has begun. */
-    void event(String action, AuditRecord record) {
+    void recordEvent(String action, AuditRecord record) {
         add(record);
         if (chain.size() > 0) {
-            chain(action, record, record.timeMicros());
+            appendToChain(action, record, record.timeMicros());
         }
     }
 
     /** Appends a restore's outcome to the chain, which already has its request. Omits the job's message, which may name files. */
-    void restoreEnded(JobRecord job, long now) {
+    void recordRestoreEnd(JobRecord job, long nowMicros) {
         if (chain.size() > 0) {
             boolean dry =
                     job.job().pairs().stream()
                             .anyMatch(p -> p.output().params().contains(new Positional("dry-run")));
             String client =
-                    all.resources
+                    sections.resources
                             .byId
                             .get(job.client())
                             .map(c -> c.resource().name())
@@ -104,14 +104,14 @@ final class AuditAndReplySection extends ClusterStateSection {
                                     + "; "
                                     + job.totals().files()
                                     + " files");
-            chain = chain.with(deed, now, now, all.site.epoch);
+            chain = chain.append(deed, nowMicros, nowMicros, sections.site.epoch);
         }
     }
 
-    private void chain(String action, AuditRecord note, long now) {
+    private void appendToChain(String action, AuditRecord note, long nowMicros) {
         // The id of a lineage tells an auditor nothing.
         boolean ofLineage =
-                all.site.epochs.stream()
+                sections.site.epochs.stream()
                         .anyMatch(e -> e.change().lineage().toString().equals(note.subject()));
         Deed deed =
                 new Deed(
@@ -120,43 +120,51 @@ final class AuditAndReplySection extends ClusterStateSection {
                         ofLineage ? "" : note.subject(),
                         Deed.Result.DONE,
                         note.what());
-        chain = chain.with(deed, note.timeMicros(), now, all.site.epoch);
+        chain = chain.append(deed, note.timeMicros(), nowMicros, sections.site.epoch);
     }
 
-    CommandReply enter(StateCommand.DeedsNoted c, long now) {
-        if (all.site.draining != null) {
+    CommandReply appendDeeds(StateCommand.DeedsNoted command, long nowMicros) {
+        if (sections.site.pendingSwitchover != null) {
             return refused(
                     CommandReply.Code.DRAINING,
                     "Deeds wait while a switchover is under way.",
                     "They enter after it.");
         }
         if (chain.size() == 0) {
-            Set<String> told =
+            Set<String> seen =
                     new HashSet<>(); // an epoch is noted again by the lineage that it opens
             for (AuditRecord earlier :
-                    audit.values().skip(Math.max(0, audit.size() - AuditEntry.PART)).toList()) {
-                if (told.add(earlier.who() + earlier.what() + earlier.subject())
+                    auditRecords
+                            .values()
+                            .skip(Math.max(0, auditRecords.size() - AuditEntry.PART))
+                            .toList()) {
+                if (seen.add(earlier.who() + earlier.what() + earlier.subject())
                         || !earlier.what().startsWith("epoch ")) {
-                    chain("earlier note", earlier, now);
+                    appendToChain("earlier note", earlier, nowMicros);
                 }
             }
         }
-        for (NotedDeed deed : c.deeds()) {
-            chain = chain.with(deed, c.carried() ? c.node() : "", now, all.site.epoch);
+        for (NotedDeed deed : command.deeds()) {
+            chain =
+                    chain.append(
+                            deed,
+                            command.carried() ? command.node() : "",
+                            nowMicros,
+                            sections.site.epoch);
         }
         return new Done(0);
     }
 
-    void remember(UUID operation, long index, CommandReply reply) {
-        operations = operations.with(operation, new CachedReply(index, reply));
+    void cacheReply(UUID operation, long index, CommandReply reply) {
+        repliesByOperation = repliesByOperation.with(operation, new CachedReply(index, reply));
         operationOrder = operationOrder.with(new Ordered(index, operation), operation);
         while (!operationOrder.isEmpty()) {
             Ordered oldest = operationOrder.iterator().next().getKey();
-            if (oldest.index() > index - ClusterState.REMEMBERED_DISTANCE) {
+            if (oldest.index() > index - ClusterState.REPLY_CACHE_ENTRIES) {
                 return;
             }
             operationOrder = operationOrder.without(oldest);
-            operations = operations.without(oldest.operation());
+            repliesByOperation = repliesByOperation.without(oldest.operation());
         }
     }
 }

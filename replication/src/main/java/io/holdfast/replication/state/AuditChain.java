@@ -25,25 +25,25 @@ public final class AuditChain {
             new AuditChain(0, PersistentMap.empty(), PersistentMap.empty(), PersistentMap.empty());
 
     /** The number of node runs tracked for deduplication. An event of an evicted run could be appended twice. */
-    private static final int MOST_SOURCES = 1_000;
+    private static final int MAX_SOURCES = 1_000;
 
     /** Carried-over events are tracked separately, so that no node can preempt another node's future events. */
-    private static final String CARRIED = "carried ";
+    private static final String CARRIED_PREFIX = "carried ";
 
     private final long size;
     private final PersistentMap<Long, String> lines;
-    private final PersistentMap<Long, String> seals;
-    private final PersistentMap<String, AuditSerialRanges> sources;
+    private final PersistentMap<Long, String> partHashes;
+    private final PersistentMap<String, AuditSerialRanges> serialsBySource;
 
     private AuditChain(
             long size,
             PersistentMap<Long, String> lines,
-            PersistentMap<Long, String> seals,
-            PersistentMap<String, AuditSerialRanges> sources) {
+            PersistentMap<Long, String> partHashes,
+            PersistentMap<String, AuditSerialRanges> serialsBySource) {
         this.size = size;
         this.lines = lines;
-        this.seals = seals;
-        this.sources = sources;
+        this.partHashes = partHashes;
+        this.serialsBySource = serialsBySource;
     }
 
     /** Returns the total number of entries ever appended, which is also the newest entry's number. */
@@ -52,7 +52,7 @@ public final class AuditChain {
     }
 
     /** The hash of the newest entry. */
-    public String head() {
+    public String headHash() {
         return lines.get(size).map(AuditEntry::hashOf).orElse(AuditEntry.START);
     }
 
@@ -62,8 +62,8 @@ public final class AuditChain {
     }
 
     /** Returns the hash of a part's last entry so far. */
-    public String seal(long part) {
-        return part < 0 ? AuditEntry.START : seals.get(part).orElseGet(this::head);
+    public String partHash(long part) {
+        return part < 0 ? AuditEntry.START : partHashes.get(part).orElseGet(this::headHash);
     }
 
     /** Returns the lines of a part; empty unless it is one of the two newest. */
@@ -75,10 +75,10 @@ public final class AuditChain {
     }
 
     /** Checks that the lines are exactly the given part. Returns a description of the first mismatch, if any. */
-    public Optional<String> flaw(long part, List<String> found) {
+    public Optional<String> findMismatch(long part, List<String> found) {
         long number = part * AuditEntry.PART;
         long last = Math.min(size, number + AuditEntry.PART);
-        String previous = seal(part - 1);
+        String previous = partHash(part - 1);
         for (String line : found) {
             Optional<String> flaw = AuditEntry.flaw(line, ++number, previous);
             if (flaw.isPresent()) {
@@ -89,7 +89,7 @@ public final class AuditChain {
         if (number < last) {
             return Optional.of("entries " + (number + 1) + " to " + last + " are missing");
         }
-        return previous.equals(seal(part))
+        return previous.equals(partHash(part))
                 ? Optional.empty()
                 : Optional.of(
                         "entries "
@@ -100,19 +100,20 @@ public final class AuditChain {
     }
 
     /** Whether an event was appended by its own node or, if {@code carried}, by any node. */
-    public boolean has(NotedDeed noted, boolean carried) {
-        return serials(noted.source()).has(noted.serial())
-                || (carried && serials(CARRIED + noted.source()).has(noted.serial()));
+    public boolean contains(NotedDeed event, boolean carried) {
+        return serials(event.source()).contains(event.serial())
+                || (carried && serials(CARRIED_PREFIX + event.source()).contains(event.serial()));
     }
 
     /** Returns, by node, how many of its events are missing although later ones were appended. */
-    public SortedMap<String, Long> lacking() {
+    public SortedMap<String, Long> missingEventsByNode() {
         SortedMap<String, Long> lacking = new TreeMap<>();
-        for (var source : sources) {
+        for (var source : serialsBySource) {
             long count =
-                    source.getKey().startsWith(CARRIED)
+                    source.getKey().startsWith(CARRIED_PREFIX)
                             ? 0
-                            : source.getValue().lacking(serials(CARRIED + source.getKey()));
+                            : source.getValue()
+                                    .countMissing(serials(CARRIED_PREFIX + source.getKey()));
             if (count > 0) {
                 lacking.merge(source.getKey().split("/", 2)[0], count, Long::sum);
             }
@@ -121,12 +122,12 @@ public final class AuditChain {
     }
 
     private AuditSerialRanges serials(String source) {
-        return sources.get(source).orElse(AuditSerialRanges.NONE);
+        return serialsBySource.get(source).orElse(AuditSerialRanges.NONE);
     }
 
     /** Returns the chain with an event appended that the cluster state itself generated. */
-    AuditChain with(Deed deed, long timeMicros, long now, Epoch epoch) {
-        return with(
+    AuditChain append(Deed deed, long timeMicros, long nowMicros, Epoch epoch) {
+        return append(
                 new NotedDeed(
                         "",
                         epoch.toString(),
@@ -137,18 +138,24 @@ public final class AuditChain {
                         1,
                         deed),
                 "",
-                now,
+                nowMicros,
                 epoch);
     }
 
     /** Returns the chain with this event appended, unless it is a duplicate. */
-    AuditChain with(NotedDeed noted, String carriedBy, long now, Epoch epoch) {
-        if (has(noted, !carriedBy.isEmpty())) {
+    AuditChain append(NotedDeed event, String carriedBy, long nowMicros, Epoch epoch) {
+        if (contains(event, !carriedBy.isEmpty())) {
             return this;
         }
         long number = size + 1;
         String line =
-                new AuditEntry(number, head(), instant(now), epoch.toString(), carriedBy, noted)
+                new AuditEntry(
+                                number,
+                                headHash(),
+                                instant(nowMicros),
+                                epoch.toString(),
+                                carriedBy,
+                                event)
                         .line();
         PersistentMap<Long, String> kept = lines.with(number, line);
         for (long old = (AuditEntry.partOf(number) - 1) * AuditEntry.PART;
@@ -156,19 +163,21 @@ public final class AuditChain {
                 old--) {
             kept = kept.without(old);
         }
-        String source = (carriedBy.isEmpty() ? "" : CARRIED) + noted.source();
+        String source = (carriedBy.isEmpty() ? "" : CARRIED_PREFIX) + event.source();
         return new AuditChain(
                 number,
                 kept,
                 number % AuditEntry.PART == 0
-                        ? seals.with(AuditEntry.partOf(number), AuditEntry.hashOf(line))
-                        : seals,
-                bounded(sources.with(source, serials(source).with(noted.serial(), number))));
+                        ? partHashes.with(AuditEntry.partOf(number), AuditEntry.hashOf(line))
+                        : partHashes,
+                evictOldestIfFull(
+                        serialsBySource.with(
+                                source, serials(source).with(event.serial(), number))));
     }
 
-    private static PersistentMap<String, AuditSerialRanges> bounded(
+    private static PersistentMap<String, AuditSerialRanges> evictOldestIfFull(
             PersistentMap<String, AuditSerialRanges> all) {
-        return all.size() <= MOST_SOURCES
+        return all.size() <= MAX_SOURCES
                 ? all
                 : all.without(
                         StreamSupport.stream(all.spliterator(), false)
@@ -187,8 +196,8 @@ public final class AuditChain {
         }
         var b = state.getAuditChainBuilder().setSize(size);
         lines.values().forEach(b::addLines);
-        seals.values().forEach(b::addSeals);
-        sources.forEach(e -> {
+        partHashes.values().forEach(b::addSeals);
+        serialsBySource.forEach(e -> {
             var source = b.addSourcesBuilder().setName(e.getKey()).setNewest(e.getValue().newest());
             e.getValue()
                     .ranges()
@@ -208,17 +217,18 @@ public final class AuditChain {
                     0,
                     "a hash for each full part, and the two newest parts");
         }
-        SortedMap<String, AuditSerialRanges> sources = new TreeMap<>();
+        SortedMap<String, AuditSerialRanges> serialsBySource = new TreeMap<>();
         for (var source : p.getSourcesList()) {
             TreeMap<Long, Long> ranges = new TreeMap<>();
             source.getRangesList().forEach(r -> ranges.put(r.getFirst(), r.getLast()));
-            sources.put(source.getName(), new AuditSerialRanges(ranges, source.getNewest()));
+            serialsBySource.put(
+                    source.getName(), new AuditSerialRanges(ranges, source.getNewest()));
         }
         return new AuditChain(
                 p.getSize(),
                 numbered(p.getLinesList(), dropped + 1),
                 numbered(p.getSealsList(), 0),
-                PersistentMap.copyOf(sources));
+                PersistentMap.copyOf(serialsBySource));
     }
 
     private static PersistentMap<Long, String> numbered(List<String> texts, long first) {

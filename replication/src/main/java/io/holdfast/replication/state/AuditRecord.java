@@ -3,7 +3,7 @@ package io.holdfast.replication.state;
 import io.holdfast.standard.Epoch;
 
 /**
- * An audit note: who did what to which object. Only the newest {@link ClusterState#MAX_AUDIT} are kept.
+ * An audit note: who did what to which object. Only the newest {@link ClusterState#MAX_AUDIT_RECORDS} are kept.
  *
  * @param timeMicros leader's time, epoch microseconds
  * @param epoch in which it was done

@@ -12,11 +12,11 @@ import java.util.TreeMap;
  */
 record AuditSerialRanges(NavigableMap<Long, Long> ranges, long newest) {
     /** Above this count, the lowest range is dropped. */
-    private static final int MOST = 50;
+    private static final int MAX_RANGES = 50;
 
     static final AuditSerialRanges NONE = new AuditSerialRanges(Collections.emptyNavigableMap(), 0);
 
-    boolean has(long serial) {
+    boolean contains(long serial) {
         var below = ranges.floorEntry(serial);
         return below != null && serial <= below.getValue();
     }
@@ -26,21 +26,21 @@ record AuditSerialRanges(NavigableMap<Long, Long> ranges, long newest) {
     }
 
     /** Returns a copy with a serial added, which must not be present yet. */
-    AuditSerialRanges with(long serial, long number) {
+    AuditSerialRanges with(long serial, long entryNumber) {
         TreeMap<Long, Long> next = new TreeMap<>(ranges);
         var below = next.floorEntry(serial);
         Long above = next.remove(serial + 1);
         next.put(
                 below != null && below.getValue() == serial - 1 ? below.getKey() : serial,
                 above == null ? serial : above);
-        if (next.size() > MOST) {
+        if (next.size() > MAX_RANGES) {
             next.pollFirstEntry();
         }
-        return new AuditSerialRanges(next, number);
+        return new AuditSerialRanges(next, entryNumber);
     }
 
     /** Counts the serials below the highest that are in neither this set nor {@code other}. */
-    long lacking(AuditSerialRanges other) {
+    long countMissing(AuditSerialRanges other) {
         TreeMap<Long, Long> both = new TreeMap<>(ranges);
         other.ranges.forEach((first, last) -> both.merge(first, last, Math::max));
         long lacking = 0;

@@ -32,7 +32,7 @@ import org.jspecify.annotations.Nullable;
  * logical rejection is a normal reply. The order of the checks:
  *
  * <ol>
- *   <li>an operation that was applied within the last {@link #REMEMBERED_DISTANCE} entries gets its
+ *   <li>an operation that was applied within the last {@link #REPLY_CACHE_ENTRIES} entries gets its
  *       first reply again, whatever has happened since;
  *   <li>a proposer in a lower epoch is refused, and so is one in a higher epoch (except for what
  *       changes the epoch);
@@ -45,10 +45,10 @@ public final class ClusterState {
     public static final Epoch NO_EPOCH = new Epoch(0, Site.LOCAL);
 
     /** For how many entries of the log an operation id is remembered. */
-    public static final long REMEMBERED_DISTANCE = 10_000;
+    public static final long REPLY_CACHE_ENTRIES = 10_000;
 
     /** How many audit records are kept. */
-    public static final int MAX_AUDIT = 2_000;
+    public static final int MAX_AUDIT_RECORDS = 2_000;
 
     /** How many jobs are kept. Beyond that, the oldest settled ones are dropped; their pieces stay in the catalog. */
     public static final int MAX_JOBS = 20_000;
@@ -62,7 +62,7 @@ public final class ClusterState {
     public static final int MAX_HOLDS = 10_000;
 
     /** The maximum number of pending expiries and hold releases. */
-    public static final int MAX_ENDINGS = 100_000;
+    public static final int MAX_PENDING_EXPIRIES = 100_000;
 
     /** How many runs of garbage collection are kept. */
     public static final int MAX_GC_RUNS = 64;
@@ -73,15 +73,15 @@ public final class ClusterState {
     private static final ClusterState EMPTY = new ClusterState(new StateSections());
 
     /** Cached because listings need it for each row, and computing it scans past all pieces that wait for a lost site. */
-    private static final DerivedValueCache.Key<Optional<JobRecord>> KEPT_FROM =
+    private static final DerivedValueCache.Key<Optional<JobRecord>> HISTORY_START_KEY =
             new DerivedValueCache.Key<>();
 
-    private final StateSections s;
-    private final DerivedValueCache derived = new DerivedValueCache();
+    private final StateSections sections;
+    private final DerivedValueCache derivedValues = new DerivedValueCache();
     private volatile @Nullable ByteString hash;
 
     ClusterState(StateSections sections) {
-        this.s = sections;
+        this.sections = sections;
     }
 
     /** The state of a new lineage: no epoch, nothing in it. */
@@ -91,110 +91,112 @@ public final class ClusterState {
 
     /** The cache of values computed from this whole state. */
     public DerivedValueCache derived() {
-        return derived;
+        return derivedValues;
     }
 
     // Queries
 
     /** The newest epoch; {@link #NO_EPOCH} before the first. */
     public Epoch epoch() {
-        return s.site.epoch;
+        return sections.site.epoch;
     }
 
     /** Whether the state has an epoch, and hence any content. False until a new lineage's seed has arrived. */
     public boolean isSeeded() {
-        return s.site.epoch.n() > 0;
+        return sections.site.epoch.n() > 0;
     }
 
     /** The MBR, in the state's epoch and lineage. */
     public Optional<Mbr> mbr() {
-        return Optional.ofNullable(s.site.mbr);
+        return Optional.ofNullable(sections.site.mbr);
     }
 
     public Optional<VersionedResource> resource(UUID id) {
-        return s.resources.byId.get(id);
+        return sections.resources.byId.get(id);
     }
 
     public Optional<VersionedResource> resource(Resource.Type type, String name) {
-        return s.resources.named(type, name);
+        return sections.resources.findByName(type, name);
     }
 
     /** Returns all resources of a type, sorted by name. The same list instance is returned until one of them changes. */
     public StateList<VersionedResource> resources(Resource.Type type) {
-        return s.resources.ofType(type);
+        return sections.resources.ofType(type);
     }
 
     /** Returns the resources of a type whose names start with a prefix, sorted by name, without scanning the others. */
-    public List<VersionedResource> resources(Resource.Type type, String start) {
-        return s.resources.find(type, start);
+    public List<VersionedResource> resources(Resource.Type type, String prefix) {
+        return sections.resources.findByPrefix(type, prefix);
     }
 
     /** The resolver's address map, built lazily and cached until an address changes. */
     public AddressMap addresses() {
-        return s.resources.addresses();
+        return sections.resources.addresses();
     }
 
     /** All resources, by id. */
     public List<VersionedResource> resources() {
-        return s.resources.byId.values().toList();
+        return sections.resources.byId.values().toList();
     }
 
     /**
      * Returns when a client, group or schedule last changed its backup times, in the leader's epoch microseconds; 0 for never.
      * Its current settings say nothing about earlier times.
      */
-    public long replannedMicros(UUID resource) {
-        return s.resources.replanned.get(resource).orElse(0L);
+    public long rescheduledMicros(UUID resource) {
+        return sections.resources.rescheduledMicros.get(resource).orElse(0L);
     }
 
     public Optional<JobRecord> job(UUID id) {
-        return s.jobs.byId.get(id);
+        return sections.jobs.byId.get(id);
     }
 
     /** All jobs, oldest id first. */
     public StateList<JobRecord> jobs() {
-        return s.jobs.byId.list();
+        return sections.jobs.byId.valueList();
     }
 
     /** Returns one client's jobs from an index, most recently started first. */
     public StateList<JobRecord> jobsOf(UUID client) {
-        return s.jobs.ofClient(client);
+        return sections.jobs.ofClient(client);
     }
 
     /** The restores, oldest id first. */
     public List<JobRecord> restores() {
-        return s.jobs.restores.list();
+        return sections.jobs.restores.list();
     }
 
     /** The jobs that a switchover has stopped, oldest id first. */
     public List<JobRecord> checkpointedJobs() {
-        return s.jobs.checkpointed.list();
+        return sections.jobs.checkpointed.list();
     }
 
     /** Returns when the client's newest good backup began, in the leader's epoch microseconds, even if its job was dropped. */
-    public Optional<Long> backedMicros(UUID client) {
-        return s.jobs.backed.get(client);
+    public Optional<Long> lastGoodBackupMicros(UUID client) {
+        return sections.jobs.lastGoodBackups.get(client);
     }
 
     /** Whether the job is old enough to have been dropped under {@link #MAX_JOBS}. Its piece, if any, was protected by then. */
-    public boolean isForgotten(UUID job) {
-        return !s.jobs.byId.containsKey(job)
-                && keepsJobsFrom().filter(oldest -> job.compareTo(oldest.id()) < 0).isPresent();
+    public boolean isJobDropped(UUID job) {
+        return !sections.jobs.byId.containsKey(job)
+                && jobHistoryStart().filter(oldest -> job.compareTo(oldest.id()) < 0).isPresent();
     }
 
     /** Returns the job from which, in id order, the history is complete; empty if no job was dropped yet. */
-    public Optional<JobRecord> keepsJobsFrom() {
-        return s.jobs.dropped > 0 ? derived.get(KEPT_FROM, s.jobs::nextToForget) : Optional.empty();
+    public Optional<JobRecord> jobHistoryStart() {
+        return sections.jobs.droppedCount > 0
+                ? derivedValues.get(HISTORY_START_KEY, sections.jobs::nextToDrop)
+                : Optional.empty();
     }
 
     public List<JobRecord> openJobs() {
-        return s.jobs.open.list();
+        return sections.jobs.open.list();
     }
 
     /** The completed jobs whose pieces are not DR_PROTECTED, oldest id first. */
     public List<JobRecord> unprotectedPieces() {
         Set<UUID> lost = lostPieces();
-        List<JobRecord> all = s.jobs.unprotected.list();
+        List<JobRecord> all = sections.jobs.unprotected.list();
         return lost.isEmpty() ? all : all.stream().filter(j -> !lost.contains(j.id())).toList();
     }
 
@@ -203,7 +205,7 @@ public final class ClusterState {
         List<JobRecord> pieces = unprotectedPieces();
         return pieces.isEmpty()
                 ? pieces
-                : pieces.stream().filter(new ReplicationWaitRules(this)::includes).toList();
+                : pieces.stream().filter(new ReplicationWaitRules(this)::isAwaited).toList();
     }
 
     /** Returns a cheap test of whether a client's agents were revoked since a time in epoch microseconds. */
@@ -213,71 +215,71 @@ public final class ClusterState {
 
     /** The completed jobs whose pieces were lost with a storage. */
     public Set<UUID> lostPieces() {
-        return s.storages
-                .moves
+        return sections.storages
+                .failoversByAddress
                 .values()
                 .flatMap(m -> m.lost().stream())
                 .collect(Collectors.toUnmodifiableSet());
     }
 
     /** Returns the storages that were lost while their site kept running, including repaired ones, sorted by address. */
-    public List<FailedOverStorage> storageMoves() {
-        return s.storages.moves.values().toList();
+    public List<FailedOverStorage> failedOverStorages() {
+        return sections.storages.failoversByAddress.values().toList();
     }
 
     /** The expired pieces that may still be at a site, and those that one site keeps, by id. */
     public List<ExpiredPiece> expiries() {
-        return s.lifetime.expiries.list();
+        return sections.retention.expiries.valueList();
     }
 
     /** The expiry of a piece; empty when it has not expired, or is gone from both sites. */
     public Optional<ExpiredPiece> expiry(UUID piece) {
-        return s.lifetime.expiries.get(piece);
+        return sections.retention.expiries.get(piece);
     }
 
     /** The site that keeps a piece alone, because it has expired at the other one. */
-    public Optional<Site> keeper(UUID piece) {
-        return s.lifetime.expiries.get(piece).flatMap(ExpiredPiece::keeper);
+    public Optional<Site> soleKeepingSite(UUID piece) {
+        return sections.retention.expiries.get(piece).flatMap(ExpiredPiece::soleKeepingSite);
     }
 
     /** The pending expiries and hold releases, by id. */
-    public List<PendingExpiry> endings() {
-        return s.lifetime.endings.values().toList();
+    public List<PendingExpiry> pendingExpiries() {
+        return sections.retention.pendingExpiries.values().toList();
     }
 
     /** The pending expiry of a piece or release of a hold, if any. */
-    public Optional<PendingExpiry> ending(UUID id) {
-        return s.lifetime.endings.get(id);
+    public Optional<PendingExpiry> pendingExpiry(UUID id) {
+        return sections.retention.pendingExpiries.get(id);
     }
 
     /** The notifications already sent for an alert. */
-    public SentAlerts alertBook(UUID alert) {
-        return s.alerts.books.get(alert).orElse(SentAlerts.EMPTY);
+    public SentAlerts sentAlerts(UUID alert) {
+        return sections.alerts.sentByAlert.get(alert).orElse(SentAlerts.EMPTY);
     }
 
     /** The legal holds, by id. */
     public List<LegalHold> holds() {
-        return s.lifetime.holds.values().toList();
+        return sections.retention.holds.values().toList();
     }
 
     /** Returns a legal hold that covers the piece, if any. */
     public Optional<LegalHold> holdOn(UUID piece, UUID client) {
-        return s.lifetime.holds.values().filter(h -> h.holds(piece, client)).findFirst();
+        return sections.retention.holds.values().filter(h -> h.covers(piece, client)).findFirst();
     }
 
     /** The newest runs of garbage collection, oldest first. */
     public List<GcRun> gcRuns() {
-        return s.lifetime.gcRuns;
+        return sections.retention.gcRuns;
     }
 
     /** The site that an operator has declared lost. */
-    public Optional<AbandonedSite> abandoned() {
-        return Optional.ofNullable(s.site.abandoned);
+    public Optional<AbandonedSite> abandonedSite() {
+        return Optional.ofNullable(sections.site.abandonedSite);
     }
 
     /** Whether a site was declared lost. */
-    public boolean isAbandoned(Site which) {
-        return abandoned().filter(a -> a.site() == which).isPresent();
+    public boolean isAbandoned(Site site) {
+        return abandonedSite().filter(a -> a.site() == site).isPresent();
     }
 
     /** Whether the cluster has no DR site: nothing can be PROTECTED, and nothing waits for that. */
@@ -286,138 +288,140 @@ public final class ClusterState {
     }
 
     /** Whether a DR site exists and has been in SYNC, so that it has the pieces of dropped jobs. */
-    public boolean hasFilledDr() {
-        return !hasOneSite() && !s.site.drIsNew;
+    public boolean hasSyncedDr() {
+        return !hasOneSite() && !sections.site.drNeverSynced;
     }
 
     /** Returns the leader's time of the forced failover, until the other site has reconciled its own changes; otherwise 0. */
-    public long forcedMicros() {
-        return s.site.forcedMicros;
+    public long forcedFailoverMicros() {
+        return sections.site.forcedFailoverMicros;
     }
 
     /** Returns when this state was last recovered from a store's copy, which may have lacked the newest changes; 0 for never. */
     public long recoveredMicros() {
-        return s.site.recoveredMicros;
+        return sections.site.recoveredMicros;
     }
 
     /** Returns a copy marked as recovered from a store at the given time, to seed a new lineage. */
-    public ClusterState recoveredAt(long micros) {
-        StateSections next = new StateSections(s);
+    public ClusterState withRecoveryTime(long micros) {
+        StateSections next = new StateSections(sections);
         next.site.recoveredMicros = micros;
         return new ClusterState(next);
     }
 
     /** Whether the passive site may take over without an operator, where there is a witness. */
     public boolean autoFailover() {
-        return !s.site.autoFailoverOff;
+        return !sections.site.autoFailoverOff;
     }
 
     /** Returns the configured policy for writes that cannot be PROTECTED. */
     public AckPolicy ackPolicy() {
-        return s.site.ackPolicy;
+        return sections.site.ackPolicy;
     }
 
     /**
      * Returns the policy in force. If the other site is already lost, after a forced failover or because an operator has
      * abandoned it, writes and backups continue until replication has been SYNC again.
      */
-    public AckPolicy bindingPolicy() {
-        return s.site.forcedMicros == 0 && s.site.abandoned == null
-                ? s.site.ackPolicy
+    public AckPolicy effectiveAckPolicy() {
+        return sections.site.forcedFailoverMicros == 0 && sections.site.abandonedSite == null
+                ? sections.site.ackPolicy
                 : AckPolicy.AVAILABILITY;
     }
 
     /** The precondition for automatic failover: {@code auto-failover-requires}. */
     public FailoverProfile.Requires autoFailoverRequires() {
-        return s.site.autoFailoverRequires;
+        return sections.site.autoFailoverRequires;
     }
 
     /** Returns the jobs that would enter the loss ledger if the active site were lost now. */
-    public List<JobRecord> atRisk() {
-        return Stream.concat(openJobs().stream(), s.jobs.unprotected.list().stream())
+    public List<JobRecord> jobsAtRisk() {
+        return Stream.concat(openJobs().stream(), sections.jobs.unprotected.list().stream())
                 .sorted(Comparator.comparing(JobRecord::id))
                 .toList();
     }
 
     /** The loss ledger of the newest forced change of the active site; empty without one. */
     public List<PossiblyLostJob> lossLedger() {
-        return s.site.loss;
+        return sections.site.lossLedger;
     }
 
     /** The divergence reports of sites that returned after a forced failover, oldest first. */
-    public List<DivergenceReport> reports() {
-        return s.returns.reports;
+    public List<DivergenceReport> divergenceReports() {
+        return sections.divergence.reports;
     }
 
     /** Whether an epoch began by force, in a lineage forked off another one. */
     public boolean isFork(Epoch forced) {
-        return s.resources.forks.stream().anyMatch(f -> f.epoch().equals(forced));
+        return sections.resources.baselines.stream().anyMatch(f -> f.epoch().equals(forced));
     }
 
     /** The lineage in which an epoch began. */
-    public Optional<UUID> lineageOf(Epoch begun) {
-        return s.site.epochs.stream()
+    public Optional<UUID> lineageOf(Epoch epoch) {
+        return sections.site.epochs.stream()
                 .map(EpochRecord::change)
-                .filter(c -> c.epoch().equals(begun))
+                .filter(c -> c.epoch().equals(epoch))
                 .map(StateCommand.EpochChange::lineage)
                 .findFirst();
     }
 
     /** The resources as they stood just before an epoch began by force. */
     public java.util.Map<UUID, Resource> resourcesBefore(Epoch forced) {
-        return s.resources.before(forced);
+        return sections.resources.beforeFailover(forced);
     }
 
     /** Whether an entry took effect, being neither refused nor a repeat. True if its reply is no longer cached. */
     boolean wasDone(UUID operation, long index) {
-        return s.journal
-                .operations
+        return sections.journal
+                .repliesByOperation
                 .get(operation)
                 .map(r -> r.index() == index && r.reply() instanceof Done)
                 .orElse(true);
     }
 
     /** The status of replication to the other site. */
-    public ReplicationStatus repl() {
-        return s.site.repl;
+    public ReplicationStatus replicationStatus() {
+        return sections.site.replicationStatus;
     }
 
     /** All epochs, oldest first. */
     public List<EpochRecord> epochs() {
-        return s.site.epochs;
+        return sections.site.epochs;
     }
 
     /** Returns the audit log's newest entries, and the hashes that authenticate older ones. */
     public AuditChain auditChain() {
-        return s.journal.chain;
+        return sections.journal.chain;
     }
 
     /** The audit records that are kept, oldest first. */
     public List<AuditRecord> audit() {
-        return s.journal.audit.values().toList();
+        return sections.journal.auditRecords.values().toList();
     }
 
     /** Whether DR is active and has recorded that this client's own agent answers it. */
     public boolean isSurvivor(UUID client) {
         return epoch().site() == Site.DR
-                && s.site.suspended.get(client).filter(String::isEmpty).isPresent();
+                && sections.site.suspendedClients.get(client).filter(String::isEmpty).isPresent();
     }
 
     /** All clients for which {@link #isSurvivor} holds. */
     public Set<UUID> survivors() {
-        return suspended().keySet().stream().filter(this::isSurvivor).collect(Collectors.toSet());
+        return suspendedClients().keySet().stream()
+                .filter(this::isSurvivor)
+                .collect(Collectors.toSet());
     }
 
     /** Returns the reasons that the last {@link StateCommand.SetSuspended} recorded, by client; an empty one marks a survivor. */
-    public java.util.Map<UUID, String> suspended() {
+    public java.util.Map<UUID, String> suspendedClients() {
         java.util.Map<UUID, String> map = new java.util.TreeMap<>();
-        s.site.suspended.forEach(e -> map.put(e.getKey(), e.getValue()));
+        sections.site.suspendedClients.forEach(e -> map.put(e.getKey(), e.getValue()));
         return java.util.Collections.unmodifiableMap(map);
     }
 
     /** The planned switchover in progress. */
-    public Optional<PendingSwitchover> draining() {
-        return Optional.ofNullable(s.site.draining);
+    public Optional<PendingSwitchover> pendingSwitchover() {
+        return Optional.ofNullable(sections.site.pendingSwitchover);
     }
 
     // Serialization
@@ -470,31 +474,35 @@ public final class ClusterState {
     }
 
     /** Like {@link #apply(CommandEntry, long)}, but uses {@code expectedSeed} instead of parsing a seed with the same hash. */
-    public LogEntryResult apply(CommandEntry entry, long index, Optional<ClusterState> known) {
+    public LogEntryResult apply(
+            CommandEntry entry, long index, Optional<ClusterState> expectedSeed) {
         Optional<AuditAndReplySection.CachedReply> before =
-                s.journal.operations.get(entry.operation());
+                sections.journal.repliesByOperation.get(entry.operation());
         if (before.isPresent()) {
             return new LogEntryResult(this, before.get().reply(), before.get().index(), List.of());
         }
-        StateSections next = new StateSections(s);
-        CommandReply reply = wrongEpoch(entry).orElseGet(() -> next.perform(entry, index, known));
+        StateSections next = new StateSections(sections);
+        CommandReply reply =
+                checkEpoch(entry).orElseGet(() -> next.apply(entry, index, expectedSeed));
         StateSections result =
-                reply instanceof Refused && !next.keepsOnRefusal ? new StateSections(s) : next;
-        result.journal.remember(entry.operation(), index, reply);
+                reply instanceof Refused && !next.keepChangesOnRefusal
+                        ? new StateSections(sections)
+                        : next;
+        result.journal.cacheReply(entry.operation(), index, reply);
         return new LogEntryResult(new ClusterState(result), reply, index, result.events());
     }
 
-    private Optional<CommandReply> wrongEpoch(CommandEntry entry) {
-        if (entry.epoch().compareTo(s.site.epoch) < 0) {
+    private Optional<CommandReply> checkEpoch(CommandEntry entry) {
+        if (entry.epoch().compareTo(sections.site.epoch) < 0) {
             return Optional.of(
                     refused(
                             Code.STALE_EPOCH,
                             "Refused a command of epoch "
                                     + entry.epoch()
                                     + ": the cluster is in epoch "
-                                    + s.site.epoch
+                                    + sections.site.epoch
                                     + ".",
-                            "Ask a node of site " + s.site.epoch.site().word() + "."));
+                            "Ask a node of site " + sections.site.epoch.site().word() + "."));
         }
         boolean changesEpoch =
                 switch (entry.command()) {
@@ -546,14 +554,14 @@ public final class ClusterState {
                             "Refused: this lineage has no state yet.",
                             "Wait until its seed has arrived."));
         }
-        if (entry.epoch().compareTo(s.site.epoch) > 0) {
+        if (entry.epoch().compareTo(sections.site.epoch) > 0) {
             return Optional.of(
                     refused(
                             Code.FUTURE_EPOCH,
                             "Refused a command of epoch "
                                     + entry.epoch()
                                     + ": this lineage ended in epoch "
-                                    + s.site.epoch
+                                    + sections.site.epoch
                                     + ".",
                             "Use the lineage of the newer epoch."));
         }
@@ -561,11 +569,11 @@ public final class ClusterState {
     }
 
     private Refused refused(Code code, String message, String next) {
-        return new Refused(code, message, next, s.site.epoch);
+        return new Refused(code, message, next, sections.site.epoch);
     }
 
     /** Returns the message that refuses a switchover while a divergence report is unsigned. */
-    public static String unsigned(DivergenceReport report) {
+    public static String unsignedReportMessage(DivergenceReport report) {
         return "Refused: what site "
                 + report.epoch().site().word()
                 + " had changed in lineage "
@@ -588,18 +596,18 @@ public final class ClusterState {
     @Override
     public String toString() {
         return "ClusterState{epoch "
-                + s.site.epoch
+                + sections.site.epoch
                 + ", "
-                + s.resources.byId.size()
+                + sections.resources.byId.size()
                 + " resources, "
-                + s.jobs.byId.size()
+                + sections.jobs.byId.size()
                 + " jobs, "
-                + s.site.repl.mode()
+                + sections.site.replicationStatus.mode()
                 + "}";
     }
 
     /** Callers must not modify the sections. */
     StateSections sections() {
-        return s;
+        return sections;
     }
 }

@@ -10,18 +10,18 @@ import io.holdfast.replication.state.CommandReply.Refused;
  */
 abstract class ClusterStateSection implements Cloneable {
     /** All sections of the state to which this one belongs. */
-    StateSections all;
+    StateSections sections;
 
-    ClusterStateSection(StateSections all) {
-        this.all = all;
+    ClusterStateSection(StateSections sections) {
+        this.sections = sections;
     }
 
     /** Returns a shallow copy of a section that belongs to {@code into}. */
     @SuppressWarnings("unchecked") // a clone is of the same class
-    static <S extends ClusterStateSection> S copy(S part, StateSections into) {
+    static <S extends ClusterStateSection> S copy(S section, StateSections into) {
         try {
-            S copy = (S) part.clone();
-            copy.all = into;
+            S copy = (S) section.clone();
+            copy.sections = into;
             return copy;
         } catch (CloneNotSupportedException e) {
             throw new IllegalStateException("every section can be cloned", e);
@@ -29,22 +29,23 @@ abstract class ClusterStateSection implements Cloneable {
     }
 
     /** Serializes this section's fields. */
-    abstract void write(State.Builder b);
+    abstract void write(State.Builder builder);
 
     /** Reads the fields that {@link #write} wrote. */
-    abstract void read(State p);
+    abstract void read(State proto);
 
-    final Refused refused(Code code, String message, String next) {
-        return new Refused(code, message, next, all.site.epoch);
+    final Refused refused(Code code, String message, String advice) {
+        return new Refused(code, message, advice, sections.site.epoch);
     }
 
     /** Records an event that can occur without a user's request, and so must enter the {@link AuditChain} from here. */
-    final void event(String action, long now, String who, String what, String subject) {
-        all.journal.event(action, new AuditRecord(now, all.site.epoch, who, what, subject));
+    final void recordEvent(String action, long nowMicros, String who, String what, String subject) {
+        sections.journal.recordEvent(
+                action, new AuditRecord(nowMicros, sections.site.epoch, who, what, subject));
     }
 
     /** Records a note for the nodes' logs only; the request behind it is already in the audit log. */
-    final void note(long now, String who, String what, String subject) {
-        all.journal.add(new AuditRecord(now, all.site.epoch, who, what, subject));
+    final void recordNote(long nowMicros, String who, String what, String subject) {
+        sections.journal.add(new AuditRecord(nowMicros, sections.site.epoch, who, what, subject));
     }
 }

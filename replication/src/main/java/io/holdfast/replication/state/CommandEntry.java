@@ -18,7 +18,7 @@ public record CommandEntry(UUID operation, Epoch epoch, long timeMicros, StateCo
 
     /** The bytes, as in {@code cluster.proto}. */
     public ByteString toBytes() {
-        return CommandEntryCodec.entry(this).toByteString();
+        return CommandEntryCodec.toProto(this).toByteString();
     }
 
     /**
@@ -28,11 +28,11 @@ public record CommandEntry(UUID operation, Epoch epoch, long timeMicros, StateCo
      * @throws io.holdfast.standard.FormatException when it is damaged
      */
     public static CommandEntry parse(ByteString bytes) {
-        return CommandEntryCodec.entry(bytes);
+        return CommandEntryCodec.parse(bytes);
     }
 
     /** Returns a copy stamped with the leader's time. */
-    public CommandEntry at(long micros) {
+    public CommandEntry withTime(long micros) {
         return new CommandEntry(operation, epoch, micros, command);
     }
 }

@@ -16,7 +16,7 @@ import java.util.UUID;
 final class CommandEntryCodec {
     private CommandEntryCodec() {}
 
-    static Entry entry(CommandEntry entry) {
+    static Entry toProto(CommandEntry entry) {
         var b =
                 Entry.newBuilder()
                         .setVersion(CommandEntry.VERSION)
@@ -204,7 +204,7 @@ final class CommandEntryCodec {
         return b.build();
     }
 
-    static CommandEntry entry(ByteString bytes) {
+    static CommandEntry parse(ByteString bytes) {
         try {
             var e = Entry.parseFrom(bytes);
             StateValueCodec.requireVersion("a log entry", e.getVersion(), CommandEntry.VERSION);
@@ -212,13 +212,13 @@ final class CommandEntryCodec {
                     StateValueCodec.uuid(e.getOperation()),
                     StateValueCodec.epoch(e.getEpoch()),
                     e.getTimeMicros(),
-                    command(e));
+                    readCommand(e));
         } catch (InvalidProtocolBufferException e) {
-            throw StateValueCodec.damaged("log entry", e);
+            throw StateValueCodec.damagedError("log entry", e);
         }
     }
 
-    private static StateCommand command(Entry e) {
+    private static StateCommand readCommand(Entry e) {
         return switch (e.getCommandCase()) {
             case PUT_MBR -> new StateCommand.PutMbr(StateValueCodec.mbr(e.getPutMbr().getMbr()));
             case PUT_RESOURCE ->
@@ -404,7 +404,7 @@ final class CommandEntryCodec {
             case SET_AUTO_FAILOVER ->
                     new StateCommand.SetAutoFailover(
                             e.getSetAutoFailover().getOn(),
-                            StateValueCodec.requires(e.getSetAutoFailover().getRequires()),
+                            StateValueCodec.parseRequirement(e.getSetAutoFailover().getRequires()),
                             e.getSetAutoFailover().getWho(),
                             e.getSetAutoFailover().getReason());
             case SET_ACK_POLICY ->

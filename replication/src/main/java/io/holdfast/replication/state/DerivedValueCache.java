@@ -15,7 +15,7 @@ public final class DerivedValueCache {
     /** Identifies one kind of derived value. A key holds no data. */
     public static final class Key<V> {
         @SuppressWarnings("unchecked") // a value is stored only under a key of its type
-        private @Nullable V in(Map<Key<?>, Object> values) {
+        private @Nullable V lookUp(Map<Key<?>, Object> values) {
             return (V) values.get(this);
         }
     }
@@ -30,7 +30,7 @@ public final class DerivedValueCache {
 
     /** Returns a value that depends on more than its owner, computing it again if it is no longer valid. */
     public <V> V get(Key<V> key, Predicate<V> isValid, Supplier<V> compute) {
-        V value = key.in(values);
+        V value = key.lookUp(values);
         if (value == null || !isValid.test(value)) {
             value = compute.get();
             synchronized (this) {

@@ -60,7 +60,7 @@ final class DivergenceCodec {
         try {
             return report(ReturnReport.parseFrom(bytes));
         } catch (InvalidProtocolBufferException e) {
-            throw StateValueCodec.damaged("report of a return", e);
+            throw StateValueCodec.damagedError("report of a return", e);
         }
     }
 
@@ -109,13 +109,13 @@ final class DivergenceCodec {
                 JobState.ofWord(p.getState()),
                 p.getOpenedMicros(),
                 p.getEndedMicros(),
-                fate(p.getFate()),
+                parseFate(p.getFate()),
                 StateValueCodec.chunkId(p.getTheirs()),
                 StateValueCodec.chunkId(p.getOurs()),
                 p.getMessage());
     }
 
-    private static DivergentJob.Fate fate(String word) {
+    private static DivergentJob.Fate parseFate(String word) {
         for (DivergentJob.Fate fate : DivergentJob.Fate.values()) {
             if (fate.name().equals(word)) {
                 return fate;

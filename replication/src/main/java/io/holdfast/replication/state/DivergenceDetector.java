@@ -123,12 +123,12 @@ public final class DivergenceDetector {
                                 ours.resourcesBefore(change.epoch())));
             }
         }
-        boolean goesOn =
+        boolean isAncestor =
                 ours.epochs().stream()
                         .anyMatch(e ->
                                 e.change().lineage().equals(lineage)
                                         || e.change().parentLineage().equals(Optional.of(lineage)));
-        if (goesOn) {
+        if (isAncestor) {
             return Optional.empty();
         }
         // An independent branch: everything after its seed has diverged.
@@ -149,7 +149,7 @@ public final class DivergenceDetector {
      * @param lastIndex the index of its last entry
      * @param ours the state of the surviving lineage
      */
-    public static DivergenceReport report(
+    public static DivergenceReport buildReport(
             String member,
             UUID lineage,
             ForkPoint fork,
@@ -170,14 +170,14 @@ public final class DivergenceDetector {
             if (!theirs.wasDone(entry.operation(), at.index()) || !seen.add(entry.operation())) {
                 continue;
             }
-            note(entry, at.index(), changes, jobs, notes);
+            collectChanges(entry, at.index(), changes, jobs, notes);
         }
         Map<UUID, Resource> end = new TreeMap<>();
         theirs.resources().forEach(r -> end.put(r.resource().id(), r.resource()));
         Set<UUID> touched = new TreeSet<>(changes.keySet());
         boolean purged = log.isEmpty() || log.getFirst().index() > fork.index() + 1;
         if (purged && fork.isBefore(lastTerm, lastIndex)) {
-            touched.addAll(different(fork.base(), end));
+            touched.addAll(differingIds(fork.base(), end));
         }
         touched.removeIf(id ->
                 Stream.of(fork.base(), end)
@@ -201,20 +201,20 @@ public final class DivergenceDetector {
                                         Optional.ofNullable(end.get(id)),
                                         changes.getOrDefault(id, List.of())))
                         .toList(),
-                jobs(jobs, theirs, ours),
+                divergentJobs(jobs, theirs, ours),
                 notes,
                 0,
                 Optional.empty());
     }
 
-    private static Set<UUID> different(Map<UUID, Resource> a, Map<UUID, Resource> b) {
+    private static Set<UUID> differingIds(Map<UUID, Resource> a, Map<UUID, Resource> b) {
         Set<UUID> ids = new TreeSet<>(a.keySet());
         ids.addAll(b.keySet());
         ids.removeIf(id -> Objects.equals(a.get(id), b.get(id)));
         return ids;
     }
 
-    private static void note(
+    private static void collectChanges(
             CommandEntry entry,
             long index,
             Map<UUID, List<DivergentResource.Change>> changes,
@@ -324,7 +324,7 @@ public final class DivergenceDetector {
                                     "abandoned a site: " + c.reason(),
                                     c.site().word()));
             case StateCommand.SetAutoFailover c ->
-                    notes.add(new AuditRecord(time, entry.epoch(), c.who(), c.text(), ""));
+                    notes.add(new AuditRecord(time, entry.epoch(), c.who(), c.auditText(), ""));
             case StateCommand.SetAckPolicy c ->
                     notes.add(
                             new AuditRecord(
@@ -355,9 +355,9 @@ public final class DivergenceDetector {
     }
 
     /** Classifies the jobs in the divergent log, unprotected pieces, and jobs whose pieces differ between the sites. */
-    private static List<DivergentJob> jobs(
-            Set<UUID> named, ClusterState theirs, ClusterState ours) {
-        Set<UUID> all = new TreeSet<>(named);
+    private static List<DivergentJob> divergentJobs(
+            Set<UUID> loggedJobs, ClusterState theirs, ClusterState ours) {
+        Set<UUID> all = new TreeSet<>(loggedJobs);
         theirs.unprotectedPieces().forEach(j -> all.add(j.id()));
         for (JobRecord job : theirs.jobs()) {
             if (isCorrupt(job, ours)) {
@@ -366,16 +366,16 @@ public final class DivergenceDetector {
         }
         List<DivergentJob> result = new ArrayList<>();
         for (UUID id : all) {
-            theirs.job(id).flatMap(job -> job(job, ours)).ifPresent(result::add);
+            theirs.job(id).flatMap(job -> classifyJob(job, ours)).ifPresent(result::add);
         }
         return result;
     }
 
-    private static Optional<DivergentJob> job(JobRecord theirs, ClusterState ours) {
+    private static Optional<DivergentJob> classifyJob(JobRecord theirs, ClusterState ours) {
         Optional<JobRecord> known = ours.job(theirs.id());
         if (isCorrupt(theirs, ours)) {
             return Optional.of(
-                    divergent(theirs, Fate.CORRUPTION, known.flatMap(JobRecord::pieceHeader)));
+                    toDivergentJob(theirs, Fate.CORRUPTION, known.flatMap(JobRecord::pieceHeader)));
         }
         if (known.filter(j -> j.state() == theirs.state() && !j.recovered()).isPresent()) {
             return Optional.empty();
@@ -386,10 +386,10 @@ public final class DivergenceDetector {
                         : theirs.state().isComplete() && theirs.row().isPresent()
                                 ? Fate.RECOVERED
                                 : Fate.HISTORY;
-        return Optional.of(divergent(theirs, fate, Optional.empty()));
+        return Optional.of(toDivergentJob(theirs, fate, Optional.empty()));
     }
 
-    private static DivergentJob divergent(
+    private static DivergentJob toDivergentJob(
             JobRecord job, Fate fate, Optional<io.holdfast.chunk.ChunkId> ours) {
         return new DivergentJob(
                 job.id(),

@@ -78,34 +78,36 @@ public record DivergenceReport(
     }
 
     /** Merges in another member's report of the same lineage; the longer log wins. New findings void the signature. */
-    DivergenceReport with(DivergenceReport other) {
+    DivergenceReport merge(DivergenceReport other) {
         TreeSet<String> all = new TreeSet<>(members);
         all.addAll(other.members);
         boolean longer =
                 other.lastTerm != lastTerm
                         ? other.lastTerm > lastTerm
                         : other.lastIndex > lastIndex;
-        DivergenceReport believed = longer ? other : this;
-        boolean news =
+        DivergenceReport winner = longer ? other : this;
+        boolean changed =
                 longer && !other.resources.equals(resources) || longer && !other.jobs.equals(jobs);
-        return believed.as(
-                all, news ? other.timeMicros : timeMicros, news ? Optional.empty() : signature);
+        return winner.copy(
+                all,
+                changed ? other.timeMicros : timeMicros,
+                changed ? Optional.empty() : signature);
     }
 
     /** Returns a copy with the given members, which are empty while their jobs are still being sent. */
-    public DivergenceReport from(Set<String> newMembers) {
-        return as(new TreeSet<>(newMembers), timeMicros, signature);
+    public DivergenceReport withMembers(Set<String> newMembers) {
+        return copy(new TreeSet<>(newMembers), timeMicros, signature);
     }
 
-    DivergenceReport at(long micros) {
-        return as(members, micros, signature);
+    DivergenceReport withTime(long micros) {
+        return copy(members, micros, signature);
     }
 
-    DivergenceReport signed(Signature by) {
-        return as(members, timeMicros, Optional.of(by));
+    DivergenceReport withSignature(Signature by) {
+        return copy(members, timeMicros, Optional.of(by));
     }
 
-    private DivergenceReport as(
+    private DivergenceReport copy(
             SortedSet<String> newMembers, long micros, Optional<Signature> newSignature) {
         return new DivergenceReport(
                 lineage,

@@ -22,45 +22,50 @@ final class DivergenceSection extends ClusterStateSection {
     /** A report of a returned member that is being received. */
     record Upload(String member, MultipartLogValue parts) {}
 
-    DivergenceSection(StateSections all) {
-        super(all);
+    DivergenceSection(StateSections sections) {
+        super(sections);
     }
 
     @Override
-    void write(State.Builder b) {
-        reports.forEach(r -> b.addReports(report(r)));
+    void write(State.Builder builder) {
+        reports.forEach(r -> builder.addReports(report(r)));
         uploads.values()
                 .forEach(u ->
-                        b.addUploadsBuilder().setMember(u.member()).setParts(u.parts().toProto()));
+                        builder.addUploadsBuilder()
+                                .setMember(u.member())
+                                .setParts(u.parts().toProto()));
     }
 
     @Override
-    void read(State p) {
-        reports = p.getReportsList().stream().map(DivergenceCodec::report).toList();
-        for (var u : p.getUploadsList()) {
+    void read(State proto) {
+        reports = proto.getReportsList().stream().map(DivergenceCodec::report).toList();
+        for (var u : proto.getUploadsList()) {
             uploads =
                     uploads.with(
                             u.getMember(),
-                            new Upload(u.getMember(), MultipartLogValue.of(u.getParts())));
+                            new Upload(u.getMember(), MultipartLogValue.fromProto(u.getParts())));
         }
     }
 
-    CommandReply begin(StateCommand.ReportBegin c) {
+    CommandReply beginUpload(StateCommand.ReportBegin command) {
         uploads =
                 uploads.with(
-                        c.member(),
+                        command.member(),
                         new Upload(
-                                c.member(),
+                                command.member(),
                                 new MultipartLogValue(
-                                        c.report(), c.totalBytes(), c.sha256(), List.of())));
+                                        command.report(),
+                                        command.totalBytes(),
+                                        command.sha256(),
+                                        List.of())));
         return new Done(0);
     }
 
-    private Optional<Upload> upload(UUID report) {
-        return uploads.values().filter(u -> u.parts().seed().equals(report)).findFirst();
+    private Optional<Upload> findUpload(UUID report) {
+        return uploads.values().filter(u -> u.parts().id().equals(report)).findFirst();
     }
 
-    private CommandReply noUpload(UUID report) {
+    private CommandReply refuseUnknownUpload(UUID report) {
         return refused(
                 Code.CONFLICT,
                 "Refused: report "
@@ -69,25 +74,25 @@ final class DivergenceSection extends ClusterStateSection {
                 "Begin the report again.");
     }
 
-    CommandReply chunk(StateCommand.ReportChunk c) {
-        Optional<Upload> found = upload(c.report());
+    CommandReply appendChunk(StateCommand.ReportChunk command) {
+        Optional<Upload> found = findUpload(command.report());
         if (found.isEmpty()) {
-            return noUpload(c.report());
+            return refuseUnknownUpload(command.report());
         }
         Upload upload = found.get();
         MultipartLogValue parts = upload.parts();
-        if (c.sequence() < parts.chunks().size()) {
+        if (command.sequence() < parts.chunks().size()) {
             return new Done(0);
         }
-        if (c.sequence() > parts.chunks().size()
-                || c.data().size() > StateCommand.MAX_SEED_CHUNK
-                || parts.receivedBytes() + c.data().size() > parts.totalBytes()) {
+        if (command.sequence() > parts.chunks().size()
+                || command.data().size() > StateCommand.MAX_CHUNK_BYTES
+                || parts.receivedBytes() + command.data().size() > parts.totalBytes()) {
             return refused(
                     Code.CORRUPT,
                     "Refused piece "
-                            + c.sequence()
+                            + command.sequence()
                             + " of report "
-                            + c.report()
+                            + command.report()
                             + ": "
                             + parts.chunks().size()
                             + " was expected, of "
@@ -95,25 +100,28 @@ final class DivergenceSection extends ClusterStateSection {
                             + " bytes in all.",
                     "Begin the report again.");
         }
-        uploads = uploads.with(upload.member(), new Upload(upload.member(), parts.plus(c.data())));
+        uploads =
+                uploads.with(
+                        upload.member(),
+                        new Upload(upload.member(), parts.withChunk(command.data())));
         return new Done(0);
     }
 
-    CommandReply end(StateCommand.ReportEnd c, long now) {
-        Optional<Upload> found = upload(c.report());
+    CommandReply finishUpload(StateCommand.ReportEnd command, long nowMicros) {
+        Optional<Upload> found = findUpload(command.report());
         if (found.isEmpty()) {
-            return noUpload(c.report());
+            return refuseUnknownUpload(command.report());
         }
         MultipartLogValue parts = found.get().parts();
         ByteString bytes = ByteString.copyFrom(parts.chunks());
         uploads = uploads.without(found.get().member());
         if (bytes.size() != parts.totalBytes()
                 || !ClusterState.sha256(bytes).equals(parts.sha256())) {
-            all.keepsOnRefusal = true;
+            sections.keepChangesOnRefusal = true;
             return refused(
                     Code.CORRUPT,
                     "Refused report "
-                            + c.report()
+                            + command.report()
                             + ": its "
                             + bytes.size()
                             + " bytes do not match the announced hash of "
@@ -121,20 +129,20 @@ final class DivergenceSection extends ClusterStateSection {
                             + " bytes.",
                     "Begin the report again.");
         }
-        DivergenceReport report = DivergenceReport.parse(bytes).at(now);
+        DivergenceReport report = DivergenceReport.parse(bytes).withTime(nowMicros);
         List<DivergenceReport> next = new ArrayList<>(reports);
         for (int i = 0; i < next.size(); i++) {
             if (next.get(i).lineage().equals(report.lineage())) {
-                next.set(i, next.get(i).with(report));
+                next.set(i, next.get(i).merge(report));
                 reports = List.copyOf(next);
                 return new Done(0);
             }
         }
         next.add(report);
         reports = List.copyOf(next);
-        event(
+        recordEvent(
                 "report return",
-                now,
+                nowMicros,
                 "system",
                 "site "
                         + report.epoch().site().word()
@@ -147,29 +155,30 @@ final class DivergenceSection extends ClusterStateSection {
         return new Done(0);
     }
 
-    CommandReply sign(StateCommand.ReportSigned c, long now) {
+    CommandReply sign(StateCommand.ReportSigned command, long nowMicros) {
         List<DivergenceReport> next = new ArrayList<>(reports);
         for (int i = 0; i < next.size(); i++) {
             DivergenceReport report = next.get(i);
-            if (report.lineage().equals(c.lineage())) {
+            if (report.lineage().equals(command.lineage())) {
                 if (report.signature().isEmpty()) {
                     next.set(
                             i,
-                            report.signed(
-                                    new DivergenceReport.Signature(c.who(), now, c.reason())));
+                            report.withSignature(
+                                    new DivergenceReport.Signature(
+                                            command.who(), nowMicros, command.reason())));
                     reports = List.copyOf(next);
-                    note(
-                            now,
-                            c.who(),
-                            "signed the report of the return: " + c.reason(),
-                            c.lineage().toString());
+                    recordNote(
+                            nowMicros,
+                            command.who(),
+                            "signed the report of the return: " + command.reason(),
+                            command.lineage().toString());
                 }
                 return new Done(0);
             }
         }
         return refused(
                 Code.NOT_FOUND,
-                "There is no report of lineage " + c.lineage() + ".",
+                "There is no report of lineage " + command.lineage() + ".",
                 "See: holdfast reconcile");
     }
 }

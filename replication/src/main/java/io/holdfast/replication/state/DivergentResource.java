@@ -28,7 +28,7 @@ public record DivergentResource(
     public record Change(long index, long timeMicros, boolean deletes) {}
 
     /** Returns the returned site's version or, if it was deleted, the base; used for the name and type. */
-    public Optional<Resource> named() {
+    public Optional<Resource> lastKnown() {
         return theirs.or(() -> base);
     }
 }

@@ -9,21 +9,21 @@ import java.util.regex.Pattern;
  * drop a new one, and equal states must have equal bytes.
  */
 public final class EndMessage {
-    private static final Pattern SUFFIX = Pattern.compile(" \\[reason: ([a-z-]+)]\\z");
+    private static final Pattern REASON_SUFFIX = Pattern.compile(" \\[reason: ([a-z-]+)]\\z");
 
     private EndMessage() {}
 
     /** Joins a message and its reason. */
-    public static String stored(String text, EndReason reason) {
+    public static String encode(String text, EndReason reason) {
         return text + " [reason: " + reason.word() + "]";
     }
 
-    static String text(String stored) {
-        return stored.endsWith("]") ? SUFFIX.matcher(stored).replaceFirst("") : stored;
+    static String textOf(String stored) {
+        return stored.endsWith("]") ? REASON_SUFFIX.matcher(stored).replaceFirst("") : stored;
     }
 
-    static EndReason reason(String stored) {
-        Matcher suffix = SUFFIX.matcher(stored);
+    static EndReason reasonOf(String stored) {
+        Matcher suffix = REASON_SUFFIX.matcher(stored);
         return suffix.find() ? EndReason.ofWord(suffix.group(1)) : LegacyReasons.of(stored);
     }
 }

@@ -29,33 +29,33 @@ public record ExpiredPiece(
         Optional<Site> onlyAt) {
     /** Rejects the witness, which stores no backups. */
     public ExpiredPiece {
-        requireStore(onlyAt);
+        requireDataSite(onlyAt);
     }
 
     /** Returns the id under which an uncatalogued PIECE frame is expired. A job can commit many frames with the same piece id. */
-    public static UUID ofUnlisted(ChunkId header) {
+    public static UUID unlistedId(ChunkId header) {
         return UUID.nameUUIDFromBytes(header.bytes());
     }
 
     /** Whether this is the expiry of an uncatalogued frame, which needs no tombstone. */
     public boolean isUnlisted() {
-        return piece.equals(ofUnlisted(header));
+        return piece.equals(unlistedId(header));
     }
 
-    public boolean isEverywhere() {
+    public boolean isExpiredEverywhere() {
         return onlyAt.isEmpty();
     }
 
-    public boolean isAt(Site site) {
+    public boolean isExpiredAt(Site site) {
         return onlyAt.isEmpty() || onlyAt.get() == site;
     }
 
     /** Returns the only site that still keeps the piece; empty if it has expired at both. */
-    public Optional<Site> keeper() {
+    public Optional<Site> soleKeepingSite() {
         return onlyAt.map(Site::peer);
     }
 
-    static void requireStore(Optional<Site> site) {
+    static void requireDataSite(Optional<Site> site) {
         if (site.equals(Optional.of(Site.WITNESS))) {
             throw new FormatException("site of an expiry", "witness", 0, "local or dr");
         }

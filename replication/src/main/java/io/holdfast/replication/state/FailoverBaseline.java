@@ -14,7 +14,7 @@ import java.util.Optional;
 record FailoverBaseline(
         Epoch epoch, PersistentMap<java.util.UUID, Optional<VersionedResource>> base) {
     /** Returns a baseline that includes the resource's current value, unless it already has an earlier one. */
-    FailoverBaseline before(java.util.UUID id, Optional<VersionedResource> now) {
-        return base.containsKey(id) ? this : new FailoverBaseline(epoch, base.with(id, now));
+    FailoverBaseline withBase(java.util.UUID id, Optional<VersionedResource> current) {
+        return base.containsKey(id) ? this : new FailoverBaseline(epoch, base.with(id, current));
     }
 }

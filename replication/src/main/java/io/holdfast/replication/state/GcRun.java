@@ -56,7 +56,7 @@ public record GcRun(
         reasons = List.copyOf(reasons.subList(0, Math.min(reasons.size(), MAX_REASONS)));
     }
 
-    GcRun ended(StateCommand.GcEnd end, long micros) {
+    GcRun withEnd(StateCommand.GcEnd end, long micros) {
         return new GcRun(
                 id,
                 storage,

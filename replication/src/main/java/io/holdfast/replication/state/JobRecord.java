@@ -15,7 +15,7 @@ import java.util.UUID;
  *
  * @param job the job's id and logical identifiers
  * @param kind {@code backup}, {@code restore}, ...
- * @param level {@code full}, {@code incremental}, {@link #IMPORT}, {@link WalSource#LEVEL}, or empty
+ * @param level {@code full}, {@code incremental}, {@link #IMPORT_LEVEL}, {@link WalSource#LEVEL}, or empty
  * @param epoch the epoch in which it was opened
  * @param endedMicros 0 while it is open
  * @param row the catalog row of its piece, kept so that it can be written again
@@ -48,28 +48,28 @@ public record JobRecord(
         Optional<UUID> continues,
         Optional<UUID> continuedBy) {
     /** Optional catalog field: the sources, one per line, that are missing from the backup or have shrunk sharply. */
-    public static final String LACKS = "lacks";
+    public static final String MISSING_SOURCES_KEY = "lacks";
 
     /** Optional catalog field: {@code true} if the backup covers only some of its client's sources. */
-    public static final String PARTIAL = "partial";
+    public static final String PARTIAL_KEY = "partial";
 
     /** Optional catalog field: how many files and folders could not be read or stored. */
-    public static final String LEFT_OUT = "leftOut";
+    public static final String LEFT_OUT_KEY = "leftOut";
 
     /** Optional catalog field: present if the post-backup program failed. */
-    public static final String AFTER_FAILED = "afterFailed";
+    public static final String AFTER_FAILED_KEY = "afterFailed";
 
     /** The level of a job that imports another program's backup. */
-    public static final String IMPORT = JobKind.IMPORT_LEVEL;
+    public static final String IMPORT_LEVEL = JobKind.IMPORT_LEVEL;
 
     /** Returns the explanation of any outcome other than COMPLETE. */
     public String message() {
-        return EndMessage.text(storedMessage);
+        return EndMessage.textOf(storedMessage);
     }
 
     /** Why the job has failed or was cancelled. */
     public EndReason reason() {
-        return EndMessage.reason(storedMessage);
+        return EndMessage.reasonOf(storedMessage);
     }
 
     public JobKind jobKind() {
@@ -86,7 +86,7 @@ public record JobRecord(
     }
 
     /** Whether the job ships a database's log. Such a job is nearly always open, and does not count as a backup of its client. */
-    public boolean isLog() {
+    public boolean isLogShipping() {
         return jobKind() == JobKind.LOG;
     }
 
@@ -113,14 +113,14 @@ public record JobRecord(
     public boolean isGoodBackup() {
         return state.isComplete()
                 && !isImport()
-                && row.filter(JobRecord::isWhole)
-                        .filter(r -> !r.optional().containsKey(PARTIAL))
+                && row.filter(JobRecord::hasAllSources)
+                        .filter(r -> !r.optional().containsKey(PARTIAL_KEY))
                         .isPresent();
     }
 
     /** Whether a piece has all sources that it should have, as far as is known. */
-    public static boolean isWhole(CatalogRecord row) {
-        return !row.optional().containsKey(LACKS);
+    public static boolean hasAllSources(CatalogRecord row) {
+        return !row.optional().containsKey(MISSING_SOURCES_KEY);
     }
 
     /** Whether the other site has everything needed to restore the job's piece. */
@@ -156,11 +156,11 @@ public record JobRecord(
      *
      * @throws io.holdfast.standard.FormatException when a field is malformed
      */
-    public static JobRecord of(io.holdfast.replication.proto.cluster.v1.JobState proto) {
+    public static JobRecord fromProto(io.holdfast.replication.proto.cluster.v1.JobState proto) {
         return StateValueCodec.jobRecord(proto);
     }
 
-    JobRecord ended(StateCommand.JobEnded end, long micros) {
+    JobRecord withEnd(StateCommand.JobEnded end, long micros) {
         return new JobRecord(
                 job,
                 kind,
@@ -182,24 +182,24 @@ public record JobRecord(
                 continuedBy);
     }
 
-    JobRecord continuedBy(UUID successor) {
-        return with(protectedMicros, recovered, expiredMicros, Optional.of(successor));
+    JobRecord withSuccessor(UUID successor) {
+        return copy(protectedMicros, recovered, expiredMicros, Optional.of(successor));
     }
 
-    JobRecord protectedAt(long micros) {
-        return with(micros, recovered, expiredMicros, continuedBy);
+    JobRecord withProtectedTime(long micros) {
+        return copy(micros, recovered, expiredMicros, continuedBy);
     }
 
-    JobRecord recoveredUnprotected() {
-        return with(0, true, 0, continuedBy);
+    JobRecord asRecovered() {
+        return copy(0, true, 0, continuedBy);
     }
 
-    JobRecord expiredAt(long micros) {
-        return with(protectedMicros, recovered, micros, continuedBy);
+    JobRecord withExpiredTime(long micros) {
+        return copy(protectedMicros, recovered, micros, continuedBy);
     }
 
     /** Returns a copy with new values for the fields that can change after the job has ended. */
-    private JobRecord with(
+    private JobRecord copy(
             long protectedAt, boolean hasRecovered, long expiredAt, Optional<UUID> successor) {
         return new JobRecord(
                 job,

@@ -22,7 +22,7 @@ import java.util.function.UnaryOperator;
 
 /** The state of jobs and their pieces, the Protected ledger, and each client's last backup time. */
 final class JobSection extends ClusterStateSection {
-    private static final int OLDEST_LOOKED_AT = 64;
+    private static final int DROP_SEARCH_WINDOW = 64;
 
     private static final Comparator<JobRecord> NEWEST_FIRST =
             Comparator.comparingLong(JobRecord::openedMicros)
@@ -35,13 +35,13 @@ final class JobSection extends ClusterStateSection {
     PersistentMap<UUID, StateList<JobRecord>> byClient = PersistentMap.empty();
 
     /** The number of old jobs that were dropped. */
-    long dropped;
+    long droppedCount;
 
-    /** When the newest good backup of each client began, from its jobs and from {@link #backedBefore}. */
-    PersistentMap<UUID, Long> backed = PersistentMap.empty();
+    /** When the newest good backup of each client began, from its jobs and from {@link #droppedGoodBackups}. */
+    PersistentMap<UUID, Long> lastGoodBackups = PersistentMap.empty();
 
     /** The start times of newest good backups whose jobs were dropped, by client. */
-    private PersistentMap<UUID, Long> backedBefore = PersistentMap.empty();
+    private PersistentMap<UUID, Long> droppedGoodBackups = PersistentMap.empty();
 
     // Indexes for the queries that run after every change, and so must not scan all jobs.
     JobIndex open = new JobIndex(job -> job.state() == JobState.OPEN);
@@ -51,8 +51,8 @@ final class JobSection extends ClusterStateSection {
 
     /** The jobs that match a filter, by id. */
     record JobIndex(Predicate<JobRecord> which, PersistentMap<UUID, JobRecord> byId) {
-        JobIndex(Predicate<JobRecord> which) {
-            this(which, PersistentMap.empty());
+        JobIndex(Predicate<JobRecord> filter) {
+            this(filter, PersistentMap.empty());
         }
 
         JobIndex with(JobRecord job) {
@@ -64,25 +64,25 @@ final class JobSection extends ClusterStateSection {
         }
 
         List<JobRecord> list() {
-            return byId.list();
+            return byId.valueList();
         }
     }
 
-    JobSection(StateSections all) {
-        super(all);
+    JobSection(StateSections sections) {
+        super(sections);
     }
 
     /** Stores a job and emits a change event. */
     void put(JobRecord job) {
-        all.tell(new StateChangeEvent.JobChanged(byId.get(job.id()), job));
-        keep(job);
+        sections.emit(new StateChangeEvent.JobChanged(byId.get(job.id()), job));
+        store(job);
     }
 
     /** Stores a job and updates the indexes, without an event. All job writes go through here. */
-    void keep(JobRecord job) {
-        byId.get(job.id()).ifPresent(this::unlist);
+    void store(JobRecord job) {
+        byId.get(job.id()).ifPresent(this::removeFromClientIndex);
         byId = byId.with(job.id(), job);
-        sort(some -> some.with(job));
+        updateIndexes(some -> some.with(job));
         List<JobRecord> own = new ArrayList<>(ofClient(job.client()));
         own.add(-1 - Collections.binarySearch(own, job, NEWEST_FIRST), job);
         byClient = byClient.with(job.client(), new StateList<>(own));
@@ -92,14 +92,14 @@ final class JobSection extends ClusterStateSection {
         return byClient.get(client).orElseGet(() -> new StateList<>(List.of()));
     }
 
-    private void sort(UnaryOperator<JobIndex> change) {
+    private void updateIndexes(UnaryOperator<JobIndex> change) {
         open = change.apply(open);
         unprotected = change.apply(unprotected);
         checkpointed = change.apply(checkpointed);
         restores = change.apply(restores);
     }
 
-    private void unlist(JobRecord job) {
+    private void removeFromClientIndex(JobRecord job) {
         List<JobRecord> own = new ArrayList<>(byClient.get(job.client()).orElseThrow());
         own.remove(Collections.binarySearch(own, job, NEWEST_FIRST));
         byClient =
@@ -109,9 +109,9 @@ final class JobSection extends ClusterStateSection {
     }
 
     /** Initializes the section from deserialized jobs. */
-    void begin(SortedMap<UUID, JobRecord> jobs) {
+    void load(SortedMap<UUID, JobRecord> jobs) {
         byId = PersistentMap.copyOf(jobs);
-        jobs.values().forEach(job -> sort(some -> some.with(job)));
+        jobs.values().forEach(job -> updateIndexes(some -> some.with(job)));
         SortedMap<UUID, List<JobRecord>> own = new TreeMap<>();
         jobs.values()
                 .forEach(job -> own.computeIfAbsent(job.client(), _ -> new ArrayList<>()).add(job));
@@ -120,65 +120,69 @@ final class JobSection extends ClusterStateSection {
     }
 
     /** Returns the job that would be dropped next. The result may be a few jobs off. */
-    Optional<JobRecord> nextToForget() {
-        return toForget(2 * OLDEST_LOOKED_AT + surplus());
+    Optional<JobRecord> nextToDrop() {
+        return firstDroppable(2 * DROP_SEARCH_WINDOW + excessJobs());
     }
 
     /** The search for a droppable job is widened by this count, so that unprotected pieces cannot hide the jobs behind them. */
-    private int surplus() {
+    private int excessJobs() {
         return Math.max(0, byId.size() - ClusterState.MAX_JOBS);
     }
 
     /** Returns the first droppable job among the given number of oldest ones. */
-    private Optional<JobRecord> toForget(int oldest) {
+    private Optional<JobRecord> firstDroppable(int oldest) {
         return byId.values()
                 .limit(oldest)
                 .filter(job -> job.state() != JobState.OPEN)
                 .filter(job -> !job.isUnprotectedPiece())
                 .filter(job ->
-                        !job.awaitsSuccessor() || !all.resources.byId.containsKey(job.client()))
+                        !job.awaitsSuccessor()
+                                || !sections.resources.byId.containsKey(job.client()))
                 .findFirst();
     }
 
     /** Writes everything except the jobs, which are numerous and written separately. */
     @Override
-    void write(State.Builder b) {
-        b.setJobsDropped(dropped);
-        backedBefore.forEach(e ->
-                b.addBackedBeforeBuilder().setClient(uuid(e.getKey())).setMicros(e.getValue()));
+    void write(State.Builder builder) {
+        builder.setJobsDropped(droppedCount);
+        droppedGoodBackups.forEach(e ->
+                builder.addBackedBeforeBuilder()
+                        .setClient(uuid(e.getKey()))
+                        .setMicros(e.getValue()));
     }
 
     /** Must run after {@link #load}. */
     @Override
-    void read(State p) {
-        dropped = p.getJobsDropped();
+    void read(State proto) {
+        droppedCount = proto.getJobsDropped();
         SortedMap<UUID, Long> before = new TreeMap<>();
-        p.getBackedBeforeList().forEach(x -> before.put(uuid(x.getClient()), x.getMicros()));
-        backed(before);
+        proto.getBackedBeforeList().forEach(x -> before.put(uuid(x.getClient()), x.getMicros()));
+        loadGoodBackups(before);
     }
 
-    CommandReply opened(StateCommand.JobOpened c, long now) {
-        UUID id = c.job().id();
-        Optional<CommandReply> drains = all.site.whileDraining("job " + id);
+    CommandReply openJob(StateCommand.JobOpened command, long nowMicros) {
+        UUID id = command.job().id();
+        Optional<CommandReply> drains = sections.site.refuseIfDraining("job " + id);
         if (drains.isPresent()) {
             return drains.get();
         }
         if (byId.containsKey(id)) {
             return refused(Code.CONFLICT, "There is a job " + id + " already.", "Use a new id.");
         }
-        Optional<JobRecord> before = c.continues().flatMap(byId::get);
-        if (c.continues().isPresent() && before.filter(JobRecord::awaitsSuccessor).isEmpty()) {
-            return notToContinue(c.continues().get(), before);
+        Optional<JobRecord> before = command.continues().flatMap(byId::get);
+        if (command.continues().isPresent()
+                && before.filter(JobRecord::awaitsSuccessor).isEmpty()) {
+            return refuseResume(command.continues().get(), before);
         }
-        before.ifPresent(b -> put(b.continuedBy(id)));
+        before.ifPresent(b -> put(b.withSuccessor(id)));
         put(
                 new JobRecord(
-                        c.job(),
-                        c.kind(),
-                        c.client(),
-                        c.level(),
-                        all.site.epoch,
-                        now,
+                        command.job(),
+                        command.kind(),
+                        command.client(),
+                        command.level(),
+                        sections.site.epoch,
+                        nowMicros,
                         JobState.OPEN,
                         0,
                         Optional.empty(),
@@ -189,16 +193,16 @@ final class JobSection extends ClusterStateSection {
                         0,
                         false,
                         0,
-                        c.continues(),
+                        command.continues(),
                         Optional.empty()));
-        forgetOldJobs();
+        dropOldJobs();
         return new Done(0);
     }
 
     /** Refuses to resume a job: only a checkpointed backup can be resumed, and only once. */
-    private Refused notToContinue(UUID id, Optional<JobRecord> job) {
+    private Refused refuseResume(UUID id, Optional<JobRecord> job) {
         if (job.isEmpty()) {
-            return noJob(id);
+            return refuseUnknownJob(id);
         }
         return refused(
                 Code.CONFLICT,
@@ -211,49 +215,50 @@ final class JobSection extends ClusterStateSection {
                 "Only a backup that is CHECKPOINTED is gone on with, once.");
     }
 
-    CommandReply ended(StateCommand.JobEnded c, long now) {
-        Optional<JobRecord> job = byId.get(c.job());
+    CommandReply endJob(StateCommand.JobEnded command, long nowMicros) {
+        Optional<JobRecord> job = byId.get(command.job());
         if (job.isEmpty()) {
-            return noJob(c.job());
+            return refuseUnknownJob(command.job());
         }
         JobRecord old = job.get();
         if (old.state() != JobState.OPEN) {
-            return old.state() == c.state() && old.pieceHeader().equals(c.pieceHeader())
+            return old.state() == command.state() && old.pieceHeader().equals(command.pieceHeader())
                     ? new Done(0)
                     : refused(
                             Code.CONFLICT,
-                            "Refused: job " + c.job() + " has ended as " + old.state() + ".",
+                            "Refused: job " + command.job() + " has ended as " + old.state() + ".",
                             "Read it; an ended job does not change.");
         }
-        JobRecord ended = old.ended(c, now);
+        JobRecord ended = old.withEnd(command, nowMicros);
         put(ended);
-        backed(ended);
+        recordIfGoodBackup(ended);
         if (ended.isRestore()) {
-            all.journal.restoreEnded(ended, now);
+            sections.journal.recordRestoreEnd(ended, nowMicros);
         }
         return new Done(0);
     }
 
-    private void backed(JobRecord job) {
-        if (job.isGoodBackup() && backed.get(job.client()).orElse(0L) < job.openedMicros()) {
-            backed = backed.with(job.client(), job.openedMicros());
+    private void recordIfGoodBackup(JobRecord job) {
+        if (job.isGoodBackup()
+                && lastGoodBackups.get(job.client()).orElse(0L) < job.openedMicros()) {
+            lastGoodBackups = lastGoodBackups.with(job.client(), job.openedMicros());
         }
     }
 
     /** Restores the last good backup times. Must run after {@link #load}. */
-    void backed(SortedMap<UUID, Long> before) {
-        backedBefore = PersistentMap.copyOf(before);
+    void loadGoodBackups(SortedMap<UUID, Long> before) {
+        droppedGoodBackups = PersistentMap.copyOf(before);
         SortedMap<UUID, Long> newest = new TreeMap<>(before);
         byId.values()
                 .filter(JobRecord::isGoodBackup)
                 .forEach(j -> newest.merge(j.client(), j.openedMicros(), Math::max));
-        backed = PersistentMap.copyOf(newest);
+        lastGoodBackups = PersistentMap.copyOf(newest);
     }
 
-    CommandReply markProtected(StateCommand.ProtectedMark c, long now) {
-        Optional<JobRecord> job = byId.get(c.job());
+    CommandReply markProtected(StateCommand.ProtectedMark command, long nowMicros) {
+        Optional<JobRecord> job = byId.get(command.job());
         if (job.isEmpty()) {
-            return noJob(c.job());
+            return refuseUnknownJob(command.job());
         }
         JobRecord old = job.get();
         if (old.isProtected()) {
@@ -263,13 +268,13 @@ final class JobSection extends ClusterStateSection {
             return refused(
                     Code.CONFLICT,
                     "Refused: job "
-                            + c.job()
+                            + command.job()
                             + " is "
                             + old.state()
                             + (old.row().isPresent() ? "." : " and made no piece."),
                     "Only a completed backup can be protected.");
         }
-        put(old.protectedAt(now));
+        put(old.withProtectedTime(nowMicros));
         return new Done(0);
     }
 
@@ -277,23 +282,23 @@ final class JobSection extends ClusterStateSection {
      * Clears the protection mark of revoked clients' pieces that went to the local store while it replaced DR's. They were
      * marked without reaching DR; unmarked, they need not be awaited by the storage failback.
      */
-    void revoked() {
-        if (!allKnow()
-                || all.storages
-                        .moves
+    void onClientRevoked() {
+        if (!areAllNodesUpgraded()
+                || sections.storages
+                        .failoversByAddress
                         .values()
                         .noneMatch(move -> move.isActive() && move.servedAt() == Site.LOCAL)) {
             return;
         }
-        ReplicationWaitRules awaited = new ReplicationWaitRules(all.view());
-        for (JobRecord job : byId.list()) {
+        ReplicationWaitRules awaited = new ReplicationWaitRules(sections.view());
+        for (JobRecord job : byId.valueList()) {
             if (job.isProtected()
                     && !job.isExpired()
                     && job.row()
-                            .filter(row -> !all.lifetime.expiries.containsKey(row.piece()))
+                            .filter(row -> !sections.retention.expiries.containsKey(row.piece()))
                             .filter(row -> awaited.isLeftElsewhere(row, Site.DR))
                             .isPresent()) {
-                put(job.protectedAt(0));
+                put(job.withProtectedTime(0));
             }
         }
     }
@@ -302,12 +307,12 @@ final class JobSection extends ClusterStateSection {
      * Whether the rules added after release 0.1 are safe, since all nodes must apply alike. No 0.1 node follows a state that
      * has one site or an audit chain.
      */
-    private boolean allKnow() {
-        return all.view().hasOneSite() || all.journal.chain.size() > 0;
+    private boolean areAllNodesUpgraded() {
+        return sections.view().hasOneSite() || sections.journal.chain.size() > 0;
     }
 
-    CommandReply recovered(StateCommand.PieceRecovered c) {
-        JobRecord theirs = c.job();
+    CommandReply mergeRecovered(StateCommand.PieceRecovered command) {
+        JobRecord theirs = command.job();
         if (!theirs.state().isComplete() || theirs.row().isEmpty()) {
             return refused(
                     Code.CONFLICT,
@@ -327,62 +332,67 @@ final class JobSection extends ClusterStateSection {
                                     + " here, "
                                     + theirs.pieceHeader()
                                     + " in lineage "
-                                    + c.fromLineage()
+                                    + command.fromLineage()
                                     + ". One of them is corrupt.",
                             "Verify both pieces.");
         }
-        Optional<CommandReply> drains = all.site.whileDraining("recovered job " + theirs.id());
+        Optional<CommandReply> drains =
+                sections.site.refuseIfDraining("recovered job " + theirs.id());
         if (drains.isPresent()) {
             return drains.get();
         }
-        Optional<ExpiredPiece> expired = all.lifetime.expiries.get(theirs.row().get().piece());
-        JobRecord recovered = theirs.recoveredUnprotected();
+        Optional<ExpiredPiece> expired =
+                sections.retention.expiries.get(theirs.row().get().piece());
+        JobRecord recovered = theirs.asRecovered();
         put( // A piece that expired at only one site was protected before that.
                 expired.map(e ->
-                                e.isEverywhere()
-                                        ? recovered.expiredAt(e.timeMicros())
-                                        : recovered.protectedAt(e.timeMicros()))
+                                e.isExpiredEverywhere()
+                                        ? recovered.withExpiredTime(e.timeMicros())
+                                        : recovered.withProtectedTime(e.timeMicros()))
                         .orElse(recovered));
-        backed(recovered);
-        forgetOldJobs();
+        recordIfGoodBackup(recovered);
+        dropOldJobs();
         return new Done(1);
     }
 
-    private Refused noJob(UUID id) {
+    private Refused refuseUnknownJob(UUID id) {
         return refused(Code.NOT_FOUND, "There is no job " + id + ".", "Check the id.");
     }
 
-    void endOpen(Epoch by, long now) {
+    void cancelOpenJobs(Epoch newEpoch, long nowMicros) {
         for (JobRecord job : open.list()) {
             put(
-                    job.ended(
+                    job.withEnd(
                             new StateCommand.JobEnded(
                                     job.id(),
                                     JobState.CANCELLED,
                                     Optional.empty(),
                                     Optional.empty(),
                                     JobTotals.NONE,
-                                    "Interrupted by the change to epoch " + by + "; run it again.",
+                                    "Interrupted by the change to epoch "
+                                            + newEpoch
+                                            + "; run it again.",
                                     Optional.empty()),
-                            now));
+                            nowMicros));
         }
     }
 
-    private void forgetOldJobs() {
+    private void dropOldJobs() {
         if (byId.size() > ClusterState.MAX_JOBS) {
             // Release 0.1 does not widen the search.
-            toForget(OLDEST_LOOKED_AT + (allKnow() ? surplus() : 0)).ifPresent(this::forget);
+            firstDroppable(DROP_SEARCH_WINDOW + (areAllNodesUpgraded() ? excessJobs() : 0))
+                    .ifPresent(this::drop);
         }
     }
 
-    private void forget(JobRecord job) {
+    private void drop(JobRecord job) {
         byId = byId.without(job.id());
-        sort(some -> some.without(job));
-        unlist(job);
-        dropped++;
+        updateIndexes(some -> some.without(job));
+        removeFromClientIndex(job);
+        droppedCount++;
         if (job.isGoodBackup()
-                && backed.get(job.client()).equals(Optional.of(job.openedMicros()))) {
-            backedBefore = backedBefore.with(job.client(), job.openedMicros());
+                && lastGoodBackups.get(job.client()).equals(Optional.of(job.openedMicros()))) {
+            droppedGoodBackups = droppedGoodBackups.with(job.client(), job.openedMicros());
         }
     }
 }

@@ -34,7 +34,7 @@ public record JobTotals(
         this(files, filesUnchanged, sourceBytes, bytesRead, bytesNew, bytesStored, warnings, 0);
     }
 
-    public JobTotals withStored(long bytes) {
+    public JobTotals withBytesStored(long bytes) {
         return new JobTotals(
                 files,
                 filesUnchanged,

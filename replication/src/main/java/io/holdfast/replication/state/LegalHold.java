@@ -20,16 +20,16 @@ public record LegalHold(
         String who,
         String reason) {
     public LegalHold {
-        requireOne(id, piece, client);
+        requirePieceOrClient(id, piece, client);
     }
 
-    static void requireOne(UUID id, Optional<UUID> piece, Optional<UUID> client) {
+    static void requirePieceOrClient(UUID id, Optional<UUID> piece, Optional<UUID> client) {
         if (piece.isPresent() == client.isPresent()) {
             throw new FormatException("hold", id.toString(), 0, "a piece or a client");
         }
     }
 
-    public boolean holds(UUID ofPiece, UUID ofClient) {
-        return piece.equals(Optional.of(ofPiece)) || client.equals(Optional.of(ofClient));
+    public boolean covers(UUID pieceId, UUID clientId) {
+        return piece.equals(Optional.of(pieceId)) || client.equals(Optional.of(clientId));
     }
 }

@@ -23,14 +23,14 @@ public final class LogTail {
     private final List<LogEntry> entries;
     private final long lastTerm;
     private final long lastIndex;
-    private final Epoch joined;
+    private final Epoch joinedEpoch;
     private final Base base;
 
     /** Lazily caches the base state as bytes and as a value, and the state with all entries applied. */
     private static final class Base {
         private volatile @Nullable ByteString bytes;
         private volatile @Nullable ClusterState state;
-        private volatile @Nullable ClusterState whole;
+        private volatile @Nullable ClusterState materialized;
 
         Base(@Nullable ByteString bytes, @Nullable ClusterState state) {
             this.bytes = bytes;
@@ -55,8 +55,8 @@ public final class LogTail {
             return known;
         }
 
-        ClusterState with(List<LogEntry> entries) {
-            ClusterState known = whole;
+        ClusterState applyAll(List<LogEntry> entries) {
+            ClusterState known = materialized;
             if (known == null) {
                 known = state();
                 for (LogEntry entry : entries) {
@@ -66,7 +66,7 @@ public final class LogTail {
                                         .state();
                     }
                 }
-                whole = known;
+                materialized = known;
             }
             return known;
         }
@@ -80,7 +80,7 @@ public final class LogTail {
             List<LogEntry> entries,
             long lastTerm,
             long lastIndex,
-            Epoch joined) {
+            Epoch joinedEpoch) {
         this.lineage = lineage;
         this.appliedTerm = appliedTerm;
         this.appliedIndex = appliedIndex;
@@ -88,7 +88,7 @@ public final class LogTail {
         this.entries = List.copyOf(entries);
         this.lastTerm = lastTerm;
         this.lastIndex = lastIndex;
-        this.joined = joined;
+        this.joinedEpoch = joinedEpoch;
         long expected = appliedIndex;
         long term = appliedTerm;
         for (LogEntry entry : entries) {
@@ -152,7 +152,7 @@ public final class LogTail {
                 ClusterState.NO_EPOCH);
     }
 
-    public LogTail joinedIn(Epoch epoch) {
+    public LogTail withJoinedEpoch(Epoch epoch) {
         return new LogTail(
                 lineage, appliedTerm, appliedIndex, base, entries, lastTerm, lastIndex, epoch);
     }
@@ -195,8 +195,8 @@ public final class LogTail {
      * Returns the newest epoch in which this member belongs to the lineage. If it has left or was not asked, this is {@link
      * ClusterState#NO_EPOCH}, and the applied epoch counts instead.
      */
-    public Epoch joined() {
-        return joined;
+    public Epoch joinedEpoch() {
+        return joinedEpoch;
     }
 
     /**
@@ -210,23 +210,23 @@ public final class LogTail {
      * Returns this tail's rank; empty if it lacks the entry that opened its lineage. A member that has just started may have
      * applied nothing yet.
      */
-    public Optional<LogTailRank> key() {
-        List<Epoch> all = epochs(materialize());
+    public Optional<LogTailRank> rank() {
+        List<Epoch> all = lineageEpochs(materialize());
         if (all.isEmpty()) {
             return Optional.empty();
         }
-        List<Epoch> applied = epochs(base.state());
+        List<Epoch> applied = lineageEpochs(base.state());
         Epoch known = applied.isEmpty() ? all.getFirst() : applied.getLast();
         return Optional.of(
                 new LogTailRank(
                         all.getFirst(),
-                        joined.compareTo(known) > 0 ? joined : known,
+                        joinedEpoch.compareTo(known) > 0 ? joinedEpoch : known,
                         lastTerm,
                         lastIndex));
     }
 
-    private List<Epoch> epochs(ClusterState of) {
-        return of.epochs().stream()
+    private List<Epoch> lineageEpochs(ClusterState state) {
+        return state.epochs().stream()
                 .map(EpochRecord::change)
                 .filter(c -> c.lineage().equals(lineage))
                 .map(StateCommand.EpochChange::epoch)
@@ -235,10 +235,10 @@ public final class LogTail {
 
     /** Returns the tail from which a promotion continues (see {@link LogTailRank}); empty if none is complete. */
     public static Optional<LogTail> newest(List<LogTail> tails) {
-        record Keyed(LogTailRank key, LogTail tail) {}
+        record Keyed(LogTailRank rank, LogTail tail) {}
         List<Keyed> whole =
-                tails.stream().flatMap(t -> t.key().map(k -> new Keyed(k, t)).stream()).toList();
-        return LogTailRank.newest(whole, Keyed::key).map(Keyed::tail);
+                tails.stream().flatMap(t -> t.rank().map(k -> new Keyed(k, t)).stream()).toList();
+        return LogTailRank.newest(whole, Keyed::rank).map(Keyed::tail);
     }
 
     /**
@@ -247,7 +247,7 @@ public final class LogTail {
      * @throws UnknownVersionException when a newer program wrote an entry
      */
     public ClusterState materialize() {
-        return base.with(entries);
+        return base.applyAll(entries);
     }
 
     /**
@@ -298,14 +298,14 @@ public final class LogTail {
                 && appliedIndex == tail.appliedIndex
                 && lastTerm == tail.lastTerm
                 && lastIndex == tail.lastIndex
-                && joined.equals(tail.joined)
+                && joinedEpoch.equals(tail.joinedEpoch)
                 && entries.equals(tail.entries)
                 && state().equals(tail.state());
     }
 
     @Override
     public int hashCode() {
-        return Objects.hash(lineage, appliedTerm, appliedIndex, lastTerm, lastIndex, joined);
+        return Objects.hash(lineage, appliedTerm, appliedIndex, lastTerm, lastIndex, joinedEpoch);
     }
 
     @Override

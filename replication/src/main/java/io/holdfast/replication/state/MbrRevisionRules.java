@@ -24,39 +24,39 @@ import java.util.stream.Stream;
 final class MbrRevisionRules {
     private static final String COMBINED_CATALOG = "dr-combined";
 
-    private final StateSections all;
-    private final Mbr old;
-    private final Mbr next;
+    private final StateSections sections;
+    private final Mbr oldMbr;
+    private final Mbr newMbr;
 
-    MbrRevisionRules(StateSections all, Mbr old, Mbr next) {
-        this.all = all;
-        this.old = old;
-        this.next = next;
+    MbrRevisionRules(StateSections sections, Mbr oldMbr, Mbr newMbr) {
+        this.sections = sections;
+        this.oldMbr = oldMbr;
+        this.newMbr = newMbr;
     }
 
     /** Returns the refusal, if the change is not allowed. */
     Optional<CommandReply> refusal() {
-        if (next.revision() != old.revision() + 1 || !next.epoch().equals(old.epoch())) {
+        if (newMbr.revision() != oldMbr.revision() + 1 || !newMbr.epoch().equals(oldMbr.epoch())) {
             return refuse(
                     "the sites, or the active one, have changed meanwhile", "See: holdfast status");
         }
-        if (next.has(Site.WITNESS)
-                && !old.has(Site.WITNESS)
-                && all.site.repl.mode() != ReplicationStatus.Mode.SYNC) {
+        if (newMbr.has(Site.WITNESS)
+                && !oldMbr.has(Site.WITNESS)
+                && sections.site.replicationStatus.mode() != ReplicationStatus.Mode.SYNC) {
             return refuse(
                     "a witness needs two sites in SYNC",
-                    old.has(Site.DR)
+                    oldMbr.has(Site.DR)
                             ? "Wait for that; see: holdfast status"
                             : "First: holdfast site add dr --host HOST");
         }
-        return all.site
-                .whileDraining("a change of the sites")
-                .or(this::poolNeedsNode)
-                .or(() -> next.leaving().filter(Site.DR::equals).flatMap(_ -> drIsNeeded()));
+        return sections.site
+                .refuseIfDraining("a change of the sites")
+                .or(this::checkPoolNodes)
+                .or(() -> newMbr.leaving().filter(Site.DR::equals).flatMap(_ -> checkDrRemoval()));
     }
 
     /** Refuses to remove a storage node that is in a pool, or that a device lists. */
-    private Optional<CommandReply> poolNeedsNode() {
+    private Optional<CommandReply> checkPoolNodes() {
         Set<String> needed = new TreeSet<>();
         for (Resource pool : resources(Resource.Type.POOL)) {
             PoolResource.of(pool).members().forEach(member -> needed.add(member.node()));
@@ -66,7 +66,8 @@ final class MbrRevisionRules {
         }
         return needed.stream()
                 .filter(node ->
-                        next.node(node).isEmpty() && old.siteOf(node).filter(next::has).isPresent())
+                        newMbr.node(node).isEmpty()
+                                && oldMbr.siteOf(node).filter(newMbr::has).isPresent())
                 .findFirst()
                 .flatMap(node ->
                         refuse(
@@ -74,9 +75,9 @@ final class MbrRevisionRules {
                                 "Leave it out of its device's storages, and wait until the pool is steady; see: holdfast storage pool"));
     }
 
-    private Optional<CommandReply> drIsNeeded() {
-        ClusterState state = all.view();
-        if (old.has(Site.WITNESS)) {
+    private Optional<CommandReply> checkDrRemoval() {
+        ClusterState state = sections.view();
+        if (oldMbr.has(Site.WITNESS)) {
             return refuse("a witness needs two sites", "First: holdfast site remove witness");
         }
         if (state.epoch().site() == Site.DR) {
@@ -87,19 +88,19 @@ final class MbrRevisionRules {
                     "under ack policy protection one site would refuse every write",
                     "First: holdfast ack-policy availability");
         }
-        if (state.storageMoves().stream().anyMatch(FailedOverStorage::isActive)) {
+        if (state.failedOverStorages().stream().anyMatch(FailedOverStorage::isActive)) {
             return refuse(
                     "the store of site dr stands in for a lost one", "See: holdfast storage list");
         }
         if (state.isAbandoned(Site.DR)) {
             return Optional.empty();
         }
-        if (state.forcedMicros() != 0) {
+        if (state.forcedFailoverMicros() != 0) {
             return refuse(
                     "the sites have not been level since a failover, and site dr may have backups alone",
                     "Wait for SYNC; see: holdfast reconcile");
         }
-        long alone = keptByDr().size();
+        long alone = piecesOnlyAtDr().size();
         return alone == 0
                 ? Optional.empty()
                 : refuse(
@@ -111,7 +112,7 @@ final class MbrRevisionRules {
 
     private Optional<CommandReply> refuse(String why, String advice) {
         return Optional.of(
-                all.site.refused(
+                sections.site.refused(
                         Code.CONFLICT, "Refused to change the sites: " + why + ".", advice));
     }
 
@@ -120,30 +121,30 @@ final class MbrRevisionRules {
      *
      * @return the refusal, if the resource DB rejects a resulting write
      */
-    Optional<CommandReply> apply(long now) {
-        if (old.has(Site.DR) == next.has(Site.DR)) {
+    Optional<CommandReply> apply(long nowMicros) {
+        if (oldMbr.has(Site.DR) == newMbr.has(Site.DR)) {
             return Optional.empty();
         }
-        all.site.drIsNew = true;
-        all.site.abandoned = null;
-        all.site.forcedMicros = 0;
-        all.site.changeReplication(
+        sections.site.drNeverSynced = true;
+        sections.site.abandonedSite = null;
+        sections.site.forcedFailoverMicros = 0;
+        sections.site.changeReplication(
                 new StateCommand.ReplStateChange(
-                        new ReplicationStatus(ReplicationStatus.Mode.ASYNC, now, 0)),
-                now);
-        if (next.has(Site.DR)) {
-            return rowsOfDr().stream()
-                    .map(row -> put(row, now))
+                        new ReplicationStatus(ReplicationStatus.Mode.ASYNC, nowMicros, 0)),
+                nowMicros);
+        if (newMbr.has(Site.DR)) {
+            return drResources().stream()
+                    .map(row -> put(row, nowMicros))
                     .filter(CommandReply.Refused.class::isInstance)
                     .findFirst();
         }
-        forgetDr(now);
+        removeDr(nowMicros);
         return Optional.empty();
     }
 
     /** The first node at DR serves every storage and catalog of the local site, each at the same port. */
-    private List<Function<UUID, Resource>> rowsOfDr() {
-        String host = next.nodes(Site.DR).getFirst().host();
+    private List<Function<UUID, Resource>> drResources() {
+        String host = newMbr.nodes(Site.DR).getFirst().host();
         List<Function<UUID, Resource>> rows = new ArrayList<>();
         for (Resource resource : resources(Resource.Type.DEVICE)) {
             DeviceResource device = DeviceResource.of(resource);
@@ -168,56 +169,57 @@ final class MbrRevisionRules {
     }
 
     /** Writes a resource, replacing any of the same name. A new one gets a deterministic id, equal on every node. */
-    private CommandReply put(Function<UUID, Resource> row, long now) {
-        Resource named = row.apply(next.cluster());
-        String seed = next.epoch() + "/" + next.revision() + "/" + named.name();
+    private CommandReply put(Function<UUID, Resource> row, long nowMicros) {
+        Resource named = row.apply(newMbr.cluster());
+        String seed = newMbr.epoch() + "/" + newMbr.revision() + "/" + named.name();
         UUID id =
-                all.resources
-                        .named(named.type(), named.name())
+                sections.resources
+                        .findByName(named.type(), named.name())
                         .map(r -> r.resource().id())
                         .orElseGet(() ->
                                 UUID.nameUUIDFromBytes(seed.getBytes(StandardCharsets.UTF_8)));
-        return all.resources.put(
-                new StateCommand.PutResource(row.apply(id), StateCommand.ANY_VERSION), now);
+        return sections.resources.put(
+                new StateCommand.PutResource(row.apply(id), StateCommand.ANY_VERSION), nowMicros);
     }
 
     /** Removes DR's addresses, catalog and pools, and marks all pieces as unprotected. */
-    private void forgetDr(long now) {
+    private void removeDr(long nowMicros) {
         Stream.concat(
                         resources(Resource.Type.REPLICATION).stream(),
                         resources(Resource.Type.CATALOG).stream()
                                 .filter(r -> CatalogResource.of(r).combined()))
                 .forEach(r ->
-                        all.resources.delete(
+                        sections.resources.delete(
                                 new StateCommand.DeleteResource(r.id(), StateCommand.ANY_VERSION)));
         for (Resource pool : resources(Resource.Type.POOL)) {
             if (PoolResource.of(pool).members().stream()
-                    .allMatch(member -> next.node(member.node()).isEmpty())) {
-                all.resources.delete(
+                    .allMatch(member -> newMbr.node(member.node()).isEmpty())) {
+                sections.resources.delete(
                         new StateCommand.DeleteResource(pool.id(), StateCommand.ANY_VERSION));
             }
         }
-        for (JobRecord job : all.view().jobs()) {
+        for (JobRecord job : sections.view().jobs()) {
             if (job.isProtected()) {
-                all.jobs.keep(job.protectedAt(0));
+                sections.jobs.store(job.withProtectedTime(0));
             }
         }
-        for (ExpiredPiece e : keptByDr()) { // DR was declared lost, and these pieces with it
+        for (ExpiredPiece e : piecesOnlyAtDr()) { // DR was declared lost, and these pieces with it
             var piece =
                     new StateCommand.Expiring(
                             e.piece(), e.header(), e.client(), e.job(), "only site dr had it");
-            all.lifetime.expire(
-                    new StateCommand.Expire(List.of(piece), "site remove", Optional.empty()), now);
+            sections.retention.expire(
+                    new StateCommand.Expire(List.of(piece), "site remove", Optional.empty()),
+                    nowMicros);
         }
     }
 
     private List<Resource> resources(Resource.Type type) {
-        return all.resources.ofType(type).stream().map(VersionedResource::resource).toList();
+        return sections.resources.ofType(type).stream().map(VersionedResource::resource).toList();
     }
 
-    private List<ExpiredPiece> keptByDr() {
-        return all.view().expiries().stream()
-                .filter(e -> e.keeper().equals(Optional.of(Site.DR)))
+    private List<ExpiredPiece> piecesOnlyAtDr() {
+        return sections.view().expiries().stream()
+                .filter(e -> e.soleKeepingSite().equals(Optional.of(Site.DR)))
                 .toList();
     }
 }

@@ -9,7 +9,7 @@ import java.util.List;
 import java.util.UUID;
 
 /** A large value that arrives through the log in parts. */
-record MultipartLogValue(UUID seed, long totalBytes, ByteString sha256, List<ByteString> chunks) {
+record MultipartLogValue(UUID id, long totalBytes, ByteString sha256, List<ByteString> chunks) {
     MultipartLogValue {
         chunks = List.copyOf(chunks);
     }
@@ -18,23 +18,26 @@ record MultipartLogValue(UUID seed, long totalBytes, ByteString sha256, List<Byt
         return chunks.stream().mapToLong(ByteString::size).sum();
     }
 
-    MultipartLogValue plus(ByteString chunk) {
+    MultipartLogValue withChunk(ByteString chunk) {
         List<ByteString> more = new ArrayList<>(chunks);
         more.add(chunk);
-        return new MultipartLogValue(seed, totalBytes, sha256, more);
+        return new MultipartLogValue(id, totalBytes, sha256, more);
     }
 
     Seeding toProto() {
         return Seeding.newBuilder()
-                .setSeed(uuid(seed))
+                .setSeed(uuid(id))
                 .setTotalBytes(totalBytes)
                 .setSha256(sha256)
                 .addAllChunks(chunks)
                 .build();
     }
 
-    static MultipartLogValue of(Seeding x) {
+    static MultipartLogValue fromProto(Seeding proto) {
         return new MultipartLogValue(
-                uuid(x.getSeed()), x.getTotalBytes(), x.getSha256(), x.getChunksList());
+                uuid(proto.getSeed()),
+                proto.getTotalBytes(),
+                proto.getSha256(),
+                proto.getChunksList());
     }
 }

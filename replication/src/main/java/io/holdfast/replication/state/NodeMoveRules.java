@@ -8,7 +8,7 @@ import java.util.Optional;
 
 /** Decides whether a node may move to another host. Pure. */
 public final class NodeMoveRules {
-    private static final String KEEP =
+    private static final String KEEP_HOST_ADVICE =
             "Keep its host; if that is a name, point it at the new address.";
 
     private NodeMoveRules() {}
@@ -27,7 +27,9 @@ public final class NodeMoveRules {
                 .or(() ->
                         state.resources(Resource.Type.POOL).isEmpty()
                                 ? Optional.empty()
-                                : refuse("the nodes of a cluster with a pool cannot move", KEEP));
+                                : refuse(
+                                        "the nodes of a cluster with a pool cannot move",
+                                        KEEP_HOST_ADVICE));
     }
 
     /** Runs only the checks that need no more than the MBR. */
@@ -41,7 +43,8 @@ public final class NodeMoveRules {
                     "site " + site + " is being removed", "First: holdfast site remove " + site);
         }
         if (mbr.sites().values().stream().anyMatch(nodes -> nodes.size() > 1)) {
-            return refuse("a node can move only in a cluster with one node per site", KEEP);
+            return refuse(
+                    "a node can move only in a cluster with one node per site", KEEP_HOST_ADVICE);
         }
         if (mbr.has(Site.WITNESS)) {
             return refuse(

@@ -18,7 +18,7 @@ import org.pcollections.TreePMap;
 public final class PersistentMap<K extends Comparable<? super K>, V>
         implements Iterable<Map.Entry<K, V>> {
     private final TreePMap<K, V> map;
-    private volatile @Nullable StateList<V> listed;
+    private volatile @Nullable StateList<V> cachedList;
 
     private PersistentMap(TreePMap<K, V> map) {
         this.map = map;
@@ -69,11 +69,11 @@ public final class PersistentMap<K extends Comparable<? super K>, V>
     }
 
     /** The values as a list, built on first use. */
-    public StateList<V> list() {
-        StateList<V> known = listed;
+    public StateList<V> valueList() {
+        StateList<V> known = cachedList;
         if (known == null) {
             known = new StateList<>(map.values());
-            listed = known;
+            cachedList = known;
         }
         return known;
     }
@@ -84,7 +84,7 @@ public final class PersistentMap<K extends Comparable<? super K>, V>
     }
 
     /** The entries from a key on, that key included, ascending. */
-    public Iterator<Map.Entry<K, V>> from(K first) {
+    public Iterator<Map.Entry<K, V>> iteratorFrom(K first) {
         return map.tailMap(first).entrySet().iterator();
     }
 }

@@ -35,22 +35,22 @@ import java.util.stream.Stream;
  */
 public final class ReferentialIntegrity {
     /** Denotes a client's catalog column, which is not a key of its info map. */
-    private static final String CATALOG = "catalog";
+    private static final String CATALOG_COLUMN = "catalog";
 
     private record Naming(Resource.Type from, String key, Resource.Type to) {}
 
-    private static final List<Naming> TABLE =
+    private static final List<Naming> REFERENCES =
             List.of(
                     new Naming(Resource.Type.CLIENT, "domainKey", Resource.Type.DOMAIN_KEY),
                     new Naming(Resource.Type.CLIENT, "group", Resource.Type.GROUP),
-                    new Naming(Resource.Type.CLIENT, CATALOG, Resource.Type.CATALOG),
+                    new Naming(Resource.Type.CLIENT, CATALOG_COLUMN, Resource.Type.CATALOG),
                     new Naming(Resource.Type.ALERT, "group", Resource.Type.GROUP),
                     new Naming(Resource.Type.GROUP, "schedule", Resource.Type.SCHEDULE),
                     new Naming(Resource.Type.GROUP, "policy", Resource.Type.POLICY),
                     new Naming(Resource.Type.GROUP, "device", Resource.Type.DEVICE));
 
     /** The info keys that determine retention, directly or by reference. */
-    private static final Set<String> RULING =
+    private static final Set<String> RETENTION_KEYS =
             Set.of(
                     "group",
                     "policy",
@@ -61,7 +61,7 @@ public final class ReferentialIntegrity {
     private ReferentialIntegrity() {}
 
     /** Describes the lock that a policy change would weaken; empty if the change is allowed. */
-    public static Optional<String> unlocks(Resource old, Resource next) {
+    public static Optional<String> weakenedLock(Resource old, Resource next) {
         if (old.type() != Resource.Type.POLICY) {
             return Optional.empty();
         }
@@ -71,9 +71,9 @@ public final class ReferentialIntegrity {
             return untilExpiry ? Optional.empty() : Optional.of("it is locked until expiry");
         }
         Duration lock = PolicyResource.lock(old.info());
-        Duration least =
+        Duration newLock =
                 untilExpiry ? PolicyResource.of(next).lock() : PolicyResource.lock(next.info());
-        return least.compareTo(lock) >= 0
+        return newLock.compareTo(lock) >= 0
                 ? Optional.empty()
                 : Optional.of("it is locked for " + Retention.of(lock));
     }
@@ -82,19 +82,19 @@ public final class ReferentialIntegrity {
      * Whether a change would remove or alter a domain key's slots, the only access to the backups of a lost client. A signed
      * key is exempt: it comes from a passphrase change, which the leader has verified.
      */
-    static boolean replacesKey(Resource old, Resource next) {
+    static boolean dropsKeySlots(Resource old, Resource next) {
         return old.type() == Resource.Type.DOMAIN_KEY
                 && !DomainKeyResource.hasSignature(next)
                 && !next.info().entrySet().containsAll(old.info().entrySet());
     }
 
-    static boolean rulesOtherwise(Resource one, Resource other) {
-        return RULING.stream()
+    static boolean differsInRetention(Resource one, Resource other) {
+        return RETENTION_KEYS.stream()
                 .anyMatch(key -> !Objects.equals(one.info().get(key), other.info().get(key)));
     }
 
     /** Sorts resources so that each follows those that it refers to. */
-    public static List<Resource> inOrder(List<Resource> resources) {
+    public static List<Resource> inDependencyOrder(List<Resource> resources) {
         List<Resource> sorted = new ArrayList<>(resources);
         sorted.sort(
                 Comparator.comparingInt(r ->
@@ -105,11 +105,11 @@ public final class ReferentialIntegrity {
     }
 
     /** Describes the first resource that is referred to but does not exist, if any. */
-    static Optional<String> missing(ClusterState state, Resource resource) {
-        return TABLE.stream()
+    static Optional<String> danglingReference(ClusterState state, Resource resource) {
+        return REFERENCES.stream()
                 .filter(n -> n.from() == resource.type())
                 .flatMap(n ->
-                        named(resource, n).stream()
+                        referencedName(resource, n).stream()
                                 .filter(name -> state.resource(n.to(), name).isEmpty())
                                 .map(name -> n.to().word() + " '" + name + "'"))
                 .findFirst();
@@ -118,9 +118,10 @@ public final class ReferentialIntegrity {
     /** The names that a resource refers to, by their type. */
     public static Map<Resource.Type, String> references(Resource resource) {
         Map<Resource.Type, String> names = new EnumMap<>(Resource.Type.class);
-        TABLE.stream()
+        REFERENCES.stream()
                 .filter(n -> n.from() == resource.type())
-                .forEach(n -> named(resource, n).ifPresent(name -> names.put(n.to(), name)));
+                .forEach(n ->
+                        referencedName(resource, n).ifPresent(name -> names.put(n.to(), name)));
         return names;
     }
 
@@ -133,7 +134,7 @@ public final class ReferentialIntegrity {
         return ours.isPresent()
                 && item.base().isPresent()
                 && item.theirs().isPresent()
-                && RULING.stream()
+                && RETENTION_KEYS.stream()
                         .anyMatch(key ->
                                 Stream.of(item.base().get(), ours.get())
                                         .noneMatch(other ->
@@ -142,8 +143,8 @@ public final class ReferentialIntegrity {
                                                         item.theirs().get().info().get(key))));
     }
 
-    private static Optional<String> named(Resource resource, Naming naming) {
-        return (naming.key().equals(CATALOG)
+    private static Optional<String> referencedName(Resource resource, Naming naming) {
+        return (naming.key().equals(CATALOG_COLUMN)
                         ? resource.catalog()
                         : Optional.ofNullable(resource.info().get(naming.key())))
                 .filter(name -> !name.isEmpty());
@@ -154,15 +155,16 @@ public final class ReferentialIntegrity {
      *
      * @param deleting whether it is deleted, not only renamed
      */
-    static Optional<String> needed(ClusterState state, Resource resource, boolean goes) {
+    static Optional<String> findUsage(ClusterState state, Resource resource, boolean deleting) {
         Optional<String> byName =
-                TABLE.stream()
+                REFERENCES.stream()
                         .filter(n -> n.to() == resource.type())
                         .flatMap(n ->
                                 state.resources(n.from()).stream()
                                         .map(VersionedResource::resource)
                                         .filter(r ->
-                                                named(r, n).equals(Optional.of(resource.name())))
+                                                referencedName(r, n)
+                                                        .equals(Optional.of(resource.name())))
                                         .map(r -> r.type().word() + " '" + r.name() + "' names it"))
                         .findFirst();
         if (byName.isPresent()) {
@@ -174,7 +176,7 @@ public final class ReferentialIntegrity {
                         .isPresent()) {
             return Optional.of("it is the cluster's default catalog");
         }
-        if (!goes && resource.type() != Resource.Type.CATALOG) {
+        if (!deleting && resource.type() != Resource.Type.CATALOG) {
             return Optional.empty(); // pieces do not refer to their client or device by name
         }
         Optional<String> open =
@@ -191,7 +193,7 @@ public final class ReferentialIntegrity {
                 state.jobs().stream()
                         .filter(j -> j.expiredMicros() == 0)
                         .flatMap(j -> j.row().stream())
-                        .filter(row -> isOf(row, resource))
+                        .filter(row -> refersTo(row, resource))
                         .count();
         return pieces == 0
                 ? Optional.empty()
@@ -201,16 +203,16 @@ public final class ReferentialIntegrity {
                                 + " until they have expired");
     }
 
-    private static boolean isOf(CatalogRecord row, Resource resource) {
+    private static boolean refersTo(CatalogRecord row, Resource resource) {
         return switch (resource.type()) {
             case CLIENT -> row.client().equals(resource.id());
             case CATALOG -> row.originCatalog().equals(resource.name());
-            case DEVICE -> isAt(row, resource);
+            case DEVICE -> isOnDevice(row, resource);
             default -> false;
         };
     }
 
-    private static boolean isAt(CatalogRecord row, Resource device) {
+    private static boolean isOnDevice(CatalogRecord row, Resource device) {
         try {
             return Identifier.parse(row.location())
                     .endpoint()

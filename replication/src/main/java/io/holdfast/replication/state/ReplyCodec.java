@@ -17,7 +17,7 @@ public final class ReplyCodec {
      */
     public record WriteReply(CommandReply reply, long index, long term) {}
 
-    public static ByteString bytes(WriteReply reply) {
+    public static ByteString toBytes(WriteReply reply) {
         return StateValueCodec.reply(reply.reply()).toBuilder()
                 .setIndex(reply.index())
                 .setTerm(reply.term())
@@ -25,7 +25,7 @@ public final class ReplyCodec {
                 .toByteString();
     }
 
-    /** Reads {@link #bytes}. @throws FormatException when they are damaged */
+    /** Reads {@link #toBytes}. @throws FormatException when they are damaged */
     public static WriteReply parse(ByteString bytes) {
         try {
             var p = Reply.parseFrom(bytes);

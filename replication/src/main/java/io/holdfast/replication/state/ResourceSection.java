@@ -27,18 +27,19 @@ import org.jspecify.annotations.Nullable;
 /** The resource DB, indexed by id and name, with the resources' values before each forced failover. */
 final class ResourceSection extends ClusterStateSection {
     PersistentMap<UUID, VersionedResource> byId = PersistentMap.empty();
-    PersistentMap<String, UUID> names = PersistentMap.empty();
+    PersistentMap<String, UUID> idsByName = PersistentMap.empty();
 
-    /** See {@link ClusterState#replannedMicros}. */
-    PersistentMap<UUID, Long> replanned = PersistentMap.empty();
+    /** See {@link ClusterState#rescheduledMicros}. */
+    PersistentMap<UUID, Long> rescheduledMicros = PersistentMap.empty();
 
     /** Forced changes of epoch, oldest first. */
-    List<FailoverBaseline> forks = List.of();
+    List<FailoverBaseline> baselines = List.of();
 
     private Addresses addresses = new Addresses();
 
     /** A cache of the resources by type. States share it while no resource changes. */
-    private Map<Resource.Type, StateList<VersionedResource>> lists = new ConcurrentHashMap<>();
+    private Map<Resource.Type, StateList<VersionedResource>> listsByType =
+            new ConcurrentHashMap<>();
 
     /** A lazily built address map, shared by all states with the same addresses. */
     private static final class Addresses {
@@ -48,13 +49,13 @@ final class ResourceSection extends ClusterStateSection {
 
         private volatile @Nullable AddressMap table;
 
-        AddressMap of(ResourceSection resources) {
+        AddressMap get(ResourceSection resources) {
             AddressMap known = table;
-            return known != null ? known : make(resources);
+            return known != null ? known : build(resources);
         }
 
         /** Synchronized because hundreds of threads may ask at once, and each would parse every client. */
-        private synchronized AddressMap make(ResourceSection resources) {
+        private synchronized AddressMap build(ResourceSection resources) {
             AddressMap known = table;
             if (known == null) {
                 known =
@@ -71,36 +72,35 @@ final class ResourceSection extends ClusterStateSection {
         }
     }
 
-    ResourceSection(StateSections all) {
-        super(all);
+    ResourceSection(StateSections sections) {
+        super(sections);
     }
 
     /** Initializes the section from deserialized resources. */
-    void begin(
-            PersistentMap<UUID, VersionedResource> resources, PersistentMap<String, UUID> named) {
+    void load(PersistentMap<UUID, VersionedResource> resources, PersistentMap<String, UUID> named) {
         byId = resources;
-        names = named;
-        lists = new ConcurrentHashMap<>();
+        idsByName = named;
+        listsByType = new ConcurrentHashMap<>();
     }
 
-    static String key(Resource.Type type, String name) {
+    static String nameKey(Resource.Type type, String name) {
         return type.name() + '\u0000' + name;
     }
 
-    Optional<VersionedResource> named(Resource.Type type, String name) {
-        return names.get(key(type, name)).flatMap(byId::get);
+    Optional<VersionedResource> findByName(Resource.Type type, String name) {
+        return idsByName.get(nameKey(type, name)).flatMap(byId::get);
     }
 
     /** Returns the resources of a type, sorted by name. Cached until one of them changes. */
     StateList<VersionedResource> ofType(Resource.Type type) {
-        return lists.computeIfAbsent(type, _ -> new StateList<>(find(type, "")));
+        return listsByType.computeIfAbsent(type, _ -> new StateList<>(findByPrefix(type, "")));
     }
 
     /** Returns the resources of a type whose names start with a prefix, sorted by name. */
-    List<VersionedResource> find(Resource.Type type, String start) {
+    List<VersionedResource> findByPrefix(Resource.Type type, String namePrefix) {
         List<VersionedResource> found = new ArrayList<>();
-        String prefix = key(type, start);
-        var named = names.from(prefix);
+        String prefix = nameKey(type, namePrefix);
+        var named = idsByName.iteratorFrom(prefix);
         while (named.hasNext()) {
             var next = named.next();
             if (!next.getKey().startsWith(prefix)) {
@@ -112,14 +112,14 @@ final class ResourceSection extends ClusterStateSection {
     }
 
     AddressMap addresses() {
-        return addresses.of(this);
+        return addresses.get(this);
     }
 
     /** Returns the resources as they were just before a forced failover. */
-    Map<UUID, Resource> before(Epoch forced) {
+    Map<UUID, Resource> beforeFailover(Epoch forced) {
         Map<UUID, Resource> then = new TreeMap<>();
         byId.values().forEach(r -> then.put(r.resource().id(), r.resource()));
-        for (FailoverBaseline fork : forks.reversed()) {
+        for (FailoverBaseline fork : baselines.reversed()) {
             fork.base()
                     .forEach(e -> {
                         if (e.getValue().isPresent()) {
@@ -137,11 +137,13 @@ final class ResourceSection extends ClusterStateSection {
 
     /** Writes everything except the resources, which are numerous and written separately. */
     @Override
-    void write(State.Builder b) {
-        replanned.forEach(
-                e -> b.addReplannedBuilder().setResource(uuid(e.getKey())).setMicros(e.getValue()));
-        for (FailoverBaseline fork : forks) {
-            var f = b.addForksBuilder().setEpoch(epoch(fork.epoch()));
+    void write(State.Builder builder) {
+        rescheduledMicros.forEach(e ->
+                builder.addReplannedBuilder()
+                        .setResource(uuid(e.getKey()))
+                        .setMicros(e.getValue()));
+        for (FailoverBaseline fork : baselines) {
+            var f = builder.addForksBuilder().setEpoch(epoch(fork.epoch()));
             fork.base()
                     .forEach(e -> {
                         var base = f.addBaseBuilder().setId(uuid(e.getKey()));
@@ -154,21 +156,24 @@ final class ResourceSection extends ClusterStateSection {
     }
 
     @Override
-    void read(State p) {
-        p.getReplannedList()
-                .forEach(r -> replanned = replanned.with(uuid(r.getResource()), r.getMicros()));
-        forks = p.getForksList().stream().map(StateValueCodec::fork).toList();
+    void read(State proto) {
+        proto.getReplannedList()
+                .forEach(r ->
+                        rescheduledMicros =
+                                rescheduledMicros.with(uuid(r.getResource()), r.getMicros()));
+        baselines = proto.getForksList().stream().map(StateValueCodec::baseline).toList();
     }
 
-    CommandReply put(StateCommand.PutResource c, long now) {
-        Resource resource = c.resource();
+    CommandReply put(StateCommand.PutResource command, long nowMicros) {
+        Resource resource = command.resource();
         Optional<VersionedResource> old = byId.get(resource.id());
         long version = old.map(VersionedResource::version).orElse(0L);
-        if (c.expectedVersion() != StateCommand.ANY_VERSION && c.expectedVersion() != version) {
-            return versionMismatch(resource.id(), c.expectedVersion(), version);
+        if (command.expectedVersion() != StateCommand.ANY_VERSION
+                && command.expectedVersion() != version) {
+            return versionMismatch(resource.id(), command.expectedVersion(), version);
         }
         if (isRevocation(old)) {
-            return revocationStays(old.get());
+            return refuseRevocationChange(old.get());
         }
         if (old.isPresent() && old.get().resource().type() != resource.type()) {
             return refused(
@@ -182,8 +187,8 @@ final class ResourceSection extends ClusterStateSection {
                             + ".",
                     "Give the new resource an id of its own.");
         }
-        String named = key(resource.type(), resource.name());
-        Optional<UUID> holder = names.get(named);
+        String named = nameKey(resource.type(), resource.name());
+        Optional<UUID> holder = idsByName.get(named);
         if (holder.isPresent() && !holder.get().equals(resource.id())) {
             return refused(
                     Code.NAME_TAKEN,
@@ -196,7 +201,8 @@ final class ResourceSection extends ClusterStateSection {
                             + ").",
                     "Choose another name, or change that one.");
         }
-        Optional<String> missing = ReferentialIntegrity.missing(all.view(), resource);
+        Optional<String> missing =
+                ReferentialIntegrity.danglingReference(sections.view(), resource);
         if (missing.isPresent()) {
             return refused(
                     Code.CONFLICT,
@@ -210,7 +216,7 @@ final class ResourceSection extends ClusterStateSection {
                     "Make that first, or name another one.");
         }
         Optional<String> locked =
-                old.flatMap(o -> ReferentialIntegrity.unlocks(o.resource(), resource));
+                old.flatMap(o -> ReferentialIntegrity.weakenedLock(o.resource(), resource));
         if (locked.isPresent()) {
             return refused(
                     Code.CONFLICT,
@@ -219,72 +225,78 @@ final class ResourceSection extends ClusterStateSection {
         }
         Optional<Resource> renamed =
                 old.map(VersionedResource::resource).filter(o -> !o.name().equals(resource.name()));
-        Optional<CommandReply> stays =
-                renamed.flatMap(o -> needed(o, "cannot be renamed", false))
+        Optional<CommandReply> refusal =
+                renamed.flatMap(o -> refuseIfInUse(o, "cannot be renamed", false))
                         .or(() ->
                                 old.map(VersionedResource::resource)
-                                        .filter(o -> ReferentialIntegrity.replacesKey(o, resource))
-                                        .flatMap(o -> needed(o, "cannot be changed", false)));
-        if (stays.isPresent()) {
-            return stays.get();
+                                        .filter(o ->
+                                                ReferentialIntegrity.dropsKeySlots(o, resource))
+                                        .flatMap(
+                                                o -> refuseIfInUse(o, "cannot be changed", false)));
+        if (refusal.isPresent()) {
+            return refusal.get();
         }
-        renamed.ifPresent(o -> names = names.without(key(o.type(), o.name())));
-        names = names.with(named, resource.id());
-        changes(resource.type());
-        keepBase(resource.id(), old);
-        long ruled =
-                old.filter(o -> ReferentialIntegrity.rulesOtherwise(o.resource(), resource))
+        renamed.ifPresent(o -> idsByName = idsByName.without(nameKey(o.type(), o.name())));
+        idsByName = idsByName.with(named, resource.id());
+        invalidateCaches(resource.type());
+        saveBaseline(resource.id(), old);
+        long retentionChanged =
+                old.filter(o -> ReferentialIntegrity.differsInRetention(o.resource(), resource))
                                 .isPresent()
-                        ? now
-                        : old.map(VersionedResource::ruledMicros).orElse(0L);
-        byId = byId.with(resource.id(), new VersionedResource(resource, version + 1, ruled));
-        if (old.filter(o -> plansOtherwise(o.resource(), resource)).isPresent()) {
-            replanned = replanned.with(resource.id(), now);
+                        ? nowMicros
+                        : old.map(VersionedResource::retentionChangedMicros).orElse(0L);
+        byId =
+                byId.with(
+                        resource.id(),
+                        new VersionedResource(resource, version + 1, retentionChanged));
+        if (old.filter(o -> differsInSchedule(o.resource(), resource)).isPresent()) {
+            rescheduledMicros = rescheduledMicros.with(resource.id(), nowMicros);
         }
-        all.alerts.written(resource);
-        all.tell(
+        sections.alerts.onResourceWritten(resource);
+        sections.emit(
                 new StateChangeEvent.ResourceWritten(
                         old.map(VersionedResource::resource), resource));
         if (resource.type() == Resource.Type.REVOCATION) {
-            all.jobs.revoked();
+            sections.jobs.onClientRevoked();
         }
         return new Done(version + 1);
     }
 
-    private static boolean plansOtherwise(Resource before, Resource now) {
+    private static boolean differsInSchedule(Resource before, Resource after) {
         return Stream.of("group", "retired", "schedule", "cron", "zone", "level", "window")
-                .anyMatch(key -> !Objects.equals(before.info().get(key), now.info().get(key)));
+                .anyMatch(key -> !Objects.equals(before.info().get(key), after.info().get(key)));
     }
 
-    CommandReply delete(StateCommand.DeleteResource c) {
-        Optional<VersionedResource> old = byId.get(c.id());
+    CommandReply delete(StateCommand.DeleteResource command) {
+        Optional<VersionedResource> old = byId.get(command.id());
         if (old.isEmpty()) {
-            return refused(Code.NOT_FOUND, "There is no resource " + c.id() + ".", "Check the id.");
+            return refused(
+                    Code.NOT_FOUND, "There is no resource " + command.id() + ".", "Check the id.");
         }
-        if (c.expectedVersion() != StateCommand.ANY_VERSION
-                && c.expectedVersion() != old.get().version()) {
-            return versionMismatch(c.id(), c.expectedVersion(), old.get().version());
+        if (command.expectedVersion() != StateCommand.ANY_VERSION
+                && command.expectedVersion() != old.get().version()) {
+            return versionMismatch(command.id(), command.expectedVersion(), old.get().version());
         }
         if (isRevocation(old)) {
-            return revocationStays(old.get());
+            return refuseRevocationChange(old.get());
         }
         Resource resource = old.get().resource();
-        Optional<CommandReply> stays = needed(resource, "cannot go", true);
-        if (stays.isPresent()) {
-            return stays.get();
+        Optional<CommandReply> refusal = refuseIfInUse(resource, "cannot go", true);
+        if (refusal.isPresent()) {
+            return refusal.get();
         }
-        names = names.without(key(resource.type(), resource.name()));
-        changes(resource.type());
-        keepBase(c.id(), old);
-        byId = byId.without(c.id());
-        replanned = replanned.without(c.id());
-        all.alerts.removed(c.id());
-        all.tell(new StateChangeEvent.ResourceRemoved(resource));
+        idsByName = idsByName.without(nameKey(resource.type(), resource.name()));
+        invalidateCaches(resource.type());
+        saveBaseline(command.id(), old);
+        byId = byId.without(command.id());
+        rescheduledMicros = rescheduledMicros.without(command.id());
+        sections.alerts.onResourceRemoved(command.id());
+        sections.emit(new StateChangeEvent.ResourceRemoved(resource));
         return new Done(old.get().version());
     }
 
-    private Optional<CommandReply> needed(Resource resource, String what, boolean goes) {
-        return ReferentialIntegrity.needed(all.view(), resource, goes)
+    private Optional<CommandReply> refuseIfInUse(Resource resource, String what, boolean deleting) {
+        return ReferentialIntegrity.findUsage(sections.view(), resource, deleting)
                 .map(why ->
                         refused(
                                 Code.CONFLICT,
@@ -308,7 +320,7 @@ final class ResourceSection extends ClusterStateSection {
         return old.isPresent() && old.get().resource().type() == Resource.Type.REVOCATION;
     }
 
-    private Refused revocationStays(VersionedResource revocation) {
+    private Refused refuseRevocationChange(VersionedResource revocation) {
         return refused(
                 Code.CONFLICT,
                 "Refused: the revocation of "
@@ -317,20 +329,20 @@ final class ResourceSection extends ClusterStateSection {
                 "Enrol anew whom it names; see: holdfast client enrol --help.");
     }
 
-    private void changes(Resource.Type written) {
-        lists = new ConcurrentHashMap<>(lists);
-        lists.remove(written);
+    private void invalidateCaches(Resource.Type written) {
+        listsByType = new ConcurrentHashMap<>(listsByType);
+        listsByType.remove(written);
         if (Addresses.TYPES.contains(written)) {
             addresses = new Addresses();
         }
     }
 
     /** Saves a resource's value before its first write since the newest fork, as the base for divergence reports. */
-    private void keepBase(UUID id, Optional<VersionedResource> now) {
-        if (!forks.isEmpty()) {
-            List<FailoverBaseline> next = new ArrayList<>(forks);
-            next.add(next.removeLast().before(id, now));
-            forks = List.copyOf(next);
+    private void saveBaseline(UUID id, Optional<VersionedResource> current) {
+        if (!baselines.isEmpty()) {
+            List<FailoverBaseline> next = new ArrayList<>(baselines);
+            next.add(next.removeLast().withBase(id, current));
+            baselines = List.copyOf(next);
         }
     }
 

@@ -24,18 +24,18 @@ import java.util.UUID;
 final class RetentionSection extends ClusterStateSection {
     PersistentMap<UUID, ExpiredPiece> expiries = PersistentMap.empty();
     PersistentMap<UUID, LegalHold> holds = PersistentMap.empty();
-    PersistentMap<UUID, PendingExpiry> endings = PersistentMap.empty();
+    PersistentMap<UUID, PendingExpiry> pendingExpiries = PersistentMap.empty();
     List<GcRun> gcRuns = List.of();
 
-    RetentionSection(StateSections all) {
-        super(all);
+    RetentionSection(StateSections sections) {
+        super(sections);
     }
 
     @Override
-    void write(State.Builder b) {
+    void write(State.Builder builder) {
         expiries.values()
                 .forEach(e ->
-                        b.addExpiriesBuilder()
+                        builder.addExpiriesBuilder()
                                 .setPiece(uuid(e.piece()))
                                 .setHeader(ByteString.copyFrom(e.header().bytes()))
                                 .setClient(uuid(e.client()))
@@ -46,17 +46,18 @@ final class RetentionSection extends ClusterStateSection {
                                 .setOnlyAt(optionalSite(e.onlyAt())));
         holds.values()
                 .forEach(h ->
-                        b.addHoldsBuilder()
+                        builder.addHoldsBuilder()
                                 .setId(uuid(h.id()))
                                 .setPiece(optionalUuid(h.piece()))
                                 .setClient(optionalUuid(h.client()))
                                 .setTimeMicros(h.timeMicros())
                                 .setWho(h.who())
                                 .setReason(h.reason()));
-        endings.values()
+        pendingExpiries
+                .values()
                 .forEach(e -> {
                     var ending =
-                            b.addEndingsBuilder()
+                            builder.addEndingsBuilder()
                                     .setId(uuid(e.id()))
                                     .setTimeMicros(e.timeMicros())
                                     .setDueMicros(e.dueMicros())
@@ -65,7 +66,7 @@ final class RetentionSection extends ClusterStateSection {
                     e.piece().ifPresent(piece -> ending.setPiece(StateValueCodec.expiring(piece)));
                 });
         for (GcRun r : gcRuns) {
-            b.addGcRunsBuilder()
+            builder.addGcRunsBuilder()
                     .setId(uuid(r.id()))
                     .setStorage(endpoint(r.storage()))
                     .setSite(r.site().word())
@@ -82,8 +83,8 @@ final class RetentionSection extends ClusterStateSection {
     }
 
     @Override
-    void read(State p) {
-        for (var e : p.getExpiriesList()) {
+    void read(State proto) {
+        for (var e : proto.getExpiriesList()) {
             expiries =
                     expiries.with(
                             uuid(e.getPiece()),
@@ -97,7 +98,7 @@ final class RetentionSection extends ClusterStateSection {
                                     e.getReason(),
                                     optionalSite(e.getOnlyAt())));
         }
-        for (var h : p.getHoldsList()) {
+        for (var h : proto.getHoldsList()) {
             holds =
                     holds.with(
                             uuid(h.getId()),
@@ -109,9 +110,9 @@ final class RetentionSection extends ClusterStateSection {
                                     h.getWho(),
                                     h.getReason()));
         }
-        for (var e : p.getEndingsList()) {
-            endings =
-                    endings.with(
+        for (var e : proto.getEndingsList()) {
+            pendingExpiries =
+                    pendingExpiries.with(
                             uuid(e.getId()),
                             new PendingExpiry(
                                     uuid(e.getId()),
@@ -123,7 +124,7 @@ final class RetentionSection extends ClusterStateSection {
                                     e.getWho(),
                                     e.getReason()));
         }
-        gcRuns = p.getGcRunsList().stream().map(RetentionSection::gcRun).toList();
+        gcRuns = proto.getGcRunsList().stream().map(RetentionSection::gcRun).toList();
     }
 
     private static GcRun gcRun(io.holdfast.replication.proto.cluster.v1.GcRun r) {
@@ -142,8 +143,8 @@ final class RetentionSection extends ClusterStateSection {
                 r.getBytes());
     }
 
-    CommandReply settled(StateCommand.ExpirySettled c) {
-        c.pieces().forEach(piece -> expiries = expiries.without(piece));
+    CommandReply removeSettled(StateCommand.ExpirySettled command) {
+        command.pieces().forEach(piece -> expiries = expiries.without(piece));
         return new Done(0);
     }
 
@@ -151,33 +152,33 @@ final class RetentionSection extends ClusterStateSection {
      * Returns the piece's expiry after this command; empty if unchanged. The last copy expires only by a command for both
      * sites: a one-site command assumes that the other site still keeps the piece.
      */
-    private Optional<ExpiredPiece> changed(
-            StateCommand.Expire c, StateCommand.Expiring one, long now) {
-        Optional<ExpiredPiece> old = expiries.get(one.piece());
-        if (old.isPresent() && (old.get().isEverywhere() || c.onlyAt().isPresent())) {
+    private Optional<ExpiredPiece> nextExpiry(
+            StateCommand.Expire command, StateCommand.Expiring expiring, long nowMicros) {
+        Optional<ExpiredPiece> old = expiries.get(expiring.piece());
+        if (old.isPresent() && (old.get().isExpiredEverywhere() || command.onlyAt().isPresent())) {
             return Optional.empty();
         }
         return Optional.of(
                 new ExpiredPiece(
-                        one.piece(),
-                        one.header(),
-                        one.client(),
-                        one.job(),
-                        now,
-                        c.who(),
-                        one.reason(),
-                        c.onlyAt()));
+                        expiring.piece(),
+                        expiring.header(),
+                        expiring.client(),
+                        expiring.job(),
+                        nowMicros,
+                        command.who(),
+                        expiring.reason(),
+                        command.onlyAt()));
     }
 
-    private Optional<CommandReply> held(StateCommand.Expiring one) {
+    private Optional<CommandReply> refuseIfHeld(StateCommand.Expiring expiring) {
         return holds.values()
-                .filter(h -> h.holds(one.piece(), one.client()))
+                .filter(h -> h.covers(expiring.piece(), expiring.client()))
                 .findFirst()
                 .map(hold ->
                         refused(
                                 Code.CONFLICT,
                                 "Refused to expire piece "
-                                        + one.piece()
+                                        + expiring.piece()
                                         + ": hold "
                                         + hold.id()
                                         + " of "
@@ -185,7 +186,8 @@ final class RetentionSection extends ClusterStateSection {
                                         + " names it ("
                                         + hold.reason()
                                         + ").",
-                                endings.get(hold.id())
+                                pendingExpiries
+                                        .get(hold.id())
                                         .map(e ->
                                                 "It is released, and ends at "
                                                         + Instant.EPOCH.plus(
@@ -196,64 +198,67 @@ final class RetentionSection extends ClusterStateSection {
                                                         + hold.id())));
     }
 
-    CommandReply endLater(StateCommand.EndLater c, long now) {
+    CommandReply scheduleExpiry(StateCommand.EndLater command, long nowMicros) {
         List<PendingExpiry> next = new ArrayList<>();
-        for (StateCommand.Expiring one : c.pieces()) {
-            Optional<CommandReply> held = held(one);
+        for (StateCommand.Expiring expiring : command.pieces()) {
+            Optional<CommandReply> held = refuseIfHeld(expiring);
             if (held.isPresent()) {
                 return held.get();
             }
-            if (expiries.get(one.piece()).filter(ExpiredPiece::isEverywhere).isEmpty()) {
+            if (expiries.get(expiring.piece())
+                    .filter(ExpiredPiece::isExpiredEverywhere)
+                    .isEmpty()) {
                 next.add(
                         new PendingExpiry(
-                                one.piece(),
-                                Optional.of(one),
-                                now,
-                                c.dueMicros(),
-                                c.who(),
-                                c.reason()));
+                                expiring.piece(),
+                                Optional.of(expiring),
+                                nowMicros,
+                                command.dueMicros(),
+                                command.who(),
+                                command.reason()));
             }
         }
-        if (c.hold().isPresent()) {
-            if (!holds.containsKey(c.hold().get())) {
-                return noHold(c.hold().get());
+        if (command.hold().isPresent()) {
+            if (!holds.containsKey(command.hold().get())) {
+                return refuseUnknownHold(command.hold().get());
             }
             next.add(
                     new PendingExpiry(
-                            c.hold().get(),
+                            command.hold().get(),
                             Optional.empty(),
-                            now,
-                            c.dueMicros(),
-                            c.who(),
-                            c.reason()));
+                            nowMicros,
+                            command.dueMicros(),
+                            command.who(),
+                            command.reason()));
         }
-        next.removeIf(ending -> endings.containsKey(ending.id()));
-        if (endings.size() + next.size() > ClusterState.MAX_ENDINGS) {
+        next.removeIf(ending -> pendingExpiries.containsKey(ending.id()));
+        if (pendingExpiries.size() + next.size() > ClusterState.MAX_PENDING_EXPIRIES) {
             return refused(
                     Code.CONFLICT,
                     "Refused: "
-                            + ClusterState.MAX_ENDINGS
+                            + ClusterState.MAX_PENDING_EXPIRIES
                             + " pieces and holds are about to end already.",
                     "Wait until some have ended; see: holdfast undelete");
         }
         for (PendingExpiry ending : next) {
-            endings = endings.with(ending.id(), ending);
-            note(
-                    now,
-                    c.who(),
+            pendingExpiries = pendingExpiries.with(ending.id(), ending);
+            recordNote(
+                    nowMicros,
+                    command.who(),
                     (ending.piece().isPresent()
                                     ? "is to expire, and can be taken back: "
                                     : "is to be released, and can be taken back: ")
-                            + c.reason(),
+                            + command.reason(),
                     (ending.piece().isPresent() ? "piece " : "hold ") + ending.id());
         }
         return new Done(next.size());
     }
 
-    CommandReply takeBack(StateCommand.TakeBack c, long now) {
-        for (UUID id : c.ids()) {
-            if (!endings.containsKey(id)) {
-                boolean over = expiries.get(id).filter(ExpiredPiece::isEverywhere).isPresent();
+    CommandReply cancelPending(StateCommand.TakeBack command, long nowMicros) {
+        for (UUID id : command.ids()) {
+            if (!pendingExpiries.containsKey(id)) {
+                boolean over =
+                        expiries.get(id).filter(ExpiredPiece::isExpiredEverywhere).isPresent();
                 return refused(
                         Code.NOT_FOUND,
                         over
@@ -262,43 +267,43 @@ final class RetentionSection extends ClusterStateSection {
                         "See what can be taken back: holdfast undelete");
             }
         }
-        for (UUID id : c.ids()) {
-            endings = endings.without(id);
-            note(now, c.who(), "took back: " + c.reason(), "" + id);
+        for (UUID id : command.ids()) {
+            pendingExpiries = pendingExpiries.without(id);
+            recordNote(nowMicros, command.who(), "took back: " + command.reason(), "" + id);
         }
-        return new Done(c.ids().size());
+        return new Done(command.ids().size());
     }
 
-    CommandReply expire(StateCommand.Expire c, long now) {
+    CommandReply expire(StateCommand.Expire command, long nowMicros) {
         int kept = 0;
         int known = 0;
-        for (StateCommand.Expiring one : c.pieces()) {
-            Optional<ExpiredPiece> next = changed(c, one, now);
-            Optional<CommandReply> held = next.flatMap(_ -> held(one));
+        for (StateCommand.Expiring expiring : command.pieces()) {
+            Optional<ExpiredPiece> next = nextExpiry(command, expiring, nowMicros);
+            Optional<CommandReply> held = next.flatMap(_ -> refuseIfHeld(expiring));
             if (held.isPresent()) {
                 return held.get();
             }
-            Optional<Site> keeper = next.flatMap(ExpiredPiece::keeper);
-            if (keeper.isPresent() && keeper.equals(all.view().mbr().flatMap(Mbr::leaving))) {
+            Optional<Site> keeper = next.flatMap(ExpiredPiece::soleKeepingSite);
+            if (keeper.isPresent() && keeper.equals(sections.view().mbr().flatMap(Mbr::leaving))) {
                 return refused(
                         Code.CONFLICT,
                         "Refused to leave piece "
-                                + one.piece()
+                                + expiring.piece()
                                 + " to a site that is being removed.",
                         "It stays at site local.");
             }
             if (keeper.isPresent()) {
                 kept++;
                 // A dropped job was protected before it was dropped.
-                if (one.job().isEmpty()
-                        || one.job()
-                                .flatMap(all.jobs.byId::get)
+                if (expiring.job().isEmpty()
+                        || expiring.job()
+                                .flatMap(sections.jobs.byId::get)
                                 .filter(j -> !j.isProtected())
                                 .isPresent()) {
                     return refused(
                             Code.CONFLICT,
                             "Refused to expire piece "
-                                    + one.piece()
+                                    + expiring.piece()
                                     + " at site "
                                     + keeper.get().peer().word()
                                     + " alone: it is not DR_PROTECTED, so site "
@@ -306,15 +311,15 @@ final class RetentionSection extends ClusterStateSection {
                                     + " may not have it.",
                             "Wait until it is; see: holdfast pieces");
                 }
-            } else if (next.isPresent() && expiries.containsKey(one.piece())) {
+            } else if (next.isPresent() && expiries.containsKey(expiring.piece())) {
                 known++;
             }
         }
-        if (expiries.size() - known + c.pieces().size() > ClusterState.MAX_EXPIRIES) {
+        if (expiries.size() - known + command.pieces().size() > ClusterState.MAX_EXPIRIES) {
             return refused(
                     Code.CONFLICT,
                     "Refused to expire "
-                            + c.pieces().size()
+                            + command.pieces().size()
                             + " pieces: "
                             + expiries.size()
                             + " expired ones are not gone from both sites yet, at most "
@@ -323,7 +328,7 @@ final class RetentionSection extends ClusterStateSection {
                     "See what holds up the collection: holdfast gc status");
         }
         if (kept > 0
-                && kept + expiries.values().filter(e -> !e.isEverywhere()).count()
+                && kept + expiries.values().filter(e -> !e.isExpiredEverywhere()).count()
                         > ClusterState.MAX_KEPT_ELSEWHERE) {
             return refused(
                     Code.CONFLICT,
@@ -335,44 +340,47 @@ final class RetentionSection extends ClusterStateSection {
                     "They stay at both sites until others end; see: holdfast retention show");
         }
         int count = 0;
-        for (StateCommand.Expiring one : c.pieces()) {
-            Optional<ExpiredPiece> next = changed(c, one, now);
+        for (StateCommand.Expiring expiring : command.pieces()) {
+            Optional<ExpiredPiece> next = nextExpiry(command, expiring, nowMicros);
             if (next.isPresent()) {
-                expiries = expiries.with(one.piece(), next.get());
-                endings = endings.without(one.piece());
-                if (next.get().isEverywhere()) {
-                    one.job()
-                            .flatMap(all.jobs.byId::get)
-                            .ifPresent(j -> all.jobs.put(j.expiredAt(now)));
+                expiries = expiries.with(expiring.piece(), next.get());
+                pendingExpiries = pendingExpiries.without(expiring.piece());
+                if (next.get().isExpiredEverywhere()) {
+                    expiring.job()
+                            .flatMap(sections.jobs.byId::get)
+                            .ifPresent(j -> sections.jobs.put(j.withExpiredTime(nowMicros)));
                 }
                 count++;
             }
         }
         if (count > 0) {
-            event(
+            recordEvent(
                     "end pieces",
-                    now,
-                    c.who(),
+                    nowMicros,
+                    command.who(),
                     "expired "
                             + count
                             + (count == 1 ? " data piece" : " data pieces")
-                            + c.onlyAt().map(s -> " at " + s.word()).orElse("")
+                            + command.onlyAt().map(s -> " at " + s.word()).orElse("")
                             + ": "
-                            + c.pieces().getFirst().reason(),
-                    c.pieces().getFirst().piece().toString());
+                            + command.pieces().getFirst().reason(),
+                    command.pieces().getFirst().piece().toString());
         }
         return new Done(count);
     }
 
-    CommandReply holdAdd(StateCommand.HoldAdd c, long now) {
-        Optional<LegalHold> before = holds.get(c.hold());
+    CommandReply addHold(StateCommand.HoldAdd command, long nowMicros) {
+        Optional<LegalHold> before = holds.get(command.hold());
         if (before.isPresent()) {
             return new Done(0);
         }
-        if (c.piece().flatMap(expiries::get).filter(ExpiredPiece::isEverywhere).isPresent()) {
+        if (command.piece()
+                .flatMap(expiries::get)
+                .filter(ExpiredPiece::isExpiredEverywhere)
+                .isPresent()) {
             return refused(
                     Code.CONFLICT,
-                    "Refused: piece " + c.piece().get() + " has expired.",
+                    "Refused: piece " + command.piece().get() + " has expired.",
                     "An expiry is not taken back.");
         }
         if (holds.size() >= ClusterState.MAX_HOLDS) {
@@ -381,64 +389,76 @@ final class RetentionSection extends ClusterStateSection {
                     "Refused: there are " + ClusterState.MAX_HOLDS + " holds, which is the bound.",
                     "Release some, or hold a client instead of its pieces.");
         }
-        LegalHold hold = new LegalHold(c.hold(), c.piece(), c.client(), now, c.who(), c.reason());
-        holds = holds.with(c.hold(), hold);
-        note(now, c.who(), "hold: " + c.reason(), named(hold));
+        LegalHold hold =
+                new LegalHold(
+                        command.hold(),
+                        command.piece(),
+                        command.client(),
+                        nowMicros,
+                        command.who(),
+                        command.reason());
+        holds = holds.with(command.hold(), hold);
+        recordNote(nowMicros, command.who(), "hold: " + command.reason(), describeTarget(hold));
         return new Done(0);
     }
 
-    private static String named(LegalHold hold) {
+    private static String describeTarget(LegalHold hold) {
         return hold.piece()
                 .map(p -> "piece " + p)
                 .orElseGet(() -> "client " + hold.client().orElseThrow());
     }
 
-    private CommandReply noHold(UUID id) {
+    private CommandReply refuseUnknownHold(UUID id) {
         return refused(Code.NOT_FOUND, "There is no hold " + id + ".", "See: holdfast hold list");
     }
 
-    CommandReply holdRelease(StateCommand.HoldRelease c, long now) {
-        Optional<LegalHold> hold = holds.get(c.hold());
+    CommandReply releaseHold(StateCommand.HoldRelease command, long nowMicros) {
+        Optional<LegalHold> hold = holds.get(command.hold());
         if (hold.isEmpty()) {
-            return noHold(c.hold());
+            return refuseUnknownHold(command.hold());
         }
-        holds = holds.without(c.hold());
-        endings = endings.without(c.hold());
-        event("end hold", now, c.who(), "released a hold: " + c.reason(), named(hold.get()));
+        holds = holds.without(command.hold());
+        pendingExpiries = pendingExpiries.without(command.hold());
+        recordEvent(
+                "end hold",
+                nowMicros,
+                command.who(),
+                "released a hold: " + command.reason(),
+                describeTarget(hold.get()));
         return new Done(0);
     }
 
-    CommandReply gcBegin(StateCommand.GcBegin c, long now) {
+    CommandReply beginGcRun(StateCommand.GcBegin command, long nowMicros) {
         List<GcRun> next = new ArrayList<>();
         for (GcRun run : gcRuns) {
-            if (run.id().equals(c.run())) {
+            if (run.id().equals(command.run())) {
                 return new Done(0);
             }
             boolean over =
                     run.endedMicros() == 0
-                            && run.storage().equals(c.storage())
-                            && run.site() == c.site();
+                            && run.storage().equals(command.storage())
+                            && run.site() == command.site();
             next.add(
                     over
-                            ? run.ended(
+                            ? run.withEnd(
                                     new StateCommand.GcEnd(
                                             run.id(),
                                             "UNKNOWN",
-                                            List.of("node " + c.node() + " took over"),
+                                            List.of("node " + command.node() + " took over"),
                                             0,
                                             0),
-                                    now)
+                                    nowMicros)
                             : run);
         }
         next.add(
                 new GcRun(
-                        c.run(),
-                        c.storage(),
-                        c.site(),
-                        c.work(),
-                        all.site.epoch,
-                        c.node(),
-                        now,
+                        command.run(),
+                        command.storage(),
+                        command.site(),
+                        command.work(),
+                        sections.site.epoch,
+                        command.node(),
+                        nowMicros,
                         0,
                         "",
                         List.of(),
@@ -451,11 +471,11 @@ final class RetentionSection extends ClusterStateSection {
         return new Done(0);
     }
 
-    CommandReply gcEnd(StateCommand.GcEnd c, long now) {
+    CommandReply endGcRun(StateCommand.GcEnd command, long nowMicros) {
         List<GcRun> next = new ArrayList<>(gcRuns);
         for (int i = 0; i < next.size(); i++) {
-            if (next.get(i).id().equals(c.run()) && next.get(i).endedMicros() == 0) {
-                next.set(i, next.get(i).ended(c, now));
+            if (next.get(i).id().equals(command.run()) && next.get(i).endedMicros() == 0) {
+                next.set(i, next.get(i).withEnd(command, nowMicros));
                 gcRuns = List.copyOf(next);
             }
         }

@@ -12,87 +12,95 @@ import org.jspecify.annotations.Nullable;
 
 /** The partially received snapshot that seeds a new lineage. */
 final class SeedSnapshotSection extends ClusterStateSection {
-    @Nullable MultipartLogValue seeding;
+    @Nullable MultipartLogValue partialSeed;
 
-    SeedSnapshotSection(StateSections all) {
-        super(all);
+    SeedSnapshotSection(StateSections sections) {
+        super(sections);
     }
 
     @Override
-    void write(State.Builder b) {
-        MultipartLogValue parts = seeding;
+    void write(State.Builder builder) {
+        MultipartLogValue parts = partialSeed;
         if (parts != null) {
-            b.setSeeding(parts.toProto());
+            builder.setSeeding(parts.toProto());
         }
     }
 
     @Override
-    void read(State p) {
-        seeding = p.hasSeeding() ? MultipartLogValue.of(p.getSeeding()) : null;
+    void read(State proto) {
+        partialSeed = proto.hasSeeding() ? MultipartLogValue.fromProto(proto.getSeeding()) : null;
     }
 
-    CommandReply begin(StateCommand.SeedBegin c) {
-        if (all.site.epoch.n() > 0) {
+    CommandReply begin(StateCommand.SeedBegin command) {
+        if (sections.site.epoch.n() > 0) {
             return refused(
                     Code.CONFLICT,
-                    "Refused a seed: this lineage has its state, in epoch " + all.site.epoch + ".",
+                    "Refused a seed: this lineage has its state, in epoch "
+                            + sections.site.epoch
+                            + ".",
                     "Seed a new lineage.");
         }
-        seeding = new MultipartLogValue(c.seed(), c.totalBytes(), c.sha256(), List.of());
+        partialSeed =
+                new MultipartLogValue(
+                        command.seed(), command.totalBytes(), command.sha256(), List.of());
         return new Done(0);
     }
 
-    CommandReply chunk(StateCommand.SeedChunk c) {
-        MultipartLogValue seed = seeding;
-        if (seed == null || !seed.seed().equals(c.seed())) {
-            return wrongSeed(c.seed());
+    CommandReply appendChunk(StateCommand.SeedChunk command) {
+        MultipartLogValue seed = partialSeed;
+        if (seed == null || !seed.id().equals(command.seed())) {
+            return refuseUnknownSeed(command.seed());
         }
-        if (c.sequence() < seed.chunks().size()) {
+        if (command.sequence() < seed.chunks().size()) {
             return new Done(0);
         }
-        if (c.sequence() > seed.chunks().size()
-                || c.data().size() > StateCommand.MAX_SEED_CHUNK
-                || seed.receivedBytes() + c.data().size() > seed.totalBytes()) {
+        if (command.sequence() > seed.chunks().size()
+                || command.data().size() > StateCommand.MAX_CHUNK_BYTES
+                || seed.receivedBytes() + command.data().size() > seed.totalBytes()) {
             return refused(
                     Code.CORRUPT,
                     "Refused piece "
-                            + c.sequence()
+                            + command.sequence()
                             + " of seed "
-                            + c.seed()
+                            + command.seed()
                             + ": "
                             + seed.chunks().size()
                             + " was expected, of at most "
-                            + StateCommand.MAX_SEED_CHUNK
+                            + StateCommand.MAX_CHUNK_BYTES
                             + " bytes and "
                             + seed.totalBytes()
                             + " in all.",
                     "Begin the seed again.");
         }
-        seeding = seed.plus(c.data());
+        partialSeed = seed.withChunk(command.data());
         return new Done(0);
     }
 
-    private CommandReply wrongSeed(UUID seed) {
+    private CommandReply refuseUnknownSeed(UUID seed) {
         return refused(
                 Code.CONFLICT,
                 "Refused: seed " + seed + " was not begun here, or another one has replaced it.",
                 "Begin the seed again.");
     }
 
-    CommandReply end(StateCommand.SeedEnd c, long now, long index, Optional<ClusterState> known) {
-        MultipartLogValue seed = seeding;
-        if (seed == null || !seed.seed().equals(c.seed())) {
-            return wrongSeed(c.seed());
+    CommandReply end(
+            StateCommand.SeedEnd command,
+            long nowMicros,
+            long index,
+            Optional<ClusterState> expectedSeed) {
+        MultipartLogValue seed = partialSeed;
+        if (seed == null || !seed.id().equals(command.seed())) {
+            return refuseUnknownSeed(command.seed());
         }
         ByteString bytes = ByteString.copyFrom(seed.chunks());
         if (bytes.size() != seed.totalBytes()
                 || !ClusterState.sha256(bytes).equals(seed.sha256())) {
-            all.keepsOnRefusal = true;
-            seeding = null;
+            sections.keepChangesOnRefusal = true;
+            partialSeed = null;
             return refused(
                     Code.CORRUPT,
                     "Refused seed "
-                            + c.seed()
+                            + command.seed()
                             + ": its "
                             + bytes.size()
                             + " bytes do not match the announced hash of "
@@ -100,61 +108,68 @@ final class SeedSnapshotSection extends ClusterStateSection {
                             + " bytes.",
                     "Begin the seed again.");
         }
-        ClusterState planted =
-                known.filter(k -> k.hash().equals(seed.sha256()))
+        ClusterState seedState =
+                expectedSeed
+                        .filter(k -> k.hash().equals(seed.sha256()))
                         .orElseGet(() -> ClusterState.parse(bytes));
-        int order = c.change().epoch().compareTo(planted.epoch());
-        boolean completes =
+        int order = command.change().epoch().compareTo(seedState.epoch());
+        boolean completesSwitchover =
                 order == 0
-                        && !planted.epochs().isEmpty()
-                        && planted.epochs()
+                        && !seedState.epochs().isEmpty()
+                        && seedState
+                                .epochs()
                                 .getLast()
                                 .change()
                                 .lineage()
-                                .equals(c.change().lineage());
-        if (order < 0 || order == 0 && !completes) {
+                                .equals(command.change().lineage());
+        if (order < 0 || order == 0 && !completesSwitchover) {
             return refused(
                     Code.STALE_EPOCH,
                     "Refused seed "
-                            + c.seed()
+                            + command.seed()
                             + " for epoch "
-                            + c.change().epoch()
+                            + command.change().epoch()
                             + ": its state is in epoch "
-                            + planted.epoch()
+                            + seedState.epoch()
                             + ".",
                     "Take a higher epoch.");
         }
-        plant(planted, c.change(), now, index, completes);
+        install(seedState, command.change(), nowMicros, index, completesSwitchover);
         return new Done(0);
     }
 
-    private void plant(
-            ClusterState planted,
+    private void install(
+            ClusterState seedState,
             StateCommand.EpochChange change,
-            long now,
+            long nowMicros,
             long index,
-            boolean completes) {
-        PersistentMap<UUID, AuditAndReplySection.CachedReply> own = all.journal.operations;
-        all.take(planted);
-        seeding = null;
-        all.returns.uploads = PersistentMap.empty();
+            boolean completesSwitchover) {
+        PersistentMap<UUID, AuditAndReplySection.CachedReply> own =
+                sections.journal.repliesByOperation;
+        sections.replaceWith(seedState);
+        partialSeed = null;
+        sections.divergence.uploads = PersistentMap.empty();
         // The parent's log indexes mean nothing here, so its cached replies get this entry's index.
-        all.journal.operations = PersistentMap.empty();
-        all.journal.operationOrder = PersistentMap.empty();
-        planted.sections()
+        sections.journal.repliesByOperation = PersistentMap.empty();
+        sections.journal.operationOrder = PersistentMap.empty();
+        seedState
+                .sections()
                 .journal
-                .operations
-                .forEach(e -> all.journal.remember(e.getKey(), index, e.getValue().reply()));
-        own.forEach(
-                e -> all.journal.remember(e.getKey(), e.getValue().index(), e.getValue().reply()));
-        all.site.repl = new ReplicationStatus(ReplicationStatus.Mode.ASYNC, now, 0);
-        if (!completes && planted.isSeeded()) {
-            all.site.forcedMicros = planted.hasOneSite() ? 0 : now; // one site: nothing to reconcile
-            List<FailoverBaseline> more = new ArrayList<>(all.resources.forks);
+                .repliesByOperation
+                .forEach(e -> sections.journal.cacheReply(e.getKey(), index, e.getValue().reply()));
+        own.forEach(e ->
+                sections.journal.cacheReply(
+                        e.getKey(), e.getValue().index(), e.getValue().reply()));
+        sections.site.replicationStatus =
+                new ReplicationStatus(ReplicationStatus.Mode.ASYNC, nowMicros, 0);
+        if (!completesSwitchover && seedState.isSeeded()) {
+            sections.site.forcedFailoverMicros =
+                    seedState.hasOneSite() ? 0 : nowMicros; // one site: nothing to reconcile
+            List<FailoverBaseline> more = new ArrayList<>(sections.resources.baselines);
             more.add(new FailoverBaseline(change.epoch(), PersistentMap.empty()));
-            all.resources.forks = List.copyOf(more);
-            all.site.interrupt(change.epoch(), now);
+            sections.resources.baselines = List.copyOf(more);
+            sections.site.interruptJobs(change.epoch(), nowMicros);
         }
-        all.site.beginEpoch(change, now, completes);
+        sections.site.beginEpoch(change, nowMicros, completesSwitchover);
     }
 }

@@ -22,13 +22,13 @@ public record SentAlerts(long messages, Epoch epoch, Map<String, Long> open) {
     }
 
     /** Returns the state after a message was sent. Idempotent. */
-    public SentAlerts after(StateCommand.AlertTold told, long nowMicros) {
+    public SentAlerts withSent(StateCommand.AlertTold sent, long nowMicros) {
         Map<String, Long> next = new TreeMap<>(open);
-        told.begun().forEach(key -> next.putIfAbsent(key, nowMicros));
-        told.ended().forEach(next::remove);
+        sent.begun().forEach(key -> next.putIfAbsent(key, nowMicros));
+        sent.ended().forEach(next::remove);
         return new SentAlerts(
-                Math.max(messages, told.messages()),
-                told.epoch().compareTo(epoch) > 0 ? told.epoch() : epoch,
+                Math.max(messages, sent.messages()),
+                sent.epoch().compareTo(epoch) > 0 ? sent.epoch() : epoch,
                 next);
     }
 }

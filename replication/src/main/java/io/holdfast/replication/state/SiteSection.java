@@ -3,7 +3,7 @@ package io.holdfast.replication.state;
 import static io.holdfast.replication.state.StateValueCodec.epoch;
 import static io.holdfast.replication.state.StateValueCodec.epochChange;
 import static io.holdfast.replication.state.StateValueCodec.mbr;
-import static io.holdfast.replication.state.StateValueCodec.requires;
+import static io.holdfast.replication.state.StateValueCodec.parseRequirement;
 import static io.holdfast.replication.state.StateValueCodec.suspensions;
 import static io.holdfast.replication.state.StateValueCodec.uuid;
 
@@ -28,87 +28,91 @@ final class SiteSection extends ClusterStateSection {
     Epoch epoch = ClusterState.NO_EPOCH;
     @Nullable Mbr mbr;
     List<EpochRecord> epochs = List.of();
-    ReplicationStatus repl = new ReplicationStatus(ReplicationStatus.Mode.ASYNC, 0, 0);
-    PersistentMap<UUID, String> suspended = PersistentMap.empty();
-    @Nullable PendingSwitchover draining;
-    List<PossiblyLostJob> loss = List.of();
-    @Nullable AbandonedSite abandoned;
-    long forcedMicros;
+    ReplicationStatus replicationStatus = new ReplicationStatus(ReplicationStatus.Mode.ASYNC, 0, 0);
+    PersistentMap<UUID, String> suspendedClients = PersistentMap.empty();
+    @Nullable PendingSwitchover pendingSwitchover;
+    List<PossiblyLostJob> lossLedger = List.of();
+    @Nullable AbandonedSite abandonedSite;
+    long forcedFailoverMicros;
     long recoveredMicros;
-    boolean drIsNew;
+    boolean drNeverSynced;
     boolean autoFailoverOff;
     AckPolicy ackPolicy = AckPolicy.AVAILABILITY;
     FailoverProfile.Requires autoFailoverRequires = FailoverProfile.Requires.METADATA;
 
-    SiteSection(StateSections all) {
-        super(all);
+    SiteSection(StateSections sections) {
+        super(sections);
     }
 
     @Override
-    void write(State.Builder b) {
-        b.setEpoch(epoch(epoch));
+    void write(State.Builder builder) {
+        builder.setEpoch(epoch(epoch));
         Mbr known = mbr;
         if (known != null) {
-            b.setMbr(mbr(known));
+            builder.setMbr(mbr(known));
         }
-        b.getReplBuilder()
-                .setState(repl.mode().name())
-                .setSinceMicros(repl.sinceMicros())
-                .setLastProtectedIndex(repl.lastProtectedIndex());
+        builder.getReplBuilder()
+                .setState(replicationStatus.mode().name())
+                .setSinceMicros(replicationStatus.sinceMicros())
+                .setLastProtectedIndex(replicationStatus.lastProtectedIndex());
         for (EpochRecord e : epochs) {
-            b.addEpochsBuilder().setChange(epochChange(e.change())).setTimeMicros(e.timeMicros());
+            builder.addEpochsBuilder()
+                    .setChange(epochChange(e.change()))
+                    .setTimeMicros(e.timeMicros());
         }
         Map<UUID, String> clients = new TreeMap<>();
-        suspended.forEach(e -> clients.put(e.getKey(), e.getValue()));
-        b.addAllSuspended(suspensions(clients));
-        PendingSwitchover drain = draining;
+        suspendedClients.forEach(e -> clients.put(e.getKey(), e.getValue()));
+        builder.addAllSuspended(suspensions(clients));
+        PendingSwitchover drain = pendingSwitchover;
         if (drain != null) {
-            b.getDrainingBuilder()
+            builder.getDrainingBuilder()
                     .setTarget(drain.target().word())
                     .setSinceMicros(drain.sinceMicros())
                     .setReason(drain.reason())
                     .setOperator(drain.operator())
                     .setLimitMillis(drain.limitMillis());
         }
-        for (PossiblyLostJob entry : loss) {
-            b.addLossBuilder().setJob(uuid(entry.job())).setState(entry.atFork().name());
+        for (PossiblyLostJob entry : lossLedger) {
+            builder.addLossBuilder().setJob(uuid(entry.job())).setState(entry.atFork().name());
         }
-        AbandonedSite lost = abandoned;
+        AbandonedSite lost = abandonedSite;
         if (lost != null) {
-            b.getAbandonedBuilder()
+            builder.getAbandonedBuilder()
                     .setSite(lost.site().word())
                     .setTimeMicros(lost.timeMicros())
                     .setWho(lost.who())
                     .setReason(lost.reason());
         }
-        b.setForcedMicros(forcedMicros)
+        builder.setForcedMicros(forcedFailoverMicros)
                 .setRecoveredMicros(recoveredMicros)
-                .setDrIsNew(drIsNew)
+                .setDrIsNew(drNeverSynced)
                 .setAutoFailoverOff(autoFailoverOff)
                 .setProtectionPolicy(ackPolicy == AckPolicy.PROTECTION);
         if (autoFailoverRequires != FailoverProfile.Requires.METADATA) {
-            b.setAutoFailoverRequires(autoFailoverRequires.word());
+            builder.setAutoFailoverRequires(autoFailoverRequires.word());
         }
     }
 
     @Override
-    void read(State p) {
-        epoch = epoch(p.getEpoch());
-        mbr = p.hasMbr() ? mbr(p.getMbr()) : null;
-        repl =
+    void read(State proto) {
+        epoch = epoch(proto.getEpoch());
+        mbr = proto.hasMbr() ? mbr(proto.getMbr()) : null;
+        replicationStatus =
                 new ReplicationStatus(
-                        ReplicationStatus.Mode.ofWord(p.getRepl().getState()),
-                        p.getRepl().getSinceMicros(),
-                        p.getRepl().getLastProtectedIndex());
+                        ReplicationStatus.Mode.ofWord(proto.getRepl().getState()),
+                        proto.getRepl().getSinceMicros(),
+                        proto.getRepl().getLastProtectedIndex());
         epochs =
-                p.getEpochsList().stream()
+                proto.getEpochsList().stream()
                         .map(e -> new EpochRecord(epochChange(e.getChange()), e.getTimeMicros()))
                         .toList();
-        p.getSuspendedList()
-                .forEach(s -> suspended = suspended.with(uuid(s.getClient()), s.getReason()));
-        if (p.hasDraining()) {
-            var d = p.getDraining();
-            draining =
+        proto.getSuspendedList()
+                .forEach(s ->
+                        suspendedClients =
+                                suspendedClients.with(uuid(s.getClient()), s.getReason()));
+        if (proto.hasDraining()) {
+            var d = proto.getDraining();
+            pendingSwitchover =
                     new PendingSwitchover(
                             Site.ofWord(d.getTarget()),
                             d.getSinceMicros(),
@@ -116,91 +120,97 @@ final class SiteSection extends ClusterStateSection {
                             d.getOperator(),
                             d.getLimitMillis());
         }
-        loss =
-                p.getLossList().stream()
+        lossLedger =
+                proto.getLossList().stream()
                         .map(l ->
                                 new PossiblyLostJob(
                                         uuid(l.getJob()), JobState.ofWord(l.getState())))
                         .toList();
-        if (p.hasAbandoned()) {
-            var a = p.getAbandoned();
-            abandoned =
+        if (proto.hasAbandoned()) {
+            var a = proto.getAbandoned();
+            abandonedSite =
                     new AbandonedSite(
                             Site.ofWord(a.getSite()), a.getTimeMicros(), a.getWho(), a.getReason());
         }
-        forcedMicros = p.getForcedMicros();
-        recoveredMicros = p.getRecoveredMicros();
-        drIsNew = p.getDrIsNew();
-        autoFailoverOff = p.getAutoFailoverOff();
-        ackPolicy = p.getProtectionPolicy() ? AckPolicy.PROTECTION : AckPolicy.AVAILABILITY;
+        forcedFailoverMicros = proto.getForcedMicros();
+        recoveredMicros = proto.getRecoveredMicros();
+        drNeverSynced = proto.getDrIsNew();
+        autoFailoverOff = proto.getAutoFailoverOff();
+        ackPolicy = proto.getProtectionPolicy() ? AckPolicy.PROTECTION : AckPolicy.AVAILABILITY;
         autoFailoverRequires =
-                requires(p.getAutoFailoverRequires()).orElse(FailoverProfile.Requires.METADATA);
+                parseRequirement(proto.getAutoFailoverRequires())
+                        .orElse(FailoverProfile.Requires.METADATA);
     }
 
-    CommandReply suspend(StateCommand.SetSuspended c) {
-        suspended = PersistentMap.empty();
-        c.clients().forEach((id, why) -> suspended = suspended.with(id, why));
+    CommandReply setSuspended(StateCommand.SetSuspended command) {
+        suspendedClients = PersistentMap.empty();
+        command.clients().forEach((id, why) -> suspendedClients = suspendedClients.with(id, why));
         return new Done(0);
     }
 
-    CommandReply setAutoFailover(StateCommand.SetAutoFailover c, long now) {
-        autoFailoverOff = !c.on();
-        autoFailoverRequires = c.requires().orElse(autoFailoverRequires);
-        note(now, c.who(), c.text(), "");
+    CommandReply setAutoFailover(StateCommand.SetAutoFailover command, long nowMicros) {
+        autoFailoverOff = !command.on();
+        autoFailoverRequires = command.requires().orElse(autoFailoverRequires);
+        recordNote(nowMicros, command.who(), command.auditText(), "");
         return new Done(0);
     }
 
-    CommandReply setAckPolicy(StateCommand.SetAckPolicy c, long now) {
-        if (c.policy() == AckPolicy.PROTECTION && all.view().hasOneSite()) {
-            return oneSite("every write would be refused");
+    CommandReply setAckPolicy(StateCommand.SetAckPolicy command, long nowMicros) {
+        if (command.policy() == AckPolicy.PROTECTION && sections.view().hasOneSite()) {
+            return refuseForSingleSite("every write would be refused");
         }
-        ackPolicy = c.policy();
-        note(now, c.who(), "ack policy " + c.policy().word() + ": " + c.reason(), "");
+        ackPolicy = command.policy();
+        recordNote(
+                nowMicros,
+                command.who(),
+                "ack policy " + command.policy().word() + ": " + command.reason(),
+                "");
         return new Done(0);
     }
 
-    CommandReply putMbr(StateCommand.PutMbr c, long now) {
+    CommandReply putMbr(StateCommand.PutMbr command, long nowMicros) {
         Mbr old = mbr;
-        if (old != null && !old.cluster().equals(c.mbr().cluster())) {
+        if (old != null && !old.cluster().equals(command.mbr().cluster())) {
             return refused(
                     Code.CONFLICT,
                     "Refused MBR of cluster "
-                            + c.mbr().cluster()
+                            + command.mbr().cluster()
                             + ": this is cluster "
                             + old.cluster()
                             + ".",
                     "Send it to its own cluster.");
         }
-        if (old != null && (old.revision() > 1 || c.mbr().revision() > 1)) {
-            MbrRevisionRules change = new MbrRevisionRules(all, old, c.mbr());
-            Optional<CommandReply> refusal = change.refusal().or(() -> change.apply(now));
+        if (old != null && (old.revision() > 1 || command.mbr().revision() > 1)) {
+            MbrRevisionRules change = new MbrRevisionRules(sections, old, command.mbr());
+            Optional<CommandReply> refusal = change.refusal().or(() -> change.apply(nowMicros));
             if (refusal.isPresent()) {
                 return refusal.get();
             }
         }
-        mbr = c.mbr().with(epoch, epochs.getLast().change().lineage());
+        mbr = command.mbr().with(epoch, epochs.getLast().change().lineage());
         return new Done(0);
     }
 
     /** Sets the replication status. SYNC ends a forced failover, and SYNC or CATCHUP reinstates an abandoned site. */
-    CommandReply changeReplication(StateCommand.ReplStateChange c, long now) {
-        if (repl.mode() != c.state().mode()) {
-            all.tell(new StateChangeEvent.ReplicationChanged(repl, c.state()));
+    CommandReply changeReplication(StateCommand.ReplStateChange command, long nowMicros) {
+        if (replicationStatus.mode() != command.state().mode()) {
+            sections.emit(
+                    new StateChangeEvent.ReplicationChanged(replicationStatus, command.state()));
         }
-        repl = c.state();
-        if (repl.mode() == ReplicationStatus.Mode.SYNC) {
-            forcedMicros = 0;
-            drIsNew = false;
+        replicationStatus = command.state();
+        if (replicationStatus.mode() == ReplicationStatus.Mode.SYNC) {
+            forcedFailoverMicros = 0;
+            drNeverSynced = false;
         }
-        AbandonedSite lost = abandoned;
+        AbandonedSite lost = abandonedSite;
         boolean heard =
-                repl.mode() == ReplicationStatus.Mode.SYNC
-                        || repl.mode() == ReplicationStatus.Mode.CATCHUP;
+                replicationStatus.mode() == ReplicationStatus.Mode.SYNC
+                        || replicationStatus.mode() == ReplicationStatus.Mode.CATCHUP;
         if (lost != null && heard) {
-            abandoned = null;
-            event(
+            abandonedSite = null;
+            recordEvent(
                     "take site back",
-                    now,
+                    nowMicros,
                     "system",
                     "the abandoned site is there again",
                     lost.site().word());
@@ -208,170 +218,194 @@ final class SiteSection extends ClusterStateSection {
         return new Done(0);
     }
 
-    CommandReply changeEpoch(StateCommand.EpochChange c, long now) {
-        if (c.epoch().compareTo(epoch) <= 0) {
+    CommandReply changeEpoch(StateCommand.EpochChange command, long nowMicros) {
+        if (command.epoch().compareTo(epoch) <= 0) {
             return refused(
                     Code.STALE_EPOCH,
                     "Refused a change to epoch "
-                            + c.epoch()
+                            + command.epoch()
                             + ": the cluster is in epoch "
                             + epoch
                             + ".",
                     "Take a higher epoch.");
         }
-        boolean same = !epochs.isEmpty() && epochs.getLast().change().lineage().equals(c.lineage());
-        boolean takenBack = !same && epoch.n() > 0 && c.epoch().site() == epoch.site();
+        boolean same =
+                !epochs.isEmpty() && epochs.getLast().change().lineage().equals(command.lineage());
+        boolean takenBack = !same && epoch.n() > 0 && command.epoch().site() == epoch.site();
         if (takenBack) {
-            all.jobs.endOpen(c.epoch(), now);
-        } else if (!same && epoch.n() > 0 && !isDrainedFor(c.epoch().site())) {
+            sections.jobs.cancelOpenJobs(command.epoch(), nowMicros);
+        } else if (!same && epoch.n() > 0 && !isDrainedFor(command.epoch().site())) {
             return refused(
                     Code.CONFLICT,
                     "Refused the planned move to epoch "
-                            + c.epoch()
+                            + command.epoch()
                             + ": the record is not drained for site "
-                            + c.epoch().site().word()
+                            + command.epoch().site().word()
                             + " any more; "
-                            + all.view().openJobs().size()
+                            + sections.view().openJobs().size()
                             + " jobs are open, "
-                            + all.view().awaitedPieces().size()
+                            + sections.view().awaitedPieces().size()
                             + " pieces are not at the other site.",
                     "Take it back with 'holdfast failover --force' at site "
                             + epoch.site().word()
                             + ", then run switchover again.");
         }
-        if (draining == null && epoch.n() > 0 && c.epoch().site() != epoch.site()) {
-            forcedMicros = now;
+        if (pendingSwitchover == null && epoch.n() > 0 && command.epoch().site() != epoch.site()) {
+            forcedFailoverMicros = nowMicros;
         }
         // Within one lineage (profile p3), an undrained epoch change may lose the jobs at risk.
-        if (same && (draining == null || !all.view().atRisk().isEmpty())) {
-            interrupt(c.epoch(), now);
+        if (same && (pendingSwitchover == null || !sections.view().jobsAtRisk().isEmpty())) {
+            interruptJobs(command.epoch(), nowMicros);
         }
-        beginEpoch(c, now, false);
+        beginEpoch(command, nowMicros, false);
         return new Done(0);
     }
 
     /** Checked again here because the draining leader may have been replaced by one that aborted the drain and opened jobs. */
     private boolean isDrainedFor(Site target) {
-        PendingSwitchover drain = draining;
+        PendingSwitchover drain = pendingSwitchover;
         return drain != null
                 && drain.target() == target
-                && all.view().openJobs().isEmpty()
-                && all.view().awaitedPieces().isEmpty();
+                && sections.view().openJobs().isEmpty()
+                && sections.view().awaitedPieces().isEmpty();
     }
 
     /** Puts the jobs at risk into the loss ledger, and cancels open jobs. */
-    void interrupt(Epoch by, long now) {
-        loss =
-                all.view().atRisk().stream()
+    void interruptJobs(Epoch newEpoch, long nowMicros) {
+        lossLedger =
+                sections.view().jobsAtRisk().stream()
                         .map(j -> new PossiblyLostJob(j.id(), j.state()))
                         .toList();
-        all.jobs.endOpen(by, now);
+        sections.jobs.cancelOpenJobs(newEpoch, nowMicros);
     }
 
     /** @param completesSwitchover whether the epoch already began in the drained parent lineage */
-    void beginEpoch(StateCommand.EpochChange c, long now, boolean completes) {
+    void beginEpoch(StateCommand.EpochChange command, long nowMicros, boolean completesSwitchover) {
         List<EpochRecord> history =
-                new ArrayList<>(completes ? epochs.subList(0, epochs.size() - 1) : epochs);
-        history.add(new EpochRecord(c, now));
+                new ArrayList<>(
+                        completesSwitchover ? epochs.subList(0, epochs.size() - 1) : epochs);
+        history.add(new EpochRecord(command, nowMicros));
         epochs = List.copyOf(history);
-        epoch = c.epoch();
-        draining = null;
+        epoch = command.epoch();
+        pendingSwitchover = null;
         Mbr old = mbr;
         if (old != null) {
-            mbr = old.with(c.epoch(), c.lineage());
+            mbr = old.with(command.epoch(), command.lineage());
         }
-        String what = "epoch " + c.epoch() + ": " + c.reason();
-        if (completes) {
-            note(now, c.operator(), what, c.lineage().toString());
+        String what = "epoch " + command.epoch() + ": " + command.reason();
+        if (completesSwitchover) {
+            recordNote(nowMicros, command.operator(), what, command.lineage().toString());
         } else {
-            event("begin epoch", now, c.operator(), what, c.lineage().toString());
+            recordEvent(
+                    "begin epoch",
+                    nowMicros,
+                    command.operator(),
+                    what,
+                    command.lineage().toString());
         }
     }
 
-    CommandReply switchPrepare(StateCommand.SwitchPrepare c, long now) {
-        PendingSwitchover drain = draining;
-        if (drain != null && drain.target() != c.target()) {
+    CommandReply prepareSwitchover(StateCommand.SwitchPrepare command, long nowMicros) {
+        PendingSwitchover drain = pendingSwitchover;
+        if (drain != null && drain.target() != command.target()) {
             return refused(
                     Code.DRAINING,
                     "Refused: a switchover to site " + drain.target().word() + " is under way.",
                     "Abort it first.");
         }
         Optional<DivergenceReport> open =
-                all.returns.reports.stream().filter(DivergenceReport::isOpen).findFirst();
+                sections.divergence.reports.stream().filter(DivergenceReport::isOpen).findFirst();
         if (open.isPresent()) {
             return refused(
                     Code.CONFLICT,
-                    ClusterState.unsigned(open.get()),
+                    ClusterState.unsignedReportMessage(open.get()),
                     "See: holdfast reconcile; then: holdfast reconcile sign");
         }
-        if (c.target() == epoch.site()) {
+        if (command.target() == epoch.site()) {
             return refused(
                     Code.CONFLICT,
-                    "Refused: site " + c.target().word() + " is active already.",
+                    "Refused: site " + command.target().word() + " is active already.",
                     "Nothing needs to be done.");
         }
         if (drain == null) {
-            draining =
+            pendingSwitchover =
                     new PendingSwitchover(
-                            c.target(), now, c.reason(), c.operator(), c.limitMillis());
-            note(now, c.operator(), "switchover begins: " + c.reason(), c.target().word());
-        } else if (c.limitMillis() > 0) {
+                            command.target(),
+                            nowMicros,
+                            command.reason(),
+                            command.operator(),
+                            command.limitMillis());
+            recordNote(
+                    nowMicros,
+                    command.operator(),
+                    "switchover begins: " + command.reason(),
+                    command.target().word());
+        } else if (command.limitMillis() > 0) {
             // A repeated prepare restarts the time limit.
-            draining =
+            pendingSwitchover =
                     new PendingSwitchover(
-                            c.target(), now, c.reason(), c.operator(), c.limitMillis());
+                            command.target(),
+                            nowMicros,
+                            command.reason(),
+                            command.operator(),
+                            command.limitMillis());
         }
         return new Done(0);
     }
 
-    CommandReply switchAbort(StateCommand.SwitchAbort c, long now) {
-        if (draining != null) {
-            note(
-                    now,
-                    draining.operator(),
-                    "switchover aborted: " + c.reason(),
-                    draining.target().word());
-            draining = null;
+    CommandReply abortSwitchover(StateCommand.SwitchAbort command, long nowMicros) {
+        if (pendingSwitchover != null) {
+            recordNote(
+                    nowMicros,
+                    pendingSwitchover.operator(),
+                    "switchover aborted: " + command.reason(),
+                    pendingSwitchover.target().word());
+            pendingSwitchover = null;
         }
         return new Done(0);
     }
 
-    CommandReply abandonSite(StateCommand.AbandonSite c, long now) {
-        if (c.site() == epoch.site() || c.site() == Site.WITNESS) {
+    CommandReply abandonSite(StateCommand.AbandonSite command, long nowMicros) {
+        if (command.site() == epoch.site() || command.site() == Site.WITNESS) {
             return refused(
                     Code.CONFLICT,
                     "Refused: site "
-                            + c.site().word()
-                            + (c.site() == Site.WITNESS
+                            + command.site().word()
+                            + (command.site() == Site.WITNESS
                                     ? " stores no data."
                                     : " is the active one."),
                     "Abandon the other site.");
         }
-        if (all.view().hasOneSite()) {
-            return oneSite("there is no other one to abandon");
+        if (sections.view().hasOneSite()) {
+            return refuseForSingleSite("there is no other one to abandon");
         }
-        if (abandoned != null) {
+        if (abandonedSite != null) {
             return new Done(0);
         }
-        if (repl.mode() == ReplicationStatus.Mode.SYNC
-                || repl.mode() == ReplicationStatus.Mode.CATCHUP) {
+        if (replicationStatus.mode() == ReplicationStatus.Mode.SYNC
+                || replicationStatus.mode() == ReplicationStatus.Mode.CATCHUP) {
             return refused(
                     Code.CONFLICT,
                     "Refused: site "
-                            + c.site().word()
+                            + command.site().word()
                             + " is there, replication is "
-                            + repl.mode()
+                            + replicationStatus.mode()
                             + ".",
                     "Only a site that is lost is abandoned.");
         }
-        abandoned = new AbandonedSite(c.site(), now, c.who(), c.reason());
-        note(now, c.who(), "abandoned a site: " + c.reason(), c.site().word());
+        abandonedSite =
+                new AbandonedSite(command.site(), nowMicros, command.who(), command.reason());
+        recordNote(
+                nowMicros,
+                command.who(),
+                "abandoned a site: " + command.reason(),
+                command.site().word());
         return new Done(0);
     }
 
     /** Refuses new work during a switchover, since the other site would lack it. */
-    Optional<CommandReply> whileDraining(String what) {
-        PendingSwitchover drain = draining;
+    Optional<CommandReply> refuseIfDraining(String what) {
+        PendingSwitchover drain = pendingSwitchover;
         if (drain == null) {
             return Optional.empty();
         }
@@ -386,10 +420,10 @@ final class SiteSection extends ClusterStateSection {
                         "Start it again after the switchover."));
     }
 
-    private CommandReply oneSite(String so) {
+    private CommandReply refuseForSingleSite(String consequence) {
         return refused(
                 Code.CONFLICT,
-                "Refused: this cluster has one site, and " + so + ".",
+                "Refused: this cluster has one site, and " + consequence + ".",
                 "To add one: holdfast site add dr --host HOST");
     }
 }

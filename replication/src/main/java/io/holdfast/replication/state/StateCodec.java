@@ -1,6 +1,6 @@
 package io.holdfast.replication.state;
 
-import static io.holdfast.replication.state.StateValueCodec.damaged;
+import static io.holdfast.replication.state.StateValueCodec.damagedError;
 import static io.holdfast.replication.state.StateValueCodec.jobRecord;
 import static io.holdfast.replication.state.StateValueCodec.reply;
 import static io.holdfast.replication.state.StateValueCodec.requireVersion;
@@ -31,10 +31,10 @@ import java.util.UUID;
  * encoding.
  */
 final class StateCodec {
-    private static final int MESSAGE = WireFormat.WIRETYPE_LENGTH_DELIMITED;
-    private static final int RESOURCE = State.RESOURCES_FIELD_NUMBER << 3 | MESSAGE;
-    private static final int JOB = State.JOBS_FIELD_NUMBER << 3 | MESSAGE;
-    private static final int OPERATION = State.OPERATIONS_FIELD_NUMBER << 3 | MESSAGE;
+    private static final int MESSAGE_WIRE_TYPE = WireFormat.WIRETYPE_LENGTH_DELIMITED;
+    private static final int RESOURCE_TAG = State.RESOURCES_FIELD_NUMBER << 3 | MESSAGE_WIRE_TYPE;
+    private static final int JOB_TAG = State.JOBS_FIELD_NUMBER << 3 | MESSAGE_WIRE_TYPE;
+    private static final int OPERATION_TAG = State.OPERATIONS_FIELD_NUMBER << 3 | MESSAGE_WIRE_TYPE;
     private static final ExtensionRegistryLite NO_EXTENSIONS =
             ExtensionRegistryLite.getEmptyRegistry();
 
@@ -42,20 +42,22 @@ final class StateCodec {
 
     /** The bytes of {@link ClusterState#toBytes}. */
     static ByteString write(ClusterState state) {
-        StateSections s = state.sections();
-        State.Builder few = State.newBuilder().setVersion(ClusterState.VERSION);
-        s.write(few);
+        StateSections sections = state.sections();
+        State.Builder smallFields = State.newBuilder().setVersion(ClusterState.VERSION);
+        sections.write(smallFields);
         ByteString.Output bytes = ByteString.newOutput();
         try {
             CodedOutputStream out = CodedOutputStream.newInstance(bytes);
             int written = 0;
             for (var field :
-                    new TreeMap<>(UnknownFieldSet.parseFrom(few.build().toByteString()).asMap())
+                    new TreeMap<>(
+                                    UnknownFieldSet.parseFrom(smallFields.build().toByteString())
+                                            .asMap())
                             .entrySet()) {
-                written = writeMany(s, written, field.getKey(), out);
+                written = writeLargeFields(sections, written, field.getKey(), out);
                 field.getValue().writeTo(field.getKey(), out);
             }
-            writeMany(s, written, Integer.MAX_VALUE, out);
+            writeLargeFields(sections, written, Integer.MAX_VALUE, out);
             out.flush();
         } catch (IOException e) {
             throw new UncheckedIOException("in-memory I/O failed", e);
@@ -68,29 +70,29 @@ final class StateCodec {
      *
      * @return {@code to}
      */
-    private static int writeMany(StateSections s, int from, int to, CodedOutputStream out)
-            throws IOException {
+    private static int writeLargeFields(
+            StateSections sections, int from, int to, CodedOutputStream out) throws IOException {
         if (from < State.RESOURCES_FIELD_NUMBER && State.RESOURCES_FIELD_NUMBER < to) {
-            for (VersionedResource r : s.resources.byId.values().toList()) {
+            for (VersionedResource r : sections.resources.byId.values().toList()) {
                 out.writeMessage(
                         State.RESOURCES_FIELD_NUMBER,
                         io.holdfast.replication.proto.cluster.v1.VersionedResource.newBuilder()
                                 .setResource(resource(r.resource()))
                                 .setVersion(r.version())
-                                .setRuledMicros(r.ruledMicros())
+                                .setRuledMicros(r.retentionChangedMicros())
                                 .build());
             }
         }
         if (from < State.JOBS_FIELD_NUMBER && State.JOBS_FIELD_NUMBER < to) {
-            for (JobRecord job : s.jobs.byId.values().toList()) {
+            for (JobRecord job : sections.jobs.byId.values().toList()) {
                 out.writeMessage(State.JOBS_FIELD_NUMBER, jobRecord(job));
             }
         }
         if (from < State.OPERATIONS_FIELD_NUMBER && State.OPERATIONS_FIELD_NUMBER < to) {
-            for (var ordered : s.journal.operationOrder) {
+            for (var ordered : sections.journal.operationOrder) {
                 UUID operation = ordered.getValue();
                 Optional<AuditAndReplySection.CachedReply> known =
-                        s.journal.operations.get(operation);
+                        sections.journal.repliesByOperation.get(operation);
                 if (known.isPresent()) {
                     out.writeMessage(
                             State.OPERATIONS_FIELD_NUMBER,
@@ -112,18 +114,18 @@ final class StateCodec {
      * @throws FormatException when it is damaged
      */
     static ClusterState read(ByteString bytes) {
-        StateSections s = new StateSections();
-        State few;
+        StateSections sections = new StateSections();
+        State smallFields;
         try {
-            few = many(bytes, s);
+            smallFields = readLargeFields(bytes, sections);
         } catch (InvalidProtocolBufferException e) {
-            throw damaged("state", e);
+            throw damagedError("state", e);
         } catch (IOException e) {
             throw new UncheckedIOException("in-memory I/O failed", e);
         }
-        requireVersion("a state", few.getVersion(), ClusterState.VERSION);
-        s.read(few);
-        return new ClusterState(s);
+        requireVersion("a state", smallFields.getVersion(), ClusterState.VERSION);
+        sections.read(smallFields);
+        return new ClusterState(sections);
     }
 
     /**
@@ -131,7 +133,8 @@ final class StateCodec {
      *
      * @return a message with the remaining fields
      */
-    private static State many(ByteString bytes, StateSections s) throws IOException {
+    private static State readLargeFields(ByteString bytes, StateSections sections)
+            throws IOException {
         SortedMap<UUID, VersionedResource> resources = new TreeMap<>();
         SortedMap<String, UUID> names = new TreeMap<>();
         SortedMap<UUID, JobRecord> jobs = new TreeMap<>();
@@ -141,7 +144,7 @@ final class StateCodec {
         CodedInputStream in = bytes.newCodedInput();
         for (int tag = in.readTag(); tag != 0; tag = in.readTag()) {
             switch (tag) {
-                case RESOURCE -> {
+                case RESOURCE_TAG -> {
                     var r =
                             in.readMessage(
                                     io.holdfast.replication.proto.cluster.v1.VersionedResource
@@ -151,9 +154,11 @@ final class StateCodec {
                     resources.put(
                             resource.id(),
                             new VersionedResource(resource, r.getVersion(), r.getRuledMicros()));
-                    names.put(ResourceSection.key(resource.type(), resource.name()), resource.id());
+                    names.put(
+                            ResourceSection.nameKey(resource.type(), resource.name()),
+                            resource.id());
                 }
-                case JOB -> {
+                case JOB_TAG -> {
                     JobRecord job =
                             jobRecord(
                                     in.readMessage(
@@ -162,7 +167,7 @@ final class StateCodec {
                                             NO_EXTENSIONS));
                     jobs.put(job.id(), job);
                 }
-                case OPERATION -> {
+                case OPERATION_TAG -> {
                     Remembered r = in.readMessage(Remembered.parser(), NO_EXTENSIONS);
                     UUID operation = uuid(r.getOperation());
                     if (operations.containsKey(operation)) {
@@ -178,10 +183,10 @@ final class StateCodec {
                 default -> rest.mergeFieldFrom(tag, in);
             }
         }
-        s.resources.begin(PersistentMap.copyOf(resources), PersistentMap.copyOf(names));
-        s.jobs.begin(jobs);
-        s.journal.operations = PersistentMap.copyOf(operations);
-        s.journal.operationOrder = PersistentMap.copyOf(order);
+        sections.resources.load(PersistentMap.copyOf(resources), PersistentMap.copyOf(names));
+        sections.jobs.load(jobs);
+        sections.journal.repliesByOperation = PersistentMap.copyOf(operations);
+        sections.journal.operationOrder = PersistentMap.copyOf(order);
         return State.parseFrom(rest.build().toByteString());
     }
 }

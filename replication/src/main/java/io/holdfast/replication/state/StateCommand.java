@@ -26,7 +26,7 @@ public sealed interface StateCommand {
     long ANY_VERSION = -1;
 
     /** The resource must not exist yet. */
-    long NEW = 0;
+    long MUST_NOT_EXIST = 0;
 
     /** Replaces the MBR. Epoch and lineage in it are overwritten with the state's own. */
     record PutMbr(Mbr mbr) implements StateCommand {}
@@ -34,7 +34,7 @@ public sealed interface StateCommand {
     /**
      * Writes a resource; the reply tells its new version.
      *
-     * @param expectedVersion {@link #ANY_VERSION}, {@link #NEW}, or the version that was read
+     * @param expectedVersion {@link #ANY_VERSION}, {@link #MUST_NOT_EXIST}, or the version that was read
      */
     record PutResource(Resource resource, long expectedVersion) implements StateCommand {}
 
@@ -74,7 +74,7 @@ public sealed interface StateCommand {
             }
         }
 
-        public JobEnded with(JobState otherState, String otherMessage) {
+        public JobEnded withOutcome(JobState otherState, String otherMessage) {
             return new JobEnded(job, otherState, row, pieceHeader, totals, otherMessage, stored);
         }
     }
@@ -228,7 +228,7 @@ public sealed interface StateCommand {
      * One part of a seed.
      *
      * @param sequence counts from 0; a repeated part is ignored
-     * @param data at most {@link #MAX_SEED_CHUNK} bytes
+     * @param data at most {@link #MAX_CHUNK_BYTES} bytes
      */
     record SeedChunk(UUID seed, int sequence, ByteString data) implements StateCommand {}
 
@@ -248,7 +248,7 @@ public sealed interface StateCommand {
      * One part of a divergence report.
      *
      * @param sequence counts from 0; a repeated part is ignored
-     * @param data at most {@link #MAX_SEED_CHUNK} bytes
+     * @param data at most {@link #MAX_CHUNK_BYTES} bytes
      */
     record ReportChunk(UUID report, int sequence, ByteString data) implements StateCommand {}
 
@@ -293,7 +293,7 @@ public sealed interface StateCommand {
      * Expires data pieces. Atomic: refused if one is under a hold, or is to expire at one site without being DR_PROTECTED.
      * Pieces that have already expired at both sites are skipped.
      *
-     * @param pieces at most {@link #MAX_EXPIRING}
+     * @param pieces at most {@link #MAX_EXPIRING_PIECES}
      * @param who the operator, or {@code retention}
      * @param onlyAt the site where they expire while the other keeps them; empty for both sites. If present, pieces that have
      *     already expired at either site are skipped
@@ -307,10 +307,10 @@ public sealed interface StateCommand {
 
         public Expire {
             pieces = List.copyOf(pieces);
-            ExpiredPiece.requireStore(onlyAt);
-            if (pieces.size() > MAX_EXPIRING) {
+            ExpiredPiece.requireDataSite(onlyAt);
+            if (pieces.size() > MAX_EXPIRING_PIECES) {
                 throw new FormatException(
-                        "expiry", pieces.size() + " pieces", 0, "at most " + MAX_EXPIRING);
+                        "expiry", pieces.size() + " pieces", 0, "at most " + MAX_EXPIRING_PIECES);
             }
         }
     }
@@ -336,7 +336,7 @@ public sealed interface StateCommand {
      * Schedules the expiry of pieces or the release of a hold; {@link TakeBack} cancels it. Atomic: refused if a piece is under a
      * hold. Items that are already scheduled or done are skipped.
      *
-     * @param pieces at most {@link #MAX_EXPIRING}
+     * @param pieces at most {@link #MAX_EXPIRING_PIECES}
      * @param hold to be released; empty: none
      * @param dueMicros leader's time, epoch microseconds
      */
@@ -345,9 +345,9 @@ public sealed interface StateCommand {
             implements StateCommand {
         public EndLater {
             pieces = List.copyOf(pieces);
-            if (pieces.size() > MAX_EXPIRING) {
+            if (pieces.size() > MAX_EXPIRING_PIECES) {
                 throw new FormatException(
-                        "endings", pieces.size() + " pieces", 0, "at most " + MAX_EXPIRING);
+                        "endings", pieces.size() + " pieces", 0, "at most " + MAX_EXPIRING_PIECES);
             }
         }
     }
@@ -364,7 +364,7 @@ public sealed interface StateCommand {
             UUID hold, Optional<UUID> piece, Optional<UUID> client, String who, String reason)
             implements StateCommand {
         public HoldAdd {
-            LegalHold.requireOne(hold, piece, client);
+            LegalHold.requirePieceOrClient(hold, piece, client);
         }
     }
 
@@ -408,7 +408,7 @@ public sealed interface StateCommand {
     record SetAutoFailover(
             boolean on, Optional<FailoverProfile.Requires> requires, String who, String reason)
             implements StateCommand {
-        String text() {
+        String auditText() {
             return "automatic failover "
                     + (on ? "on" : "off")
                     + requires.map(r -> ", requires " + r.word()).orElse("")
@@ -417,12 +417,12 @@ public sealed interface StateCommand {
         }
     }
 
-    /** Sets the policy for writes that cannot be PROTECTED. See {@link ClusterState#bindingPolicy}. */
+    /** Sets the policy for writes that cannot be PROTECTED. See {@link ClusterState#effectiveAckPolicy}. */
     record SetAckPolicy(AckPolicy policy, String who, String reason) implements StateCommand {}
 
     /** The maximum number of pieces in one {@link Expire} or {@link EndLater}. */
-    int MAX_EXPIRING = 1_000;
+    int MAX_EXPIRING_PIECES = 1_000;
 
     /** The maximum size of one part of a seed or a report. */
-    int MAX_SEED_CHUNK = 1 << 20;
+    int MAX_CHUNK_BYTES = 1 << 20;
 }

@@ -8,7 +8,7 @@ import java.util.RandomAccess;
 /** An immutable list in the cluster state, with the values derived from it. States share it until an element changes. */
 public final class StateList<E> extends ForwardingList<E> implements RandomAccess {
     private final List<E> elements;
-    private final DerivedValueCache derived = new DerivedValueCache();
+    private final DerivedValueCache derivedValues = new DerivedValueCache();
 
     StateList(Collection<E> elements) {
         this.elements = List.copyOf(elements);
@@ -16,7 +16,7 @@ public final class StateList<E> extends ForwardingList<E> implements RandomAcces
 
     /** The cache of values computed from this list. */
     public DerivedValueCache derived() {
-        return derived;
+        return derivedValues;
     }
 
     @Override

@@ -13,26 +13,26 @@ final class StateSections {
     SiteSection site;
     ResourceSection resources;
     JobSection jobs;
-    RetentionSection lifetime;
+    RetentionSection retention;
     StorageFailoverSection storages;
     AlertSection alerts;
-    DivergenceSection returns;
+    DivergenceSection divergence;
     SeedSnapshotSection seeds;
     AuditAndReplySection journal;
 
     private final List<StateChangeEvent> events = new ArrayList<>();
 
     /** Set by a command whose changes must be kept even though it is refused. */
-    boolean keepsOnRefusal;
+    boolean keepChangesOnRefusal;
 
     StateSections() {
         site = new SiteSection(this);
         resources = new ResourceSection(this);
         jobs = new JobSection(this);
-        lifetime = new RetentionSection(this);
+        retention = new RetentionSection(this);
         storages = new StorageFailoverSection(this);
         alerts = new AlertSection(this);
-        returns = new DivergenceSection(this);
+        divergence = new DivergenceSection(this);
         seeds = new SeedSnapshotSection(this);
         journal = new AuditAndReplySection(this);
     }
@@ -41,15 +41,15 @@ final class StateSections {
         site = ClusterStateSection.copy(before.site, this);
         resources = ClusterStateSection.copy(before.resources, this);
         jobs = ClusterStateSection.copy(before.jobs, this);
-        lifetime = ClusterStateSection.copy(before.lifetime, this);
+        retention = ClusterStateSection.copy(before.retention, this);
         storages = ClusterStateSection.copy(before.storages, this);
         alerts = ClusterStateSection.copy(before.alerts, this);
-        returns = ClusterStateSection.copy(before.returns, this);
+        divergence = ClusterStateSection.copy(before.divergence, this);
         seeds = ClusterStateSection.copy(before.seeds, this);
         journal = ClusterStateSection.copy(before.journal, this);
     }
 
-    void tell(StateChangeEvent event) {
+    void emit(StateChangeEvent event) {
         events.add(event);
     }
 
@@ -59,29 +59,29 @@ final class StateSections {
     }
 
     /** Replaces all sections with copies of another state's. */
-    void take(ClusterState other) {
+    void replaceWith(ClusterState other) {
         StateSections theirs = new StateSections(other.sections());
-        all(theirs).forEach(part -> part.all = this);
+        sectionsOf(theirs).forEach(part -> part.sections = this);
         site = theirs.site;
         resources = theirs.resources;
         jobs = theirs.jobs;
-        lifetime = theirs.lifetime;
+        retention = theirs.retention;
         storages = theirs.storages;
         alerts = theirs.alerts;
-        returns = theirs.returns;
+        divergence = theirs.divergence;
         seeds = theirs.seeds;
         journal = theirs.journal;
     }
 
-    private static List<ClusterStateSection> all(StateSections s) {
+    private static List<ClusterStateSection> sectionsOf(StateSections s) {
         return List.of(
                 s.site,
                 s.resources,
                 s.jobs,
-                s.lifetime,
+                s.retention,
                 s.storages,
                 s.alerts,
-                s.returns,
+                s.divergence,
                 s.seeds,
                 s.journal);
     }
@@ -91,53 +91,53 @@ final class StateSections {
         return new ClusterState(this);
     }
 
-    void write(State.Builder b) {
-        all(this).forEach(part -> part.write(b));
+    void write(State.Builder builder) {
+        sectionsOf(this).forEach(part -> part.write(builder));
     }
 
-    void read(State p) {
-        all(this).forEach(part -> part.read(p));
+    void read(State proto) {
+        sectionsOf(this).forEach(part -> part.read(proto));
     }
 
-    CommandReply perform(CommandEntry entry, long index, Optional<ClusterState> known) {
+    CommandReply apply(CommandEntry entry, long index, Optional<ClusterState> expectedSeed) {
         long now = entry.timeMicros();
         return switch (entry.command()) {
             case StateCommand.PutMbr c -> site.putMbr(c, now);
             case StateCommand.PutResource c -> resources.put(c, now);
             case StateCommand.DeleteResource c -> resources.delete(c);
-            case StateCommand.JobOpened c -> jobs.opened(c, now);
-            case StateCommand.JobEnded c -> jobs.ended(c, now);
+            case StateCommand.JobOpened c -> jobs.openJob(c, now);
+            case StateCommand.JobEnded c -> jobs.endJob(c, now);
             case StateCommand.ProtectedMark c -> jobs.markProtected(c, now);
-            case StateCommand.PieceRecovered c -> jobs.recovered(c);
+            case StateCommand.PieceRecovered c -> jobs.mergeRecovered(c);
             case StateCommand.ReplStateChange c -> site.changeReplication(c, now);
             case StateCommand.EpochChange c -> site.changeEpoch(c, now);
-            case StateCommand.SwitchPrepare c -> site.switchPrepare(c, now);
-            case StateCommand.SwitchAbort c -> site.switchAbort(c, now);
-            case StateCommand.SetSuspended c -> site.suspend(c);
+            case StateCommand.SwitchPrepare c -> site.prepareSwitchover(c, now);
+            case StateCommand.SwitchAbort c -> site.abortSwitchover(c, now);
+            case StateCommand.SetSuspended c -> site.setSuspended(c);
             case StateCommand.AbandonSite c -> site.abandonSite(c, now);
             case StateCommand.SetAutoFailover c -> site.setAutoFailover(c, now);
             case StateCommand.SetAckPolicy c -> site.setAckPolicy(c, now);
             case StateCommand.AuditNote c ->
                     journal.add(new AuditRecord(now, site.epoch, c.who(), c.what(), c.subject()));
-            case StateCommand.DeedsNoted c -> journal.enter(c, now);
+            case StateCommand.DeedsNoted c -> journal.appendDeeds(c, now);
             case StateCommand.SeedBegin c -> seeds.begin(c);
-            case StateCommand.SeedChunk c -> seeds.chunk(c);
-            case StateCommand.SeedEnd c -> seeds.end(c, now, index, known);
-            case StateCommand.ReportBegin c -> returns.begin(c);
-            case StateCommand.ReportChunk c -> returns.chunk(c);
-            case StateCommand.ReportEnd c -> returns.end(c, now);
-            case StateCommand.ReportSigned c -> returns.sign(c, now);
+            case StateCommand.SeedChunk c -> seeds.appendChunk(c);
+            case StateCommand.SeedEnd c -> seeds.end(c, now, index, expectedSeed);
+            case StateCommand.ReportBegin c -> divergence.beginUpload(c);
+            case StateCommand.ReportChunk c -> divergence.appendChunk(c);
+            case StateCommand.ReportEnd c -> divergence.finishUpload(c, now);
+            case StateCommand.ReportSigned c -> divergence.sign(c, now);
             case StateCommand.StorageFailover c -> storages.failover(c, now);
             case StateCommand.StorageFailback c -> storages.failback(c, now);
-            case StateCommand.AlertTold c -> alerts.told(c, now);
-            case StateCommand.Expire c -> lifetime.expire(c, now);
-            case StateCommand.ExpirySettled c -> lifetime.settled(c);
-            case StateCommand.EndLater c -> lifetime.endLater(c, now);
-            case StateCommand.TakeBack c -> lifetime.takeBack(c, now);
-            case StateCommand.HoldAdd c -> lifetime.holdAdd(c, now);
-            case StateCommand.HoldRelease c -> lifetime.holdRelease(c, now);
-            case StateCommand.GcBegin c -> lifetime.gcBegin(c, now);
-            case StateCommand.GcEnd c -> lifetime.gcEnd(c, now);
+            case StateCommand.AlertTold c -> alerts.recordSent(c, now);
+            case StateCommand.Expire c -> retention.expire(c, now);
+            case StateCommand.ExpirySettled c -> retention.removeSettled(c);
+            case StateCommand.EndLater c -> retention.scheduleExpiry(c, now);
+            case StateCommand.TakeBack c -> retention.cancelPending(c, now);
+            case StateCommand.HoldAdd c -> retention.addHold(c, now);
+            case StateCommand.HoldRelease c -> retention.releaseHold(c, now);
+            case StateCommand.GcBegin c -> retention.beginGcRun(c, now);
+            case StateCommand.GcEnd c -> retention.endGcRun(c, now);
         };
     }
 }

@@ -41,7 +41,7 @@ import java.util.UUID;
 final class StateValueCodec {
     private StateValueCodec() {}
 
-    static Optional<FailoverProfile.Requires> requires(String word) {
+    static Optional<FailoverProfile.Requires> parseRequirement(String word) {
         return word.isEmpty()
                 ? Optional.empty()
                 : Optional.of(FailoverProfile.Requires.ofWord(word));
@@ -120,13 +120,14 @@ final class StateValueCodec {
         return map;
     }
 
-    static void requireVersion(String what, int met, int known) {
-        if (met != known) {
-            throw new UnknownVersionException(what, Integer.toString(met), Integer.toString(known));
+    static void requireVersion(String what, int found, int supported) {
+        if (found != supported) {
+            throw new UnknownVersionException(
+                    what, Integer.toString(found), Integer.toString(supported));
         }
     }
 
-    static FormatException damaged(String what, InvalidProtocolBufferException e) {
+    static FormatException damagedError(String what, InvalidProtocolBufferException e) {
         return new FormatException(what, String.valueOf(e.getMessage()), 0, "cluster.proto");
     }
 
@@ -465,28 +466,28 @@ final class StateValueCodec {
 
     // Expiry
 
-    static io.holdfast.replication.proto.cluster.v1.Expiring expiring(StateCommand.Expiring one) {
+    static io.holdfast.replication.proto.cluster.v1.Expiring expiring(StateCommand.Expiring piece) {
         return io.holdfast.replication.proto.cluster.v1.Expiring.newBuilder()
-                .setPiece(uuid(one.piece()))
-                .setHeader(ByteString.copyFrom(one.header().bytes()))
-                .setClient(uuid(one.client()))
-                .setJob(optionalUuid(one.job()))
-                .setReason(one.reason())
+                .setPiece(uuid(piece.piece()))
+                .setHeader(ByteString.copyFrom(piece.header().bytes()))
+                .setClient(uuid(piece.client()))
+                .setJob(optionalUuid(piece.job()))
+                .setReason(piece.reason())
                 .build();
     }
 
-    static StateCommand.Expiring expiring(io.holdfast.replication.proto.cluster.v1.Expiring one) {
+    static StateCommand.Expiring expiring(io.holdfast.replication.proto.cluster.v1.Expiring piece) {
         return new StateCommand.Expiring(
-                uuid(one.getPiece()),
-                ChunkId.of(one.getHeader().toByteArray()),
-                uuid(one.getClient()),
-                optionalUuid(one.getJob()),
-                one.getReason());
+                uuid(piece.getPiece()),
+                ChunkId.of(piece.getHeader().toByteArray()),
+                uuid(piece.getClient()),
+                optionalUuid(piece.getJob()),
+                piece.getReason());
     }
 
     // Forks and audit
 
-    static FailoverBaseline fork(Fork p) {
+    static FailoverBaseline baseline(Fork p) {
         PersistentMap<UUID, Optional<VersionedResource>> base = PersistentMap.empty();
         for (var b : p.getBaseList()) {
             base =

@@ -16,17 +16,18 @@ import java.util.UUID;
 /** The state of storage services that were lost while their site stayed up. */
 final class StorageFailoverSection extends ClusterStateSection {
     /** Includes the storages that have since been repaired. */
-    PersistentMap<String, FailedOverStorage> moves = PersistentMap.empty();
+    PersistentMap<String, FailedOverStorage> failoversByAddress = PersistentMap.empty();
 
-    StorageFailoverSection(StateSections all) {
-        super(all);
+    StorageFailoverSection(StateSections sections) {
+        super(sections);
     }
 
     @Override
-    void write(State.Builder b) {
-        moves.values()
+    void write(State.Builder builder) {
+        failoversByAddress
+                .values()
                 .forEach(m ->
-                        b.addStorageMovesBuilder()
+                        builder.addStorageMovesBuilder()
                                 .setStorage(endpoint(m.storage()))
                                 .setServedAt(m.servedAt().word())
                                 .setSinceMicros(m.sinceMicros())
@@ -37,11 +38,11 @@ final class StorageFailoverSection extends ClusterStateSection {
     }
 
     @Override
-    void read(State p) {
-        for (var m : p.getStorageMovesList()) {
+    void read(State proto) {
+        for (var m : proto.getStorageMovesList()) {
             Endpoint storage = endpoint(m.getStorage());
-            moves =
-                    moves.with(
+            failoversByAddress =
+                    failoversByAddress.with(
                             storage.toString(),
                             new FailedOverStorage(
                                     storage,
@@ -54,56 +55,62 @@ final class StorageFailoverSection extends ClusterStateSection {
         }
     }
 
-    CommandReply failover(StateCommand.StorageFailover c, long now) {
-        String key = c.storage().toString();
-        Optional<FailedOverStorage> before = moves.get(key);
+    CommandReply failover(StateCommand.StorageFailover command, long nowMicros) {
+        String key = command.storage().toString();
+        Optional<FailedOverStorage> before = failoversByAddress.get(key);
         if (before.filter(FailedOverStorage::isActive).isPresent()) {
-            return before.get().servedAt() == c.servedAt()
+            return before.get().servedAt() == command.servedAt()
                     ? new Done(0)
                     : refused(
                             Code.CONFLICT,
                             "Refused: storage "
-                                    + c.storage()
+                                    + command.storage()
                                     + " is served at site "
                                     + before.get().servedAt().word()
                                     + " already.",
-                            "Bring it home first: holdfast storage failback " + c.storage());
+                            "Bring it home first: holdfast storage failback " + command.storage());
         }
         List<UUID> lost = new ArrayList<>(before.map(FailedOverStorage::lost).orElse(List.of()));
-        c.lost().stream().filter(id -> !lost.contains(id)).forEach(lost::add);
-        moves =
-                moves.with(
+        command.lost().stream().filter(id -> !lost.contains(id)).forEach(lost::add);
+        failoversByAddress =
+                failoversByAddress.with(
                         key,
                         new FailedOverStorage(
-                                c.storage(), c.servedAt(), now, c.who(), c.reason(), lost, 0));
-        note(
-                now,
-                c.who(),
+                                command.storage(),
+                                command.servedAt(),
+                                nowMicros,
+                                command.who(),
+                                command.reason(),
+                                lost,
+                                0));
+        recordNote(
+                nowMicros,
+                command.who(),
                 "storage lost, served at site "
-                        + c.servedAt().word()
+                        + command.servedAt().word()
                         + ", "
-                        + c.lost().size()
+                        + command.lost().size()
                         + " pieces lost: "
-                        + c.reason(),
+                        + command.reason(),
                 key);
         return new Done(0);
     }
 
-    CommandReply failback(StateCommand.StorageFailback c, long now) {
-        String key = c.storage().toString();
-        Optional<FailedOverStorage> before = moves.get(key);
+    CommandReply failback(StateCommand.StorageFailback command, long nowMicros) {
+        String key = command.storage().toString();
+        Optional<FailedOverStorage> before = failoversByAddress.get(key);
         if (before.isEmpty()) {
             return refused(
                     Code.NOT_FOUND,
-                    "Storage " + c.storage() + " is served at its own site.",
+                    "Storage " + command.storage() + " is served at its own site.",
                     "Nothing needs to be done.");
         }
         FailedOverStorage move = before.get();
         if (!move.isActive()) {
             return new Done(0);
         }
-        moves =
-                moves.with(
+        failoversByAddress =
+                failoversByAddress.with(
                         key,
                         new FailedOverStorage(
                                 move.storage(),
@@ -111,9 +118,11 @@ final class StorageFailoverSection extends ClusterStateSection {
                                 move.sinceMicros(),
                                 move.who(),
                                 move.reason(),
-                                move.lost().stream().filter(id -> !c.found().contains(id)).toList(),
-                                now));
-        note(now, c.who(), "storage is home again", key);
+                                move.lost().stream()
+                                        .filter(id -> !command.found().contains(id))
+                                        .toList(),
+                                nowMicros));
+        recordNote(nowMicros, command.who(), "storage is home again", key);
         return new Done(0);
     }
 }

@@ -5,14 +5,14 @@ package io.holdfast.replication.state;
  * skipped an entry would hold another state than its peers, so it stops instead.
  */
 public final class UnknownVersionException extends RuntimeException {
-    public UnknownVersionException(String what, String met, String known) {
+    public UnknownVersionException(String what, String found, String supported) {
         super(
                 "Cannot read "
                         + what
                         + " of version "
-                        + met
+                        + found
                         + "; this program knows "
-                        + known
+                        + supported
                         + ". Start a newer version of Holdfast on this node.");
     }
 }

@@ -10,13 +10,13 @@ import org.jspecify.annotations.Nullable;
  *
  * @param resource the record
  * @param version 1 for the first write, then one more with each
- * @param ruledMicros when its retention settings last changed: leader's time, epoch microseconds; 0 if never
+ * @param retentionChangedMicros when its retention settings last changed: leader's time, epoch microseconds; 0 if never
  * @param derived the cache of values computed from this version; ignored by {@code equals}
  */
 public record VersionedResource(
-        Resource resource, long version, long ruledMicros, DerivedValueCache derived) {
-    VersionedResource(Resource resource, long version, long ruledMicros) {
-        this(resource, version, ruledMicros, new DerivedValueCache());
+        Resource resource, long version, long retentionChangedMicros, DerivedValueCache derived) {
+    VersionedResource(Resource resource, long version, long retentionChangedMicros) {
+        this(resource, version, retentionChangedMicros, new DerivedValueCache());
     }
 
     /** Creates a version whose retention settings have never changed. */
@@ -24,12 +24,12 @@ public record VersionedResource(
         this(resource, version, 0);
     }
 
-    private static final DerivedValueCache.Key<ClientResource> CLIENTS =
+    private static final DerivedValueCache.Key<ClientResource> CLIENT_KEY =
             new DerivedValueCache.Key<>();
 
     /** Parses the resource as a client. Cached per version, because its addresses and rules are slow to validate. */
     public ClientResource asClient() {
-        return derived.get(CLIENTS, () -> ClientResource.of(resource));
+        return derived.get(CLIENT_KEY, () -> ClientResource.of(resource));
     }
 
     @Override
@@ -37,11 +37,11 @@ public record VersionedResource(
         return other instanceof VersionedResource that
                 && resource.equals(that.resource)
                 && version == that.version
-                && ruledMicros == that.ruledMicros;
+                && retentionChangedMicros == that.retentionChangedMicros;
     }
 
     @Override
     public int hashCode() {
-        return Objects.hash(resource, version, ruledMicros);
+        return Objects.hash(resource, version, retentionChangedMicros);
     }
 }

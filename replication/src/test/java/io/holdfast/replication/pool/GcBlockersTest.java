@@ -86,8 +86,9 @@ class GcBlockersTest {
     /** What {@code status} and {@code gc status} show of a member of a pool; both must have it. */
     private String told(String node) {
         PoolRebalancer member = pool.at(node).leveller;
-        String status = String.join("\n", member.sentences());
-        assertThat(expiredBy(String.join("\n", member.pins()))).isEqualTo(expiredBy(status));
+        String status = String.join("\n", member.problems());
+        assertThat(expiredBy(String.join("\n", member.sweepBlockers())))
+                .isEqualTo(expiredBy(status));
         return status;
     }
 
@@ -191,7 +192,7 @@ class GcBlockersTest {
         assertThat(expiredBy(told("a"))).containsExactly(id(piece));
         type(told("b"));
         assertThat(collectsGarbage()).isTrue();
-        assertThat(pool.at("a").leveller.sentences()).isEmpty();
+        assertThat(pool.at("a").leveller.problems()).isEmpty();
     }
 
     @Test

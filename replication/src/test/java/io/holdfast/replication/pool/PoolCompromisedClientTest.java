@@ -59,7 +59,7 @@ class PoolCompromisedClientTest {
     }
 
     private static boolean knows(TestPool.Job job, ChunkId piece) throws IOException {
-        return job.pool().know(job.session(), List.of(piece)).get(0);
+        return job.pool().declareBasePieces(job.session(), List.of(piece)).get(0);
     }
 
     /** How many of the guesses a job is told to be there, once it has named the piece. */
@@ -92,7 +92,7 @@ class PoolCompromisedClientTest {
                         walked.join();
                         // Waits for the client's turn there, so the proof is over.
                         assertThat(missingAt(job, other)).isFalse();
-                        var _ = pool.at(other).service.end(List.of(id));
+                        var _ = pool.at(other).service.endJobs(List.of(id));
                     };
             assertThat(job.commit(guess)).isNotEmpty();
         }
@@ -122,7 +122,8 @@ class PoolCompromisedClientTest {
         AtomicInteger reads = new AtomicInteger();
         pool.at("a").reads = id -> reads.addAndGet(id.equals(node) ? 1 : 0);
         try (TestPool.Job job = nextJob("a", "b", "c")) {
-            assertThat(job.pool().know(job.session(), pieces).nextClearBit(0)).isEqualTo(507);
+            assertThat(job.pool().declareBasePieces(job.session(), pieces).nextClearBit(0))
+                    .isEqualTo(507);
         }
         assertThat(reads).as("for the view, and for the proof").hasValue(2);
     }
@@ -131,21 +132,21 @@ class PoolCompromisedClientTest {
     @Test
     void whetherAPieceIsKeptIsAnsweredWithoutAWalk() throws IOException {
         StorageTarget leader = pool.client(PeerIdentity.NODE, "l1", pool.record.map());
-        assertThat(leader.keeps(UUID.randomUUID(), header)).isFalse();
+        assertThat(leader.hasCommitted(UUID.randomUUID(), header)).isFalse();
         pool.backUp(guess);
         AtomicInteger reads = new AtomicInteger();
         pool.running().forEach(member -> member.reads = _ -> reads.incrementAndGet());
         pool.at("b").kill();
-        assertThat(leader.keeps(UUID.randomUUID(), header)).isTrue();
+        assertThat(leader.hasCommitted(UUID.randomUUID(), header)).isTrue();
         assertThat(reads).hasValue(0);
-        assertThat(leader.keeps(UUID.randomUUID(), node)).isFalse();
+        assertThat(leader.hasCommitted(UUID.randomUUID(), node)).isFalse();
     }
 
     @Test
     void aWalkEndsWithItsJob() throws IOException {
         pool.backUp(guess);
         try (TestPool.Job job = nextJob("a")) {
-            pool.at("a").reads = _ -> pool.at("a").service.end(pool.at("a").service.jobs());
+            pool.at("a").reads = _ -> pool.at("a").service.endJobs(pool.at("a").service.jobIds());
             assertThatThrownBy(() -> knows(job, header)).hasMessageContaining("is not open");
         }
     }
@@ -217,7 +218,7 @@ class PoolCompromisedClientTest {
                 .contains("backup " + new UUID(9, 1), "holdfast expire --client crit");
         assertThat(pool.running())
                 .allMatch(member ->
-                        member.leveller.sentences().isEmpty() && member.leveller.isSound());
+                        member.leveller.problems().isEmpty() && member.leveller.isHealthy());
 
         TestFrames.Piece garbage = TestFrames.piece(2, 30, 20);
         pool.expired.add(pool.backUp(garbage));

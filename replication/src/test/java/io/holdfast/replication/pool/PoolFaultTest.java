@@ -62,7 +62,7 @@ class PoolFaultTest {
         pool.wish("b");
         pool.settle();
         assertThat(pool.record.state()).isEqualTo("moving");
-        assertThat(pool.at("b").leveller.sentences()).anyMatch(s -> s.contains("none of a"));
+        assertThat(pool.at("b").leveller.problems()).anyMatch(s -> s.contains("none of a"));
 
         pool.at("a").start();
         become("b");
@@ -99,7 +99,7 @@ class PoolFaultTest {
         pool.wish("b");
         pool.settle();
         assertThat(pool.record.state()).isEqualTo("moving");
-        assertThat(pool.at("b").leveller.sentences()).anyMatch(s -> s.contains("lacks 1 of"));
+        assertThat(pool.at("b").leveller.problems()).anyMatch(s -> s.contains("lacks 1 of"));
 
         pool.at("a").start();
         become("b");
@@ -116,10 +116,10 @@ class PoolFaultTest {
                     pool.stored.clear();
                 };
 
-        boolean complete = pool.at("b").leveller.pass();
+        boolean complete = pool.at("b").leveller.runPass();
 
         assertThat(pool.expired).hasSize(1);
-        assertThat(pool.at("b").leveller.sentences()).isEmpty();
+        assertThat(pool.at("b").leveller.problems()).isEmpty();
         assertThat(complete).isTrue();
     }
 
@@ -179,17 +179,17 @@ class PoolFaultTest {
         byte[] lost = chunkOf("b");
         pool.at("a").rot(lost);
         pool.at("b").rot(lost);
-        assertThat(pool.at("b").leveller.standing().level()).isFalse();
+        assertThat(pool.at("b").leveller.syncStatus().inSync()).isFalse();
         TestFrames.Piece garbage = TestFrames.ofAnother(2, 10);
         pool.expired.add(pool.backUp(garbage));
         pool.settle();
         pool.collect();
 
-        assertThat(pool.at("b").leveller.sentences())
+        assertThat(pool.at("b").leveller.problems())
                 .singleElement()
                 .asString()
                 .contains("backup " + new UUID(9, 1) + " of client crit");
-        assertThat(pool.at("a").leveller.isSound()).isFalse();
+        assertThat(pool.at("a").leveller.isHealthy()).isFalse();
         assertThat(garbage.below()).noneMatch(this::isAnywhere);
         assertThat(piece.below())
                 .filteredOn(frame -> frame != lost)
@@ -283,10 +283,10 @@ class PoolFaultTest {
         FrameRepairer repairer =
                 new FrameRepairer(
                         member.store,
-                        member.leveller.sources(),
+                        member.leveller.repairSource(),
                         _ -> FrameRepairer.Budget.unlimited(member.store));
         try (StoreVerifier verifier =
-                new StoreVerifier(member.store, repairer, member.leveller::expected)) {
+                new StoreVerifier(member.store, repairer, member.leveller::expectedPieces)) {
             UUID run = UUID.randomUUID();
             StoreVerifier.Progress now =
                     Waits.await()

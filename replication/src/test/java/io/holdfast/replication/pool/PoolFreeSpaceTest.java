@@ -67,7 +67,8 @@ class PoolFreeSpaceTest {
     private ChunkId withoutB(TestFrames.Piece piece) throws IOException {
         PoolMap alone = PoolMap.of(9, List.of(pool.at("a").address()), PoolMap.RENDEZVOUS);
         PoolClient sender = pool.client(PeerIdentity.STORAGE, "d1", alone);
-        try (TestPool.Job job = new TestPool.Job(sender, sender.replicate(UUID.randomUUID()))) {
+        try (TestPool.Job job =
+                new TestPool.Job(sender, sender.openReplicationSession(UUID.randomUUID()))) {
             job.send(piece.below());
             assertThat(job.commit(piece)).isEmpty();
         }
@@ -82,8 +83,8 @@ class PoolFreeSpaceTest {
 
         assertThat(b.store.holds(thiefs)).isFalse();
         assertThat(b.store.holds(missed)).isTrue();
-        assertThat(b.leveller.sentences()).singleElement().asString().contains("has no space");
-        assertThat(pool.at("a").leveller.isSound()).isFalse();
+        assertThat(b.leveller.problems()).singleElement().asString().contains("has no space");
+        assertThat(pool.at("a").leveller.isHealthy()).isFalse();
         TestFrames.Piece later = TestFrames.piece(3, ownedByB(3_000, 2, 100));
         pool.expired.add(pool.backUp(later));
         pool.collect();
@@ -92,8 +93,8 @@ class PoolFreeSpaceTest {
 
         b.diskBytes = 10 * DISK;
         pool.settle();
-        assertThat(b.leveller.sentences()).isEmpty();
-        assertThat(pool.at("a").leveller.isSound()).isTrue();
+        assertThat(b.leveller.problems()).isEmpty();
+        assertThat(pool.at("a").leveller.isHealthy()).isTrue();
         assertThat(pool.holds(flood)).isTrue();
     }
 
@@ -109,9 +110,9 @@ class PoolFreeSpaceTest {
     }
 
     private List<String> doubts() {
-        return PoolSyncStatus.doubts(
+        return PoolSyncStatus.integrityDoubts(
                 pool.record,
-                Map.of("a", pool.at("a").leveller.standing(), "b", b.leveller.standing()));
+                Map.of("a", pool.at("a").leveller.syncStatus(), "b", b.leveller.syncStatus()));
     }
 
     @Test
@@ -223,7 +224,7 @@ class PoolFreeSpaceTest {
         b.reads = read::add;
         pool.pass(b);
         assertThat(read).doesNotContain(Frame.id(victims.node()));
-        assertThat(b.leveller.sentences()).singleElement().asString().contains("has no space");
+        assertThat(b.leveller.problems()).singleElement().asString().contains("has no space");
     }
 
     @Test
@@ -240,7 +241,7 @@ class PoolFreeSpaceTest {
                 .contains("has no space");
         assertThat(pool.running())
                 .allMatch(member ->
-                        member.leveller.sentences().isEmpty() && member.leveller.isSound());
+                        member.leveller.problems().isEmpty() && member.leveller.isHealthy());
         pool.collect();
         pool.restores(flood);
     }
@@ -301,7 +302,7 @@ class PoolFreeSpaceTest {
             shipper.pause();
             Waits.await()
                     .alias("all that was sent is there")
-                    .until(() -> b.service.openSessions() == 0);
+                    .until(() -> b.service.openSessionCount() == 0);
         }
     }
 

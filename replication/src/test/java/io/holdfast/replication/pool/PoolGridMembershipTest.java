@@ -59,7 +59,7 @@ class PoolGridMembershipTest {
         }
 
         @Override
-        public void members(Map<String, String> hosts) {
+        public void setMembers(Map<String, String> hosts) {
             admitted = Set.copyOf(hosts.keySet());
         }
 
@@ -73,7 +73,7 @@ class PoolGridMembershipTest {
                         throw new IOException("lost");
                     }
                     task.result(member).complete(there.worker.work(kind, order, _ -> true));
-                    jobs.add(self + ">" + member + " " + kind.word());
+                    jobs.add(self + ">" + member + " " + kind.displayName());
                 } catch (IOException e) {
                     task.fail(member, e.getMessage());
                 }
@@ -82,7 +82,7 @@ class PoolGridMembershipTest {
         }
 
         @Override
-        public List<String> present() {
+        public List<String> liveMembers() {
             return apart.contains(self)
                     ? List.of(self)
                     : nodes.keySet().stream().filter(one -> !apart.contains(one)).toList();
@@ -134,7 +134,7 @@ class PoolGridMembershipTest {
                             folder,
                             StoreScrubber.Options.DEFAULT,
                             InstantSource.system());
-            membership.scrubs(scrub);
+            membership.registerScrubber(scrub);
             member.grid = membership;
             members.put(name, membership);
             scrubs.put(name, scrub);
@@ -164,12 +164,12 @@ class PoolGridMembershipTest {
         until(() ->
                 pool.record.state().equals("steady")
                         && List.of(names).stream()
-                                .allMatch(name -> pool.at(name).leveller.isSound()));
+                                .allMatch(name -> pool.at(name).leveller.isHealthy()));
     }
 
     private boolean allHaveScrubbed() {
         return scrubs.values().stream()
-                .allMatch(one -> one.report().through().isAfter(Instant.EPOCH));
+                .allMatch(one -> one.report().lastCompleted().isAfter(Instant.EPOCH));
     }
 
     @Test
@@ -202,7 +202,7 @@ class PoolGridMembershipTest {
         members.remove("a").close();
         pool.at("a").kill();
         until(() -> jobs.containsAll(List.of("b>b rebalance", "b>c scrub")));
-        assertThat(pool.at("b").leveller.sentences())
+        assertThat(pool.at("b").leveller.problems())
                 .anyMatch(said -> said.contains("storage a of its pool does not answer"));
     }
 
@@ -213,12 +213,12 @@ class PoolGridMembershipTest {
         change("a", "b", "c");
         until(() -> jobs.containsAll(List.of("c>c rebalance", "c>c scrub")));
         assertThat(jobs).noneMatch(job -> job.matches("[ab]>c.*|c>[ab].*"));
-        assertThat(pool.at("a").leveller.sentences()).isEmpty();
-        assertThat(PoolTopology.grid(List.of(report("c"), report("a")))).containsOnly("a", "b");
+        assertThat(pool.at("a").leveller.problems()).isEmpty();
+        assertThat(PoolTopology.mainGrid(List.of(report("c"), report("a")))).containsOnly("a", "b");
     }
 
     private StandingReply report(String member) {
-        GridStanding grid = members.get(member).gridStanding().orElseThrow();
+        GridStanding grid = members.get(member).gridStatus().orElseThrow();
         return StandingReply.newBuilder().setGrid(grid).build();
     }
 

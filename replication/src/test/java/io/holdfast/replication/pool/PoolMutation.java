@@ -28,7 +28,7 @@ import java.util.Set;
 public enum PoolMutation {
     NONE(Object.class, ""),
     COMMITS_WHAT_A_MEMBER_LACKS(PoolShareVerifier.class, "missing"),
-    COMPARES_NO_MANIFESTS(PoolShareVerifier.class, "differing"),
+    COMPARES_NO_MANIFESTS(PoolShareVerifier.class, "differingBuckets"),
     WAITS_FOR_NOBODY(PoolSyncStatus.class, "next"),
     BELIEVES_WHAT_IS_SAID_OF_AN_OLD_MAP(PoolSyncStatus.class, "mark"),
     FORGETS_WHO_LEAVES(PoolResource.class, "switched"),

@@ -92,7 +92,7 @@ class PoolRebuildRulesTest {
         Map<String, Duration> waited = new HashMap<>();
         waitingSince.forEach((node, since) -> waited.put(node, Duration.between(since, now)));
         absent =
-                PoolRebuildRules.next(
+                PoolRebuildRules.nextAbsentMembers(
                         pool,
                         new PoolRebuildRules.Settings(named, after),
                         absent,
@@ -107,7 +107,10 @@ class PoolRebuildRulesTest {
                         .toList();
         waitingSince.keySet().retainAll(waiting);
         waiting.forEach(node -> waitingSince.putIfAbsent(node, now));
-        pool = pool.wish(PoolRebuildRules.goal(pool, members(), absent), PoolMap.RENDEZVOUS);
+        pool =
+                pool.wish(
+                        PoolRebuildRules.targetMembers(pool, members(), absent),
+                        PoolMap.RENDEZVOUS);
     }
 
     private void twoDays() {
@@ -177,7 +180,7 @@ class PoolRebuildRulesTest {
         round(Duration.ZERO);
         waitingSince.clear();
         round(DAY.multipliedBy(3));
-        round(PoolRebuildRules.CONFIRM.minusSeconds(1));
+        round(PoolRebuildRules.CONFIRMATION_PERIOD.minusSeconds(1));
         assertThat(pool.state()).isEqualTo("steady");
         round(Duration.ofSeconds(1));
         assertThat(pool.goal().nodes()).containsExactly("a", "b");

@@ -94,7 +94,7 @@ class PoolRestoreAbuseTest {
     }
 
     private int openSessions() {
-        return pool.running().stream().mapToInt(member -> member.service.openSessions()).sum();
+        return pool.running().stream().mapToInt(member -> member.service.openSessionCount()).sum();
     }
 
     private static long heap() {

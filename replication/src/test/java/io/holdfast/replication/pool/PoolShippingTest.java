@@ -138,7 +138,7 @@ class PoolShippingTest implements ClientInterceptor {
                 Waits.await().until(() -> thiefs.stream().allMatch(pool.at("b").store::holds));
                 Waits.await().until(() -> shipper.status().unshipped().isEmpty());
                 shipper.pause();
-                Waits.await().until(() -> pool.at("a").service.openSessions() == 0);
+                Waits.await().until(() -> pool.at("a").service.openSessionCount() == 0);
             } finally {
                 proven.countDown();
             }

@@ -302,7 +302,7 @@ final class PoolSimulation {
         Map<String, PoolSyncStatus> heard = new TreeMap<>();
         members.values().stream()
                 .filter(SimMember::answers)
-                .forEach(m -> heard.put(m.name, m.leveller.standing()));
+                .forEach(m -> heard.put(m.name, m.leveller.syncStatus()));
         PoolResource next = PoolSyncStatus.next(pool(), heard);
         for (PoolMap.Member leaver : pool().leaving()) {
             // Who is taken out while he is silent is given up, as a lost disk is.
@@ -406,7 +406,7 @@ final class PoolSimulation {
                             record.size() - 1 - (random.nextInt(4) == 0 ? random.nextInt(4) : 0));
             StorageTarget pool = storage(entry(entry).pool());
             try {
-                StorageSession session = pool.replicate(UUID.randomUUID());
+                StorageSession session = pool.openReplicationSession(UUID.randomUUID());
                 Backup backup =
                         new Backup(
                                 frames.newPiece(),
@@ -467,7 +467,7 @@ final class PoolSimulation {
     }
 
     private void slip(ChunkId id, StorageTarget one) throws IOException {
-        StorageSession session = one.replicate(UUID.randomUUID());
+        StorageSession session = one.openReplicationSession(UUID.randomUUID());
         try (StorageClient.PutStream put = one.put(session)) {
             put.put(frames.bytes(id));
             put.finish();
@@ -547,9 +547,9 @@ final class PoolSimulation {
 
     private void level(SimMember member, boolean disturbed) {
         member.busy = true;
-        member.pool().ifPresent(member.leveller::listen);
+        member.pool().ifPresent(member.leveller::pollMembers);
         interruptible = disturbed;
-        boolean level = member.leveller.pass();
+        boolean level = member.leveller.runPass();
         interruptible = false;
         member.busy = false;
         trace.add(member.name + " has made a pass" + (level ? "" : ", and is not level"));
@@ -611,7 +611,11 @@ final class PoolSimulation {
                     member.store.sweep(
                             order,
                             new GcEvent.Standing(
-                                    true, "ACTIVE", 0, false, Set.copyOf(member.leveller.pins())));
+                                    true,
+                                    "ACTIVE",
+                                    0,
+                                    false,
+                                    Set.copyOf(member.leveller.sweepBlockers())));
             before.removeAll(member.disk());
             trace.add(
                     member.name

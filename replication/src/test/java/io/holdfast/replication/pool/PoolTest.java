@@ -86,7 +86,7 @@ class PoolTest {
         assertThat(
                         pool
                                 .client(PeerIdentity.NODE, "l1", pool.record.map())
-                                .lacks(UUID.randomUUID(), asked)
+                                .missingPieces(UUID.randomUUID(), asked)
                                 .stream())
                 .containsExactly(0);
         assertEachHasItsShareAlone(piece.chunks());
@@ -119,7 +119,8 @@ class PoolTest {
             pool.at(owner.node()).store.append(session, frame, 0, frame.length);
         }
         PoolClient shipper = pool.client(PeerIdentity.STORAGE, "d1", pool.record.map());
-        try (TestPool.Job job = new TestPool.Job(shipper, shipper.replicate(session))) {
+        try (TestPool.Job job =
+                new TestPool.Job(shipper, shipper.openReplicationSession(session))) {
             assertThat(job.commit(piece)).containsExactly(node);
             assertNobodyHas(piece);
             job.send(piece.below());
@@ -133,7 +134,8 @@ class PoolTest {
         ChunkId victims = pool.backUp(piece);
         TestFrames.Piece guess = TestFrames.ofAnother(1, CHUNKS, 200);
         try (TestPool.Job job = pool.begin(guess, List.of(victims))) {
-            assertThat(job.pool().know(job.session(), List.of(victims)).isEmpty()).isTrue();
+            assertThat(job.pool().declareBasePieces(job.session(), List.of(victims)).isEmpty())
+                    .isTrue();
             assertThat(job.pool().missing(job.session(), ids(piece.chunks())).cardinality())
                     .isEqualTo(CHUNKS);
             job.send(List.of(guess.node()));
@@ -154,7 +156,8 @@ class PoolTest {
         TestFrames.Piece first = TestFrames.piece(2, piece.chunks());
         ChunkId without = pool.backUp(first, before);
         try (TestPool.Job job = pool.begin(TestFrames.piece(3, 1, 1), List.of(without))) {
-            assertThat(job.pool().know(job.session(), List.of(without)).get(0)).isTrue();
+            assertThat(job.pool().declareBasePieces(job.session(), List.of(without)).get(0))
+                    .isTrue();
             assertThat(job.pool().missing(job.session(), ids(first.below())).isEmpty()).isTrue();
         }
     }
@@ -183,7 +186,8 @@ class PoolTest {
         pool.at("d").stale =
                 new PoolResource(pool.record.storage(), made, Optional.empty(), List.of());
         PoolClient shipper = pool.client(PeerIdentity.STORAGE, "d", made);
-        try (TestPool.Job job = new TestPool.Job(shipper, shipper.replicate(UUID.randomUUID()))) {
+        try (TestPool.Job job =
+                new TestPool.Job(shipper, shipper.openReplicationSession(UUID.randomUUID()))) {
             job.send(piece.below());
             var _ = job.commit(piece);
         }
@@ -230,7 +234,8 @@ class PoolTest {
     void aStandInKeepsAChunkUntilItsOwnerHasIt() throws IOException {
         PoolMap without = PoolMap.of(9, List.of(pool.at("a").address()), PoolMap.RENDEZVOUS);
         PoolClient shipper = pool.client(PeerIdentity.STORAGE, "d1", without);
-        try (TestPool.Job job = new TestPool.Job(shipper, shipper.replicate(UUID.randomUUID()))) {
+        try (TestPool.Job job =
+                new TestPool.Job(shipper, shipper.openReplicationSession(UUID.randomUUID()))) {
             job.send(piece.below());
             assertThat(job.commit(piece)).isEmpty();
         }
@@ -251,7 +256,7 @@ class PoolTest {
         pool.wish("a", "b");
         pool.settle();
         assertThat(pool.record.state()).isEqualTo("moving");
-        assertThat(pool.at("a").leveller.sentences())
+        assertThat(pool.at("a").leveller.problems())
                 .anyMatch(s -> s.contains("storage c of its pool does not answer"))
                 .anyMatch(s -> s.contains("of backup " + new UUID(9, 1)));
 
@@ -261,7 +266,7 @@ class PoolTest {
         assertThat(pool.record.members()).hasSize(2);
         pool.otherSite.clear();
         assertThat(pool.holds(piece)).isTrue();
-        assertThat(pool.at("a").leveller.sentences()).isEmpty();
+        assertThat(pool.at("a").leveller.problems()).isEmpty();
     }
 
     @Test
@@ -272,7 +277,7 @@ class PoolTest {
         pool.at("b").disk++;
         pool.at("b").start();
         assertThat(pool.holds(piece)).isFalse();
-        assertThat(pool.at("b").leveller.isSound()).isFalse();
+        assertThat(pool.at("b").leveller.isHealthy()).isFalse();
         pool.settle();
         assertEachHasItsShareAlone(piece.chunks());
         assertThat(pool.holds(piece)).isTrue();
@@ -315,7 +320,7 @@ class PoolTest {
         pool.wish("a", "b", "c", "d");
         pool.settle();
         assertThat(pool.record.state()).isEqualTo("moving");
-        assertThat(pool.at("d").leveller.sentences())
+        assertThat(pool.at("d").leveller.problems())
                 .singleElement()
                 .asString()
                 .contains("which the pool does not");

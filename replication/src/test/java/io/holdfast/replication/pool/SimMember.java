@@ -65,7 +65,7 @@ final class SimMember implements StorageClusterStateView, PoolAssignment {
     private static final CertificateAuthority ISSUER =
             CertificateAuthority.createRoot(
                             CLUSTER, YEAR, InstantSource.system(), new SecureRandom())
-                    .createIssuing("local", YEAR);
+                    .createMemberIssuer("local", YEAR);
     private static final Map<String, TlsMaterial> IDENTITIES = new ConcurrentHashMap<>();
     private static final Metadata.Key<String> WHO =
             Metadata.Key.of("who", Metadata.ASCII_STRING_MARSHALLER);
@@ -134,7 +134,7 @@ final class SimMember implements StorageClusterStateView, PoolAssignment {
                         Set::of,
                         StorageLimits.DEFAULT,
                         ALARMS);
-        service.joins(this);
+        service.setPoolAssignment(this);
         leveller =
                 new PoolRebalancer(
                         name,
@@ -142,10 +142,10 @@ final class SimMember implements StorageClusterStateView, PoolAssignment {
                         this,
                         other -> new PoolMemberClient(world.member(other).from(name), CONTEXTS),
                         world.otherSite(),
-                        service::writers,
+                        service::writerCount,
                         world::now,
                         world::nanos);
-        store.poolWith(leveller);
+        store.setPoolMembership(leveller);
         String at = InProcessServerBuilder.generateName();
         server =
                 InProcessServerBuilder.forName(at)
@@ -237,7 +237,7 @@ final class SimMember implements StorageClusterStateView, PoolAssignment {
     }
 
     @Override
-    public StorageClient dial(PoolMap.Member member) {
+    public StorageClient clientFor(PoolMap.Member member) {
         return world.member(member).storage(name);
     }
 
@@ -260,33 +260,33 @@ final class SimMember implements StorageClusterStateView, PoolAssignment {
     }
 
     @Override
-    public Ended ended() {
+    public Ended endedPieces() {
         return new Ended(world.entry(applied).expired(), EndedJobPieces.NONE);
     }
 
     @Override
-    public Set<ChunkId> proven() {
+    public Set<ChunkId> confirmedPieces() {
         return Set.of();
     }
 
     @Override
-    public Set<ChunkId> stored() {
+    public Set<ChunkId> storedPieces() {
         return Set.of();
     }
 
     @Override
-    public Set<ChunkId> spare() {
+    public Set<ChunkId> sparePieces() {
         return Set.of();
     }
 
     @Override
-    public boolean isRead() {
+    public boolean isLoaded() {
         return true;
     }
 
     @Override
-    public PieceStatus wordOn(PieceHeader piece) {
-        return PieceStatus.VOUCHED;
+    public PieceStatus statusOf(PieceHeader piece) {
+        return PieceStatus.LISTED;
     }
 
     @Override
@@ -295,7 +295,7 @@ final class SimMember implements StorageClusterStateView, PoolAssignment {
     }
 
     @Override
-    public Map<ChunkId, UUID> givenUp() {
+    public Map<ChunkId, UUID> givenUpPieces() {
         return Map.of();
     }
 }

@@ -87,7 +87,7 @@ final class TestPool implements AutoCloseable {
     private static final CertificateAuthority AUTHORITY =
             CertificateAuthority.createRoot(
                             CLUSTER, Duration.ofDays(9), InstantSource.system(), new SecureRandom())
-                    .createIssuing("local", Duration.ofDays(9));
+                    .createMemberIssuer("local", Duration.ofDays(9));
     private static final Map<String, TlsMaterial> IDENTITIES = new ConcurrentHashMap<>();
     private static final SecurityAlarmSink NOBODY = (_, _, _) -> {};
     private static final Supplier<RequestContext> CONTEXTS = WireCodec.contexts(CLUSTER, () -> ONE);
@@ -186,7 +186,7 @@ final class TestPool implements AutoCloseable {
                                     new GcState.Config(Duration.ZERO, Duration.ofMinutes(5))));
             CollectableStore sized = sized();
             service = new StorageService(sized, guard, tls, Set::of, StorageLimits.DEFAULT, NOBODY);
-            service.joins(this);
+            service.setPoolAssignment(this);
             leveller =
                     new PoolRebalancer(
                             node,
@@ -198,12 +198,13 @@ final class TestPool implements AutoCloseable {
                                         channel(PeerIdentity.STORAGE, node, other), CONTEXTS);
                             },
                             TestPool.this::fromOtherSite,
-                            service::writers,
+                            service::writerCount,
                             InstantSource.system(),
                             () -> System.nanoTime() + skipped.toNanos());
-            store.poolWith(leveller);
-            store.mendWith(
-                    new FrameRepairer(sized, leveller.sources(), piece -> budget(payer(piece))));
+            store.setPoolMembership(leveller);
+            store.setRepairer(
+                    new FrameRepairer(
+                            sized, leveller.repairSource(), piece -> budget(payer(piece))));
             host =
                     GrpcServerHost.builder(tls)
                             .listen(new InetSocketAddress("127.0.0.1", port))
@@ -219,8 +220,8 @@ final class TestPool implements AutoCloseable {
                                                 }
 
                                                 @Override
-                                                public Optional<GridStanding> gridStanding() {
-                                                    return grid.gridStanding();
+                                                public Optional<GridStanding> gridStatus() {
+                                                    return grid.gridStatus();
                                                 }
                                             },
                                             new RequestContextCheck(CLUSTER, guard, NOBODY)),
@@ -228,7 +229,7 @@ final class TestPool implements AutoCloseable {
                             .start();
             port = host.port();
             up = true;
-            channels.values().forEach(cache -> cache.forget(address().endpoint()));
+            channels.values().forEach(cache -> cache.evict(address().endpoint()));
         }
 
         private CollectableStore sized() {
@@ -290,7 +291,7 @@ final class TestPool implements AutoCloseable {
         }
 
         @Override
-        public StorageClient dial(PoolMap.Member other) {
+        public StorageClient clientFor(PoolMap.Member other) {
             return client(PeerIdentity.STORAGE, node, other);
         }
 
@@ -305,17 +306,17 @@ final class TestPool implements AutoCloseable {
         }
 
         @Override
-        public Ended ended() {
+        public Ended endedPieces() {
             return new Ended(Set.copyOf(expired), EndedJobPieces.NONE);
         }
 
         @Override
-        public Set<ChunkId> proven() {
+        public Set<ChunkId> confirmedPieces() {
             return Set.of();
         }
 
         @Override
-        public Set<ChunkId> stored() {
+        public Set<ChunkId> storedPieces() {
             return Set.copyOf(stored);
         }
 
@@ -329,18 +330,18 @@ final class TestPool implements AutoCloseable {
         }
 
         @Override
-        public Set<ChunkId> spare() {
+        public Set<ChunkId> sparePieces() {
             return Set.copyOf(spare);
         }
 
         @Override
-        public boolean isRead() {
+        public boolean isLoaded() {
             return !booting;
         }
 
         @Override
-        public PieceStatus wordOn(PieceHeader piece) {
-            return nobodys.contains(piece.id()) ? PieceStatus.NOBODYS : PieceStatus.VOUCHED;
+        public PieceStatus statusOf(PieceHeader piece) {
+            return nobodys.contains(piece.id()) ? PieceStatus.UNLISTED : PieceStatus.LISTED;
         }
 
         @Override
@@ -349,7 +350,7 @@ final class TestPool implements AutoCloseable {
         }
 
         @Override
-        public Set<ChunkId> unendable() {
+        public Set<ChunkId> unexpirablePieces() {
             return revoked.isEmpty() ? Set.of() : Set.copyOf(held);
         }
 
@@ -359,7 +360,7 @@ final class TestPool implements AutoCloseable {
         }
 
         @Override
-        public Map<ChunkId, UUID> givenUp() {
+        public Map<ChunkId, UUID> givenUpPieces() {
             return Map.copyOf(givenUp);
         }
 
@@ -396,7 +397,7 @@ final class TestPool implements AutoCloseable {
             var _ =
                     store.sweep(
                             new GcEvent.Order(ONE, now + 1_000_000, now + 1_000_000, 0),
-                            GcEvent.Standing.calm("ACTIVE"));
+                            GcEvent.Standing.unfrozen("ACTIVE"));
             return marked;
         }
 
@@ -472,8 +473,8 @@ final class TestPool implements AutoCloseable {
 
     /** One member's round. */
     void pass(Member member) {
-        member.pool().ifPresent(member.leveller::listen);
-        var _ = member.leveller.pass();
+        member.pool().ifPresent(member.leveller::pollMembers);
+        var _ = member.leveller.runPass();
     }
 
     /** The leader's round. */
@@ -485,7 +486,7 @@ final class TestPool implements AutoCloseable {
                                 .collect(
                                         Collectors.toMap(
                                                 member -> member.node,
-                                                member -> member.leveller.standing())));
+                                                member -> member.leveller.syncStatus())));
     }
 
     /** Rounds enough for any change that can be completed. */
@@ -612,7 +613,7 @@ final class TestPool implements AutoCloseable {
                                         : "named")
                         .setPurpose(purpose)
                         .setDomain(WireCodec.bytes(header.domain()))
-                        .setEndMicros(JobTickets.endMicros(InstantSource.system()))
+                        .setEndMicros(JobTickets.expiryMicros(InstantSource.system()))
                         .setPool(map.print())
                         .build(),
                 identity(PeerIdentity.NODE, "l1"));

@@ -129,7 +129,8 @@ class RaftHostTest {
 
         UUID operation = UUID.randomUUID();
         StateCommand put =
-                new StateCommand.PutResource(Samples.client(10, "crit"), StateCommand.NEW);
+                new StateCommand.PutResource(
+                        Samples.client(10, "crit"), StateCommand.MUST_NOT_EXIST);
         CommittedWrite here = RaftHost.await(l1.host.submit(LINEAGE1, E1, put, operation));
         assertThat(here.requireDone()).isEqualTo(1);
         watch.whenProtected(here.index()).get(20, TimeUnit.SECONDS);
@@ -214,10 +215,10 @@ class RaftHostTest {
         TestNode d1 = node("d1", Site.DR, "127.50.4.4", RaftSettings.LOOPBACK);
         openSmall(l1, d1);
         caughtUp(d1, l1, LINEAGE1);
-        l1.tls.obey(
+        l1.tls.setRevocations(
                 new RevocationLookup() {
                     @Override
-                    public Optional<Instant> until(String subject) {
+                    public Optional<Instant> revokedUntil(String subject) {
                         return Optional.of(Instant.MAX).filter(_ -> subject.equals("node/d1"));
                     }
 
@@ -232,7 +233,7 @@ class RaftHostTest {
         }
         Thread.sleep(1_000); // several heartbeats, each of which would tell it
         assertThat(d1.host.appliedIndex(LINEAGE1)).isLessThan(last);
-        l1.tls.obey(RevocationLookup.NONE);
+        l1.tls.setRevocations(RevocationLookup.NONE);
         caughtUp(d1, l1, LINEAGE1);
     }
 
@@ -258,7 +259,8 @@ class RaftHostTest {
                 l1,
                 LINEAGE1,
                 E1,
-                new StateCommand.PutResource(Samples.client(40, "late"), StateCommand.NEW));
+                new StateCommand.PutResource(
+                        Samples.client(40, "late"), StateCommand.MUST_NOT_EXIST));
         CommittedWrite last = write(l1, LINEAGE1, E1, Samples.opened(23));
         assertThat(watch.whenProtected(last.index())).isNotDone();
         l1.kill();
@@ -271,7 +273,7 @@ class RaftHostTest {
                 .isInstanceOfSatisfying(
                         RemoteException.Refused.class,
                         e -> {
-                            assertThat(e.stale()).isTrue();
+                            assertThat(e.isStaleEpoch()).isTrue();
                             assertThat(e.maxEpoch()).contains(E2);
                         });
         LogTail tail = dr.ask(dr).readTail(LINEAGE1, E2);
@@ -333,7 +335,7 @@ class RaftHostTest {
         List<LogTail.LogEntry> pastLog = l1.host.readLog(LINEAGE1, pastTail.lastIndex());
         assertThat(pastLog.getLast().index()).isEqualTo(pastTail.lastIndex());
         DivergenceReport report =
-                DivergenceDetector.report(
+                DivergenceDetector.buildReport(
                         "l1",
                         LINEAGE1,
                         DivergenceDetector.forkOf(LINEAGE1, past, ours).orElseThrow(),
@@ -342,8 +344,8 @@ class RaftHostTest {
                         pastTail.lastTerm(),
                         pastTail.lastIndex(),
                         ours);
-        l1.ask(d1).handOver(E2, "l1", report);
-        DivergenceReport kept = d1.state(LINEAGE2).reports().getFirst();
+        l1.ask(d1).sendReport(E2, "l1", report);
+        DivergenceReport kept = d1.state(LINEAGE2).divergenceReports().getFirst();
         assertThat(kept.members()).containsExactly("l1");
         assertThat(kept.resources())
                 .singleElement()
@@ -360,10 +362,10 @@ class RaftHostTest {
         CommandEntry note =
                 new CommandEntry(
                         UUID.randomUUID(), E2, 0, new StateCommand.AuditNote("l1", "sneaks", ""));
-        assertThatThrownBy(() -> d1.handler.handOver(E2, note))
+        assertThatThrownBy(() -> d1.handler.receiveReportPart(E2, note))
                 .isInstanceOf(IllegalArgumentException.class)
                 .hasMessageContaining("AuditNote");
-        JobMergeResult recovered = l1.ask(d1).recover(E2, LINEAGE1, past.unprotectedPieces());
+        JobMergeResult recovered = l1.ask(d1).mergeJobs(E2, LINEAGE1, past.unprotectedPieces());
         assertThat(recovered.merged()).containsExactlyInAnyOrder(Samples.id(21), Samples.id(22));
         assertThat(d1.state(LINEAGE2).job(Samples.id(22)).orElseThrow().recovered()).isTrue();
         Path old = l1.host.closeLineage(LINEAGE1).orElseThrow();
@@ -535,7 +537,8 @@ class RaftHostTest {
                 l1,
                 LINEAGE1,
                 E1,
-                new StateCommand.PutResource(Samples.client(40, "late"), StateCommand.NEW));
+                new StateCommand.PutResource(
+                        Samples.client(40, "late"), StateCommand.MUST_NOT_EXIST));
         w1.kill();
 
         Path closed = l1.host.closeLineage(LINEAGE1).orElseThrow();
@@ -673,7 +676,8 @@ class RaftHostTest {
                     l1,
                     LINEAGE1,
                     E1,
-                    new StateCommand.PutResource(Samples.client(i, "crit-" + i), StateCommand.NEW));
+                    new StateCommand.PutResource(
+                            Samples.client(i, "crit-" + i), StateCommand.MUST_NOT_EXIST));
         }
         caughtUp(d1, l1, LINEAGE1);
         ClusterState known = d1.state(LINEAGE1);
@@ -685,7 +689,7 @@ class RaftHostTest {
         d1.start(E1);
         assertThat(d1.state(LINEAGE1)).isEqualTo(known);
         assertThat(d1.host.appliedIndex(LINEAGE1)).isEqualTo(index);
-        assertThat(d1.host.readTail(LINEAGE1).key()).isPresent();
+        assertThat(d1.host.readTail(LINEAGE1).rank()).isPresent();
         d1.kill();
         // A hint only: damaged, or of another log, it is passed over, and the leader tells.
         Path mark = d1.folder.resolve("raft/lineages/" + LINEAGE1 + "/applied");
@@ -735,7 +739,7 @@ class RaftHostTest {
 
     private static StateCommand client(int number) {
         return new StateCommand.PutResource(
-                Samples.client(number, "crit-" + number), StateCommand.NEW);
+                Samples.client(number, "crit-" + number), StateCommand.MUST_NOT_EXIST);
     }
 
     /** An entry left out would make this member's state another one than the others'. */
@@ -944,7 +948,7 @@ class RaftHostTest {
         l1.kill();
         l1.start(E1);
         eventually("the unused lineage elects", () -> l1.host.isLeader(LINEAGE2));
-        assertThat(l1.host.lineages()).contains(LINEAGE1, LINEAGE2);
+        assertThat(l1.host.openLineages()).contains(LINEAGE1, LINEAGE2);
         l1.kill();
         // a lineage's folder that somebody removed is not made anew, empty
         Files.move(l1.folder.resolve("raft/lineages/" + LINEAGE1), base.resolve("elsewhere"));

@@ -15,14 +15,21 @@ public final class SnapshotInstaller {
             throws IOException {
         try (var segments =
                 Files.newDirectoryStream(
-                        raft.resolve(RaftFolder.LINEAGES + "/" + lineage + "/current"), "log_*")) {
+                        raft.resolve(RaftFolder.LINEAGES_DIR + "/" + lineage + "/current"),
+                        "log_*")) {
             for (Path segment : segments) {
                 Files.delete(segment);
             }
         }
         SnapshotFile.write(
                 raft.resolve(
-                        RaftFolder.LINEAGES + "/" + lineage + "/sm/snapshot." + term + "_" + index),
+                        RaftFolder.LINEAGES_DIR
+                                + "/"
+                                + lineage
+                                + "/sm/snapshot."
+                                + term
+                                + "_"
+                                + index),
                 new SnapshotFile.Content(state, term, index));
     }
 }

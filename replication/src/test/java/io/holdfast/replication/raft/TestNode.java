@@ -43,7 +43,7 @@ final class TestNode implements AutoCloseable {
     private static final CertificateAuthority AUTHORITY =
             CertificateAuthority.createRoot(
                             CLUSTER, Duration.ofDays(1), InstantSource.system(), new SecureRandom())
-                    .createIssuing("local", Duration.ofDays(1));
+                    .createMemberIssuer("local", Duration.ofDays(1));
 
     final String id;
     final Site site;
@@ -157,7 +157,7 @@ final class TestNode implements AutoCloseable {
     }
 
     RaftMember member(boolean voter, int priority) {
-        return host.self(voter, priority);
+        return host.localMember(voter, priority);
     }
 
     /** Asks another node. */
@@ -176,7 +176,7 @@ final class TestNode implements AutoCloseable {
                         Set.copyOf(members.stream().map(m -> m.id).toList()),
                         quorum);
         SiteAckWaiter watch = new SiteAckWaiter(book);
-        handler.watch(Optional.of(watch));
+        handler.setAckWaiter(Optional.of(watch));
         return watch;
     }
 

@@ -19,7 +19,7 @@ class BackgroundCommitterTest {
 
     private final AtomicLong now = new AtomicLong();
     private final BackgroundCommitter commits =
-            BackgroundCommitter.atPool(PATIENCE.multipliedBy(5), now::get);
+            BackgroundCommitter.forPool(PATIENCE.multipliedBy(5), now::get);
 
     private boolean commitsJustInTime(TestFrames.Piece piece) throws IOException {
         return commits.commit(

@@ -67,7 +67,7 @@ class FrameShipperTest {
     private static final CertificateAuthority AUTHORITY =
             CertificateAuthority.createRoot(
                             CLUSTER, Duration.ofDays(9), InstantSource.system(), new SecureRandom())
-                    .createIssuing("local", Duration.ofDays(9));
+                    .createMemberIssuer("local", Duration.ofDays(9));
 
     private static ShipOptions options(Duration sessionAge) {
         return new ShipOptions(
@@ -156,7 +156,9 @@ class FrameShipperTest {
                         from,
                         "127.0.0.1:" + host.port(),
                         new StorageClient(
-                                channel, WireCodec.contexts(CLUSTER, now), options.ofClient()),
+                                channel,
+                                WireCodec.contexts(CLUSTER, now),
+                                options.toClientOptions()),
                         now,
                         folder.resolve("cursors"),
                         options,
@@ -203,7 +205,7 @@ class FrameShipperTest {
         TestFrames.Piece piece = TestFrames.piece(1, 10, 20_000);
         ChunkId header = commit(local, piece);
         FrameShipper shipper = shipper(local, epoch::get, nanos::get, List.of());
-        shipper.limit(piece.chunks().getFirst().length / 10);
+        shipper.setRateLimit(piece.chunks().getFirst().length / 10);
         shipper.start();
         for (int sent = 1; sent <= 3; sent++) {
             ChunkId last = TestFrames.id(piece.chunks().get(sent - 1));
@@ -215,7 +217,7 @@ class FrameShipperTest {
         }
         assertThat(shipper.flow().backlogBytes()).isGreaterThan(100_000);
 
-        shipper.limit(FrameShipper.NO_LIMIT);
+        shipper.setRateLimit(FrameShipper.NO_LIMIT);
         await("the piece", () -> peer.holds(header));
         awaitCaughtUp(shipper);
         assertThat(shipper.flow().backlogBytes()).isZero();
@@ -597,18 +599,18 @@ class FrameShipperTest {
         await("the piece", () -> to.holds(header) && committed(shipper) == 1);
         awaitCaughtUp(shipper);
         long moved = shipper.status().framesMoved();
-        Set<UUID> before = to.collected().state().sessions();
+        Set<UUID> before = to.gcStatus().state().sessions();
         assertThat(before).isNotEmpty();
         assertThat(to.mark(order(), Set.of(header), EndedJobPieces.NONE).getLast())
                 .isInstanceOf(GcEffect.Fossilise.class);
         await(
                 "another session",
-                () -> to.collected().state().sessions().stream().noneMatch(before::contains));
+                () -> to.gcStatus().state().sessions().stream().noneMatch(before::contains));
         await(
                 "the sweep",
                 () -> {
                     to.mark(order(), Set.of(header), EndedJobPieces.NONE);
-                    return to.sweep(order(), GcEvent.Standing.calm("STANDBY")).getLast()
+                    return to.sweep(order(), GcEvent.Standing.unfrozen("STANDBY")).getLast()
                             instanceof GcEffect.Delete;
                 });
         assertThat(to.inventory()).isEmpty();
@@ -662,7 +664,9 @@ class FrameShipperTest {
         answersInItsPlace(peer);
 
         await("set aside", () -> !shipper.status().unshipped().isEmpty());
-        assertThat(peer.usage().roomBytes()).as("half of the last tenth").isGreaterThan(200_000);
+        assertThat(peer.usage().freeForReplication())
+                .as("half of the last tenth")
+                .isGreaterThan(200_000);
     }
 
     /** In the order of the log the small piece comes last. */
@@ -768,7 +772,7 @@ class FrameShipperTest {
                         new StorageClient(
                                 channel,
                                 WireCodec.contexts(CLUSTER, epoch::get),
-                                options.ofClient()),
+                                options.toClientOptions()),
                         options);
         AtomicInteger questions = new AtomicInteger();
         FrameRepairer.RemoteStore other =
@@ -788,7 +792,7 @@ class FrameShipperTest {
 
         assertThat(
                         new FrameRepairer(local, other, _ -> FrameRepairer.Budget.unlimited(local))
-                                .complete(header))
+                                .repairPiece(header))
                 .isEmpty();
         assertThat(local.holds(header)).isTrue();
     }
@@ -798,8 +802,8 @@ class FrameShipperTest {
         options = options(Duration.ofHours(1));
         FrameShipper shipper = shipper(local).start();
         awaitCaughtUp(shipper);
-        assertThat(service.openSessions()).isOne();
+        assertThat(service.openSessionCount()).isOne();
         shipper.close();
-        await("the end of its session", () -> service.openSessions() == 0);
+        await("the end of its session", () -> service.openSessionCount() == 0);
     }
 }

@@ -23,9 +23,9 @@ class PeerSpaceBudgetsTest {
 
     /** @return how many of so many units the peer is sent today */
     private int aDay(UUID sender, int units) {
-        budgets.heard(
+        budgets.update(
                 new StoreStatus(
-                        PeerSpaceBudgets.LOG,
+                        PeerSpaceBudgets.LOG_ORDER,
                         frames,
                         0,
                         0,
@@ -37,11 +37,11 @@ class PeerSpaceBudgetsTest {
                         0,
                         LogPosition.START,
                         false));
-        if (sender.equals(PeerSpaceBudgets.LOG)) {
-            var _ = budgets.isShortOf((long) units * UNIT);
+        if (sender.equals(PeerSpaceBudgets.LOG_ORDER)) {
+            var _ = budgets.lacksSpaceFor((long) units * UNIT);
         }
         int sent = 0;
-        while (sent < units && budgets.take(sender, UNIT)) {
+        while (sent < units && budgets.tryReserve(sender, UNIT)) {
             sent++;
         }
         free -= sent;
@@ -54,10 +54,10 @@ class PeerSpaceBudgetsTest {
     @Test
     void aFloodInTheLogGetsNoMoreForWaitingAndOthersGoOn() {
         for (int day = 0; day < 9; day++) {
-            aDay(PeerSpaceBudgets.LOG, 5_000);
+            aDay(PeerSpaceBudgets.LOG_ORDER, 5_000);
         }
         assertThat(free).isEqualTo(100);
-        assertThat(budgets.complaint()).contains("disk");
+        assertThat(budgets.waitReason()).contains("disk");
 
         aDay(FLOOD, 5_000);
         assertThat(free).isEqualTo(51);
@@ -68,7 +68,7 @@ class PeerSpaceBudgetsTest {
     void aFloodThatTheLinkKeepsUpWithLeavesHalfOfTheLastTenth() {
         free = 120;
         for (int day = 0; day < 14; day++) {
-            aDay(PeerSpaceBudgets.LOG, 10);
+            aDay(PeerSpaceBudgets.LOG_ORDER, 10);
         }
         assertThat(free).isEqualTo(60);
     }
@@ -76,17 +76,17 @@ class PeerSpaceBudgetsTest {
     @Test
     void theLogIsShortOfSpaceOnlyForARestThatItsBudgetDoesNotCover() {
         free = 60;
-        assertThat(aDay(PeerSpaceBudgets.LOG, 10)).isEqualTo(10);
-        assertThat(budgets.isShortOf(10 * UNIT)).isFalse();
-        assertThat(budgets.isShortOf(30 * UNIT)).isTrue();
+        assertThat(aDay(PeerSpaceBudgets.LOG_ORDER, 10)).isEqualTo(10);
+        assertThat(budgets.lacksSpaceFor(10 * UNIT)).isFalse();
+        assertThat(budgets.lacksSpaceFor(30 * UNIT)).isTrue();
     }
 
     @Test
     void aFloodOfTinyChunksLeavesRoomInThePeersIndex() {
         freeFrames = 400;
-        aDay(PeerSpaceBudgets.LOG, 5_000);
+        aDay(PeerSpaceBudgets.LOG_ORDER, 5_000);
         assertThat(freeFrames).isEqualTo(21);
-        assertThat(budgets.complaint()).contains("index");
+        assertThat(budgets.waitReason()).contains("index");
         assertThat(aDay(HONEST, 5)).isEqualTo(5);
     }
 }

@@ -12,7 +12,7 @@ class SendPacerTest {
     @Test
     void aFrameWaitsUntilTheOneBeforeIsPaidForAtTheRateOfTheMoment() {
         assertThat(pacer.delay(1_000, 0)).isZero();
-        pacer.sent(5_000);
+        pacer.recordSent(5_000);
         assertThat(pacer.delay(1_000, SECOND)).isEqualTo(Duration.ofSeconds(4));
         assertThat(pacer.delay(2_000, SECOND)).isEqualTo(Duration.ofSeconds(2));
         assertThat(pacer.delay(FrameShipper.NO_LIMIT, SECOND)).isZero();
@@ -20,10 +20,10 @@ class SendPacerTest {
 
     @Test
     void anIdleNightOrOneWithoutALimitCountsForNothing() {
-        pacer.sent(1 << 30);
+        pacer.recordSent(1 << 30);
         assertThat(pacer.delay(FrameShipper.NO_LIMIT, 0)).isZero();
         assertThat(pacer.delay(1_000, 36_000 * SECOND)).isZero();
-        pacer.sent(1_100);
+        pacer.recordSent(1_100);
         assertThat(pacer.delay(1_000, 36_000 * SECOND)).isEqualTo(Duration.ofSeconds(1));
     }
 }

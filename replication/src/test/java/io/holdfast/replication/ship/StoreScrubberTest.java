@@ -57,7 +57,7 @@ class StoreScrubberTest {
             store.release(SESSION);
         }
         scrub = scrub();
-        await(() -> scrub.report().through().isAfter(Instant.EPOCH));
+        await(() -> scrub.report().lastCompleted().isAfter(Instant.EPOCH));
     }
 
     @AfterEach
@@ -116,7 +116,7 @@ class StoreScrubberTest {
                 here.read(TestFrames.id(frame));
             }
             here.read(header);
-            return !scrub.report().isHurt();
+            return !scrub.report().hasDamage();
         } catch (IOException e) {
             return false;
         }
@@ -143,7 +143,7 @@ class StoreScrubberTest {
         scrub = scrub();
 
         await(this::isWhole);
-        assertThat(scrub.report().mended()).isPositive();
+        assertThat(scrub.report().repaired()).isPositive();
     }
 
     @Test
@@ -154,7 +154,7 @@ class StoreScrubberTest {
         bytes[bytes.length / 2] ^= 1;
         Files.write(pack, bytes);
         assertThat(isWhole()).isFalse();
-        assertThat(scrub.report().isHurt()).isTrue();
+        assertThat(scrub.report().hasDamage()).isTrue();
 
         reachable = true;
 
@@ -172,21 +172,22 @@ class StoreScrubberTest {
         assertThat(isWhole()).isFalse();
 
         await(() -> scrub.report().lost().containsKey(rotten));
-        assertThat(scrub.report().isHurt()).isTrue();
+        assertThat(scrub.report().hasDamage()).isTrue();
     }
 
     @Test
     void aStoreIsReadOnceAPeriodAcrossRestarts() throws IOException {
-        Instant through = scrub.report().through();
+        Instant through = scrub.report().lastCompleted();
         restart();
 
-        assertThat(scrub.report().through().getEpochSecond()).isEqualTo(through.getEpochSecond());
+        assertThat(scrub.report().lastCompleted().getEpochSecond())
+                .isEqualTo(through.getEpochSecond());
     }
 
     @Test
     void aSmallStoreOfWhichEachReadingIsPaidForWaitsForItsPeriod() throws IOException {
         scrub.close();
-        StoreScrubber.Options paid = FAST.onceIn(Duration.ofDays(90));
+        StoreScrubber.Options paid = FAST.withFixedPeriod(Duration.ofDays(90));
         Path marks = folder.resolve("paid");
         InstantSource clock = () -> Instant.now().plus(Duration.ofDays(1));
         scrub =
@@ -201,7 +202,7 @@ class StoreScrubberTest {
                         paid,
                         clock);
         scrub.start();
-        await(() -> scrub.report().through().isAfter(Instant.EPOCH));
+        await(() -> scrub.report().lastCompleted().isAfter(Instant.EPOCH));
         scrub.close();
 
         assertThat(ScrubCheckpointFile.of(marks, here.incarnation()).load().began())
@@ -233,7 +234,7 @@ class StoreScrubberTest {
                                 later)
                         .start();
 
-        await(() -> scrub.report().mended() == 1);
+        await(() -> scrub.report().repaired() == 1);
         await(this::isWhole);
     }
 
@@ -241,16 +242,16 @@ class StoreScrubberTest {
     void aClockThatWasAheadDoesNotPutOffTheNextReading() {
         Instant tomorrow = Instant.now().plus(Duration.ofDays(1));
         ahead = Duration.ofDays(400);
-        await(() -> scrub.report().through().isAfter(tomorrow));
+        await(() -> scrub.report().lastCompleted().isAfter(tomorrow));
         ahead = Duration.ZERO;
-        await(() -> scrub.report().through().isBefore(tomorrow));
+        await(() -> scrub.report().lastCompleted().isBefore(tomorrow));
     }
 
     @Test
     void aPackThatIsRemovedUnderTheStoreComesBack() throws IOException {
         Files.delete(packs().getFirst());
 
-        await(() -> scrub.report().mended() > 0);
+        await(() -> scrub.report().repaired() > 0);
         await(this::isWhole);
     }
 }

@@ -25,7 +25,7 @@ class SiteAckWaiterTest {
         SiteAckWaiter watch = new SiteAckWaiter(book);
         CompletableFuture<Long> five = watch.whenProtected(5);
         CompletableFuture<Long> nine = watch.whenProtected(9);
-        watch.enter(ack("d1", 1, 6), 9);
+        watch.recordAck(ack("d1", 1, 6), 9);
         assertThat(five).isCompletedWithValue(6L);
         assertThat(nine).isNotDone();
         assertThat(watch.whenProtected(6)).isCompletedWithValue(6L);

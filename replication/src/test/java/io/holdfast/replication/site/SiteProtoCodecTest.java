@@ -68,7 +68,7 @@ class SiteProtoCodecTest {
     void aDescriptionComesBackAsItWasSent() {
         for (ShipReport shipping : List.of(SHIPPING, ShipReport.NONE)) {
             NodeDescription sent = description(shipping);
-            assertThat(SiteProtoCodec.of(SiteProtoCodec.toProto(sent))).isEqualTo(sent);
+            assertThat(SiteProtoCodec.fromProto(SiteProtoCodec.toProto(sent))).isEqualTo(sent);
         }
     }
 
@@ -87,8 +87,8 @@ class SiteProtoCodecTest {
                         .clearFloods()
                         .clearAlarms()
                         .build();
-        assertThat(SiteProtoCodec.of(old).shipping()).isEqualTo(ShipReport.NONE);
-        assertThat(SiteProtoCodec.of(old).machine()).isEqualTo(HostHealthReport.NONE);
+        assertThat(SiteProtoCodec.fromProto(old).shipping()).isEqualTo(ShipReport.NONE);
+        assertThat(SiteProtoCodec.fromProto(old).machine()).isEqualTo(HostHealthReport.NONE);
     }
 
     /** A site's stores may be at several nodes, and a store may be damaged from end to end. */

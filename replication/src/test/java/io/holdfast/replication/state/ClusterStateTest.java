@@ -80,7 +80,9 @@ class ClusterStateTest {
     @Test
     void resourcesOfATypeAreThatTypesByName() {
         for (int i : new int[] {3, 1, 2}) {
-            done(new StateCommand.PutResource(client(10 + i, "crit-" + i), StateCommand.NEW));
+            done(
+                    new StateCommand.PutResource(
+                            client(10 + i, "crit-" + i), StateCommand.MUST_NOT_EXIST));
         }
         assertThat(state.resources(Resource.Type.CLIENT))
                 .extracting(r -> r.resource().name())
@@ -98,13 +100,13 @@ class ClusterStateTest {
     /** The resolver's table must never be older than the addresses, nor be made for every write. */
     @Test
     void theAddressesAreThoseOfTheState() {
-        done(new StateCommand.PutResource(row(10), StateCommand.NEW));
+        done(new StateCommand.PutResource(row(10), StateCommand.MUST_NOT_EXIST));
         var one = state.addresses();
         assertThat(one.rows()).hasSize(1);
         done(new StateCommand.AuditNote("ada", "looked", ""));
         assertThat(state.addresses()).isSameAs(one);
         ClusterState before = state;
-        done(new StateCommand.PutResource(row(11), StateCommand.NEW));
+        done(new StateCommand.PutResource(row(11), StateCommand.MUST_NOT_EXIST));
         assertThat(state.addresses().rows()).hasSize(2);
         assertThat(before.addresses()).isSameAs(one);
         done(new StateCommand.DeleteResource(id(10), StateCommand.ANY_VERSION));
@@ -126,11 +128,11 @@ class ClusterStateTest {
         assertThat(state.hasOneSite()).isFalse();
         assertThat(state.unprotectedPieces().size()).isGreaterThanOrEqualTo(100);
         assertThat(state.jobs().size()).isLessThan(ClusterState.MAX_JOBS + 101);
-        assertThat(state.isForgotten(id(200))).as("or its piece is not shown protected").isTrue();
-        assertThat(state.isForgotten(id(2_000))).isFalse();
-        assertThat(state.keepsJobsFrom())
+        assertThat(state.isJobDropped(id(200))).as("or its piece is not shown protected").isTrue();
+        assertThat(state.isJobDropped(id(2_000))).isFalse();
+        assertThat(state.jobHistoryStart())
                 .as("looked for once: a list asks for each of its rows")
-                .isSameAs(state.keepsJobsFrom());
+                .isSameAs(state.jobHistoryStart());
     }
 
     /** Such a node applies the same entries, and must come to the same state. */
@@ -149,24 +151,24 @@ class ClusterStateTest {
     @Test
     void whenAClientWasBackedUpOutlivesItsJob() {
         UUID client = opened(20).client();
-        assertThat(state.backedMicros(client)).isEmpty();
+        assertThat(state.lastGoodBackupMicros(client)).isEmpty();
         done(opened(20));
         long began = state.job(id(20)).orElseThrow().openedMicros();
-        assertThat(state.backedMicros(client)).as("still open").isEmpty();
+        assertThat(state.lastGoodBackupMicros(client)).as("still open").isEmpty();
         done(completed(20));
-        assertThat(state.backedMicros(client)).contains(began);
+        assertThat(state.lastGoodBackupMicros(client)).contains(began);
         done(new StateCommand.ProtectedMark(id(20)));
         for (int i = 0; i < ClusterState.MAX_JOBS; i++) {
             done(opened(1_000 + i));
             done(failed(1_000 + i));
         }
         assertThat(state.job(id(20))).as("forgotten").isEmpty();
-        assertThat(state.isForgotten(id(20))).isTrue();
-        assertThat(state.isForgotten(id(1_000 + ClusterState.MAX_JOBS))).isFalse();
-        assertThat(state.isForgotten(id(1_000 + ClusterState.MAX_JOBS / 2))).isFalse();
-        assertThat(state.backedMicros(client)).contains(began);
+        assertThat(state.isJobDropped(id(20))).isTrue();
+        assertThat(state.isJobDropped(id(1_000 + ClusterState.MAX_JOBS))).isFalse();
+        assertThat(state.isJobDropped(id(1_000 + ClusterState.MAX_JOBS / 2))).isFalse();
+        assertThat(state.lastGoodBackupMicros(client)).contains(began);
         ClusterState read = ClusterState.parse(state.toBytes());
-        assertThat(read.backedMicros(client)).contains(began);
+        assertThat(read.lastGoodBackupMicros(client)).contains(began);
         assertThat(read).isEqualTo(state);
         done(opened(30));
         assertThat(state.openJobs()).extracting(JobRecord::id).containsExactly(id(30));
@@ -174,9 +176,9 @@ class ClusterStateTest {
         done(completed(30));
         assertThat(state.openJobs()).isEmpty();
         assertThat(state.unprotectedPieces()).extracting(JobRecord::id).containsExactly(id(30));
-        assertThat(state.backedMicros(client).orElseThrow()).isGreaterThan(began);
-        assertThat(ClusterState.parse(state.toBytes()).backedMicros(client))
-                .isEqualTo(state.backedMicros(client));
+        assertThat(state.lastGoodBackupMicros(client).orElseThrow()).isGreaterThan(began);
+        assertThat(ClusterState.parse(state.toBytes()).lastGoodBackupMicros(client))
+                .isEqualTo(state.lastGoodBackupMicros(client));
     }
 
     private static StateCommand.JobEnded failed(long job) {
@@ -198,10 +200,13 @@ class ClusterStateTest {
 
     @Test
     void resourceIsWrittenWithItsVersion() {
-        assertThat(done(new StateCommand.PutResource(client(10, "crit"), StateCommand.NEW)))
+        assertThat(
+                        done(
+                                new StateCommand.PutResource(
+                                        client(10, "crit"), StateCommand.MUST_NOT_EXIST)))
                 .isEqualTo(1);
         refused(
-                new StateCommand.PutResource(client(10, "crit"), StateCommand.NEW),
+                new StateCommand.PutResource(client(10, "crit"), StateCommand.MUST_NOT_EXIST),
                 CommandReply.Code.VERSION_MISMATCH);
         refused(
                 new StateCommand.PutResource(client(10, "crit"), 7),
@@ -219,9 +224,9 @@ class ClusterStateTest {
 
     @Test
     void nameIsUniqueWithinItsType() {
-        done(new StateCommand.PutResource(client(10, "crit"), StateCommand.NEW));
+        done(new StateCommand.PutResource(client(10, "crit"), StateCommand.MUST_NOT_EXIST));
         refused(
-                new StateCommand.PutResource(client(11, "crit"), StateCommand.NEW),
+                new StateCommand.PutResource(client(11, "crit"), StateCommand.MUST_NOT_EXIST),
                 CommandReply.Code.NAME_TAKEN);
         Resource group =
                 new Resource(
@@ -233,7 +238,7 @@ class ClusterStateTest {
                         Map.of(),
                         Optional.empty(),
                         Map.of());
-        done(new StateCommand.PutResource(group, StateCommand.NEW));
+        done(new StateCommand.PutResource(group, StateCommand.MUST_NOT_EXIST));
         refused(
                 new StateCommand.PutResource(
                         new Resource(
@@ -250,13 +255,14 @@ class ClusterStateTest {
         refused(new StateCommand.DeleteResource(id(10), 9), CommandReply.Code.VERSION_MISMATCH);
         done(new StateCommand.DeleteResource(id(10), 1));
         refused(new StateCommand.DeleteResource(id(10), 1), CommandReply.Code.NOT_FOUND);
-        done(new StateCommand.PutResource(client(11, "crit"), StateCommand.NEW));
+        done(new StateCommand.PutResource(client(11, "crit"), StateCommand.MUST_NOT_EXIST));
     }
 
     @Test
     void repeatedOperationGetsItsFirstReply() {
         UUID operation = id(500);
-        StateCommand put = new StateCommand.PutResource(client(10, "crit"), StateCommand.NEW);
+        StateCommand put =
+                new StateCommand.PutResource(client(10, "crit"), StateCommand.MUST_NOT_EXIST);
         LogEntryResult first = apply(operation, epoch, put);
         done(new StateCommand.PutResource(client(10, "crit"), 1));
         LogEntryResult second = apply(operation, epoch, put);
@@ -273,11 +279,14 @@ class ClusterStateTest {
 
     @Test
     void operationIsForgottenAfterADistance() {
-        apply(id(500), epoch, new StateCommand.PutResource(client(10, "crit"), StateCommand.NEW));
-        index += ClusterState.REMEMBERED_DISTANCE;
+        apply(
+                id(500),
+                epoch,
+                new StateCommand.PutResource(client(10, "crit"), StateCommand.MUST_NOT_EXIST));
+        index += ClusterState.REPLY_CACHE_ENTRIES;
         done(new StateCommand.AuditNote("a", "b", ""));
-        assertThat(state.sections().journal.operations.get(id(500))).isEmpty();
-        assertThat(state.sections().journal.operations.size())
+        assertThat(state.sections().journal.repliesByOperation.get(id(500))).isEmpty();
+        assertThat(state.sections().journal.repliesByOperation.size())
                 .isEqualTo(state.sections().journal.operationOrder.size())
                 .isEqualTo(1);
     }
@@ -327,7 +336,7 @@ class ClusterStateTest {
         assertThat(job.isProtected()).isTrue();
         assertThat(job.epoch()).isEqualTo(FIRST);
         assertThat(job.endedMicros()).isLessThan(job.protectedMicros());
-        assertThat(state.atRisk()).isEmpty();
+        assertThat(state.jobsAtRisk()).isEmpty();
     }
 
     @Test
@@ -340,7 +349,7 @@ class ClusterStateTest {
         refused(opened(21), CommandReply.Code.DRAINING);
         done(completed(20));
         done(new StateCommand.SwitchAbort("timeout"));
-        assertThat(state.draining()).isEmpty();
+        assertThat(state.pendingSwitchover()).isEmpty();
         done(opened(21));
         assertThat(state.audit())
                 .extracting(AuditRecord::what)
@@ -352,10 +361,10 @@ class ClusterStateTest {
         done(opened(20));
         refused(Samples.continuing(30, 20), CommandReply.Code.CONFLICT);
         done(new StateCommand.SwitchPrepare(Site.DR, "maintenance", "alice", 1_000));
-        assertThat(state.draining().orElseThrow().limitMillis()).isEqualTo(1_000);
+        assertThat(state.pendingSwitchover().orElseThrow().limitMillis()).isEqualTo(1_000);
         done(Samples.checkpointed(20));
         assertThat(state.openJobs()).isEmpty();
-        assertThat(state.atRisk()).as("it made nothing that could be lost").isEmpty();
+        assertThat(state.jobsAtRisk()).as("it made nothing that could be lost").isEmpty();
         refused(Samples.continuing(30, 20), CommandReply.Code.DRAINING);
         done(new StateCommand.SwitchAbort("timeout"));
         assertThat(state.job(id(20)).orElseThrow().awaitsSuccessor()).isTrue();
@@ -403,7 +412,7 @@ class ClusterStateTest {
                         new PossiblyLostJob(id(21), JobState.COMPLETE_WITH_WARNINGS),
                         new PossiblyLostJob(id(22), JobState.OPEN));
         assertThat(state.job(id(22)).orElseThrow().state()).isEqualTo(JobState.CANCELLED);
-        assertThat(state.repl().mode()).isEqualTo(ReplicationStatus.Mode.ASYNC);
+        assertThat(state.replicationStatus().mode()).isEqualTo(ReplicationStatus.Mode.ASYNC);
         assertThat(state.mbr().orElseThrow().activeSite()).isEqualTo(Site.DR);
 
         // the lost site returns: 22 was completed there, 23 was never heard of
@@ -548,7 +557,7 @@ class ClusterStateTest {
         done(new StateCommand.ProtectedMark(id(20)));
         done(new StateCommand.SwitchPrepare(Site.DR, "maintenance", "alice", 0));
         done(switchover(SECOND, id(3)));
-        assertThat(state.draining()).isEmpty();
+        assertThat(state.pendingSwitchover()).isEmpty();
         plant(state, SECOND, id(3));
         assertThat(state.epochs()).hasSize(2);
         assertThat(state.epochs().getLast().change().forkIndex()).isEqualTo(99);
@@ -582,7 +591,7 @@ class ClusterStateTest {
         ClusterState drained = state;
         done(switchover(home, id(4)));
         assertThat(state.epoch()).isEqualTo(home);
-        assertThat(state.draining()).isEmpty();
+        assertThat(state.pendingSwitchover()).isEmpty();
         assertThat(state.job(id(20)).orElseThrow().state()).isEqualTo(JobState.CANCELLED);
         assertThat(state.lossLedger()).isEmpty();
         refused(switchover(SECOND, id(3)), CommandReply.Code.STALE_EPOCH);
@@ -651,16 +660,17 @@ class ClusterStateTest {
 
     @Test
     void auditIsBounded() {
-        for (int i = 0; i < ClusterState.MAX_AUDIT + 10; i++) {
+        for (int i = 0; i < ClusterState.MAX_AUDIT_RECORDS + 10; i++) {
             done(new StateCommand.AuditNote("a", "n" + i, ""));
         }
-        assertThat(state.audit()).hasSize(ClusterState.MAX_AUDIT);
-        assertThat(state.audit().getLast().what()).isEqualTo("n" + (ClusterState.MAX_AUDIT + 9));
+        assertThat(state.audit()).hasSize(ClusterState.MAX_AUDIT_RECORDS);
+        assertThat(state.audit().getLast().what())
+                .isEqualTo("n" + (ClusterState.MAX_AUDIT_RECORDS + 9));
         ClusterState again = ClusterState.parse(state.toBytes());
         assertThat(again).isEqualTo(state);
         state = again;
         done(new StateCommand.AuditNote("a", "more", ""));
-        assertThat(state.audit()).hasSize(ClusterState.MAX_AUDIT);
+        assertThat(state.audit()).hasSize(ClusterState.MAX_AUDIT_RECORDS);
         assertThat(state.sections().journal.auditDropped).isEqualTo(12);
     }
 
@@ -668,17 +678,17 @@ class ClusterStateTest {
 
     @Test
     void eachForkKnowsTheResourcesBeforeIt() {
-        done(new StateCommand.PutResource(client(10, "first"), StateCommand.NEW));
-        done(new StateCommand.PutResource(client(11, "stays"), StateCommand.NEW));
+        done(new StateCommand.PutResource(client(10, "first"), StateCommand.MUST_NOT_EXIST));
+        done(new StateCommand.PutResource(client(11, "stays"), StateCommand.MUST_NOT_EXIST));
         plant(state, SECOND, id(3));
         assertThat(state.resourcesBefore(SECOND).keySet()).containsExactly(id(10), id(11));
         done(new StateCommand.PutResource(client(10, "second"), StateCommand.ANY_VERSION));
-        done(new StateCommand.PutResource(client(12, "new"), StateCommand.NEW));
+        done(new StateCommand.PutResource(client(12, "new"), StateCommand.MUST_NOT_EXIST));
         done(new StateCommand.DeleteResource(id(12), StateCommand.ANY_VERSION));
         Epoch third = new Epoch(3, Site.LOCAL);
         plant(state, third, id(4));
         done(new StateCommand.DeleteResource(id(10), StateCommand.ANY_VERSION));
-        done(new StateCommand.PutResource(client(12, "again"), StateCommand.NEW));
+        done(new StateCommand.PutResource(client(12, "again"), StateCommand.MUST_NOT_EXIST));
         state = ClusterState.parse(state.toBytes());
         assertThat(state.resourcesBefore(SECOND))
                 .isEqualTo(Map.of(id(10), client(10, "first"), id(11), client(11, "stays")));
@@ -721,17 +731,17 @@ class ClusterStateTest {
     void ofSeveralMembersTheLongestLogIsBelieved() {
         handOver(id(60), "l2", report("l2", 20, 1));
         handOver(id(61), "l1", report("l1", 10, 0));
-        assertThat(state.reports()).hasSize(1);
-        assertThat(state.reports().getFirst().members()).containsExactly("l1", "l2");
-        assertThat(state.reports().getFirst().resources()).hasSize(1);
+        assertThat(state.divergenceReports()).hasSize(1);
+        assertThat(state.divergenceReports().getFirst().members()).containsExactly("l1", "l2");
+        assertThat(state.divergenceReports().getFirst().resources()).hasSize(1);
         done(new StateCommand.ReportSigned(LINEAGE, "alice", "seen"));
-        assertThat(state.reports().getFirst().isOpen()).isFalse();
+        assertThat(state.divergenceReports().getFirst().isOpen()).isFalse();
         handOver(id(62), "l3", report("l3", 20, 1));
-        assertThat(state.reports().getFirst().isOpen()).as("nothing new").isFalse();
+        assertThat(state.divergenceReports().getFirst().isOpen()).as("nothing new").isFalse();
         handOver(id(63), "l4", report("l4", 30, 2));
-        assertThat(state.reports().getFirst().isOpen()).as("it knows more").isTrue();
-        assertThat(state.reports().getFirst().resources()).hasSize(2);
-        assertThat(state.reports().getFirst().members()).hasSize(4);
+        assertThat(state.divergenceReports().getFirst().isOpen()).as("it knows more").isTrue();
+        assertThat(state.divergenceReports().getFirst().resources()).hasSize(2);
+        assertThat(state.divergenceReports().getFirst().members()).hasSize(4);
     }
 
     @Test
@@ -744,7 +754,8 @@ class ClusterStateTest {
         refused(new StateCommand.ReportSigned(id(99), "alice", ""), CommandReply.Code.NOT_FOUND);
         done(new StateCommand.ReportSigned(LINEAGE, "alice", "seen"));
         done(new StateCommand.ReportSigned(LINEAGE, "bob", "too late"));
-        assertThat(state.reports().getFirst().signature().orElseThrow().who()).isEqualTo("alice");
+        assertThat(state.divergenceReports().getFirst().signature().orElseThrow().who())
+                .isEqualTo("alice");
         done(new StateCommand.SwitchPrepare(Site.DR, "r", "o", 0));
     }
 
@@ -756,9 +767,9 @@ class ClusterStateTest {
         flipped[3] ^= 1;
         done(new StateCommand.ReportChunk(id(60), 0, ByteString.copyFrom(flipped)));
         refused(new StateCommand.ReportEnd(id(60)), CommandReply.Code.CORRUPT);
-        assertThat(state.reports()).isEmpty();
+        assertThat(state.divergenceReports()).isEmpty();
         handOver(id(61), "l1", report("l1", 20, 2));
-        assertThat(state.reports()).hasSize(1);
+        assertThat(state.divergenceReports()).hasSize(1);
     }
 
     @Test
@@ -771,7 +782,7 @@ class ClusterStateTest {
         done(new StateCommand.ReportChunk(id(60), 0, one));
         done(new StateCommand.ReportEnd(id(60)));
         done(new StateCommand.ReportEnd(id(61)));
-        assertThat(state.reports().getFirst().members()).containsExactly("l1", "l2");
+        assertThat(state.divergenceReports().getFirst().members()).containsExactly("l1", "l2");
     }
 
     // ---------------------------------------------------------------- the loss of a storage
@@ -796,12 +807,12 @@ class ClusterStateTest {
                         storage, Site.LOCAL, java.util.List.of(), "a", "r"),
                 CommandReply.Code.CONFLICT);
         state = ClusterState.parse(state.toBytes());
-        assertThat(state.storageMoves()).singleElement().matches(FailedOverStorage::isActive);
+        assertThat(state.failedOverStorages()).singleElement().matches(FailedOverStorage::isActive);
         // What was lost with it can never be protected, and must not hold anything up.
         assertThat(state.unprotectedPieces()).extracting(JobRecord::id).containsExactly(id(21));
         assertThat(state.lostPieces()).containsExactly(id(20));
         done(new StateCommand.StorageFailback(storage, java.util.List.of(), "a"));
-        assertThat(state.storageMoves()).singleElement().matches(m -> !m.isActive());
+        assertThat(state.failedOverStorages()).singleElement().matches(m -> !m.isActive());
         assertThat(state.lostPieces()).containsExactly(id(20));
         done(
                 new StateCommand.StorageFailover(
@@ -822,7 +833,7 @@ class ClusterStateTest {
         assertThat(done(Samples.expire(20))).isZero();
         state = ClusterState.parse(state.toBytes());
         assertThat(state.unprotectedPieces()).isEmpty();
-        assertThat(state.atRisk()).isEmpty();
+        assertThat(state.jobsAtRisk()).isEmpty();
         assertThat(state.job(id(20)).orElseThrow().isExpired()).isTrue();
         ExpiredPiece expiry = state.expiry(id(1020)).orElseThrow();
         assertThat(expiry.header()).isEqualTo(Samples.chunk(20));
@@ -880,12 +891,12 @@ class ClusterStateTest {
                 .isEqualTo(
                         "It is released, and ends at 1970-01-01T00:00:00.000099Z: try again then.");
         done(new StateCommand.HoldRelease(id(70), "alice", "over"));
-        assertThat(state.endings()).isEmpty();
+        assertThat(state.pendingExpiries()).isEmpty();
         refused(hold, CommandReply.Code.NOT_FOUND);
 
         assertThat(done(piece)).isEqualTo(1);
         state = ClusterState.parse(state.toBytes());
-        assertThat(state.ending(id(1020)).orElseThrow().piece()).contains(pieces.getFirst());
+        assertThat(state.pendingExpiry(id(1020)).orElseThrow().piece()).contains(pieces.getFirst());
         assertThat(state.unprotectedPieces()).hasSize(1);
         StateCommand.TakeBack back =
                 new StateCommand.TakeBack(java.util.List.of(id(1020)), "bob", "needed after all");
@@ -893,12 +904,12 @@ class ClusterStateTest {
                 new StateCommand.TakeBack(java.util.List.of(id(1020), id(9)), "bob", ""),
                 CommandReply.Code.NOT_FOUND);
         assertThat(done(back)).isEqualTo(1);
-        assertThat(state.endings()).isEmpty();
+        assertThat(state.pendingExpiries()).isEmpty();
         refused(back, CommandReply.Code.NOT_FOUND);
 
         done(piece);
         done(Samples.expire(20));
-        assertThat(state.endings()).isEmpty();
+        assertThat(state.pendingExpiries()).isEmpty();
         refused(back, CommandReply.Code.NOT_FOUND);
         assertThat(done(piece)).as("expired").isZero();
     }
@@ -914,15 +925,15 @@ class ClusterStateTest {
         assertThat(done(Samples.expireAt(20, Site.LOCAL))).isZero();
         state = ClusterState.parse(state.toBytes());
         ExpiredPiece expiry = state.expiry(id(1020)).orElseThrow();
-        assertThat(expiry.isEverywhere()).isFalse();
-        assertThat(expiry.isAt(Site.LOCAL)).isTrue();
-        assertThat(expiry.isAt(Site.DR)).isFalse();
-        assertThat(state.keeper(id(1020))).contains(Site.DR);
+        assertThat(expiry.isExpiredEverywhere()).isFalse();
+        assertThat(expiry.isExpiredAt(Site.LOCAL)).isTrue();
+        assertThat(expiry.isExpiredAt(Site.DR)).isFalse();
+        assertThat(state.soleKeepingSite(id(1020))).contains(Site.DR);
         JobRecord job = state.job(id(20)).orElseThrow();
         assertThat(job.isExpired()).isFalse();
         assertThat(job.isProtected()).isTrue();
         assertThat(state.unprotectedPieces()).isEmpty();
-        assertThat(state.atRisk()).isEmpty();
+        assertThat(state.jobsAtRisk()).isEmpty();
         assertThat(state.audit()).anyMatch(a -> a.what().contains("1 data piece at local"));
 
         // The other copy can be held, and is the last one then.
@@ -931,10 +942,10 @@ class ClusterStateTest {
         assertThat(done(Samples.expireAt(20, Site.LOCAL))).as("known").isZero();
         done(new StateCommand.HoldRelease(id(70), "bob", "over"));
         assertThat(done(Samples.expireAt(20, Site.DR))).as("without proof").isZero();
-        assertThat(state.keeper(id(1020))).as("the last copy").contains(Site.DR);
+        assertThat(state.soleKeepingSite(id(1020))).as("the last copy").contains(Site.DR);
         assertThat(done(Samples.expire(20))).isEqualTo(1);
-        assertThat(state.expiry(id(1020)).orElseThrow().isEverywhere()).isTrue();
-        assertThat(state.keeper(id(1020))).isEmpty();
+        assertThat(state.expiry(id(1020)).orElseThrow().isExpiredEverywhere()).isTrue();
+        assertThat(state.soleKeepingSite(id(1020))).isEmpty();
         assertThat(state.job(id(20)).orElseThrow().isExpired()).isTrue();
         refused(Samples.hold(71, 1020), CommandReply.Code.CONFLICT);
         assertThat(done(Samples.expireAt(20, Site.LOCAL))).isZero();
@@ -946,10 +957,10 @@ class ClusterStateTest {
         done(completed(20));
         done(new StateCommand.ProtectedMark(id(20)));
         done(Samples.expireAt(20, Site.DR));
-        assertThat(state.keeper(id(1020))).contains(Site.LOCAL);
+        assertThat(state.soleKeepingSite(id(1020))).contains(Site.LOCAL);
         assertThat(done(Samples.expire(20))).isEqualTo(1);
         assertThat(done(Samples.expire(20))).isZero();
-        assertThat(state.expiry(id(1020)).orElseThrow().isEverywhere()).isTrue();
+        assertThat(state.expiry(id(1020)).orElseThrow().isExpiredEverywhere()).isTrue();
     }
 
     @Test
@@ -996,53 +1007,53 @@ class ClusterStateTest {
                         new ReplicationStatus(ReplicationStatus.Mode.ASYNC, 1, 1)));
         done(new StateCommand.AbandonSite(Site.DR, "a", "r"));
         state = ClusterState.parse(state.toBytes());
-        assertThat(state.abandoned().orElseThrow().site()).isEqualTo(Site.DR);
+        assertThat(state.abandonedSite().orElseThrow().site()).isEqualTo(Site.DR);
         done(
                 new StateCommand.ReplStateChange(
                         new ReplicationStatus(ReplicationStatus.Mode.CATCHUP, 1, 1)));
-        assertThat(state.abandoned()).isEmpty();
+        assertThat(state.abandonedSite()).isEmpty();
     }
 
     @Test
     void aForcedEpochIsForcedUntilTheOtherSiteIsInSync() {
         plant(state, SECOND, id(9));
-        assertThat(state.forcedMicros()).isPositive();
+        assertThat(state.forcedFailoverMicros()).isPositive();
         state = ClusterState.parse(state.toBytes());
-        assertThat(state.forcedMicros()).isPositive();
+        assertThat(state.forcedFailoverMicros()).isPositive();
         done(
                 new StateCommand.ReplStateChange(
                         new ReplicationStatus(ReplicationStatus.Mode.CATCHUP, 1, 1)));
-        assertThat(state.forcedMicros()).isPositive();
+        assertThat(state.forcedFailoverMicros()).isPositive();
         done(
                 new StateCommand.ReplStateChange(
                         new ReplicationStatus(ReplicationStatus.Mode.SYNC, 1, 1)));
-        assertThat(state.forcedMicros()).isZero();
+        assertThat(state.forcedFailoverMicros()).isZero();
     }
 
     @Test
     void aPlannedMoveIsNotForced() {
         done(new StateCommand.SwitchPrepare(Site.DR, "r", "o", 0));
         done(switchover(SECOND, id(9)));
-        assertThat(state.forcedMicros()).isZero();
+        assertThat(state.forcedFailoverMicros()).isZero();
     }
 
     @Test
     void theAckPolicyIsKeptAndDoesNotBindWhereTheOtherSiteIsLostAlready() {
         assertThat(state.ackPolicy()).isEqualTo(AckPolicy.AVAILABILITY);
         done(new StateCommand.SetAckPolicy(AckPolicy.PROTECTION, "alice", "audit season"));
-        assertThat(state.bindingPolicy()).isEqualTo(AckPolicy.PROTECTION);
+        assertThat(state.effectiveAckPolicy()).isEqualTo(AckPolicy.PROTECTION);
         assertThat(state.audit().getLast().what()).isEqualTo("ack policy protection: audit season");
         assertThat(ClusterState.parse(state.toBytes()).ackPolicy()).isEqualTo(AckPolicy.PROTECTION);
 
         done(new StateCommand.AbandonSite(Site.DR, "alice", "burnt"));
-        assertThat(state.bindingPolicy())
+        assertThat(state.effectiveAckPolicy())
                 .as("nobody to protect it")
                 .isEqualTo(AckPolicy.AVAILABILITY);
         assertThat(state.ackPolicy()).isEqualTo(AckPolicy.PROTECTION);
         done(
                 new StateCommand.ReplStateChange(
                         new ReplicationStatus(ReplicationStatus.Mode.SYNC, 1, 1)));
-        assertThat(state.bindingPolicy()).isEqualTo(AckPolicy.PROTECTION);
+        assertThat(state.effectiveAckPolicy()).isEqualTo(AckPolicy.PROTECTION);
 
         // DR takes over in the same log, as with a witness.
         done(
@@ -1057,10 +1068,12 @@ class ClusterStateTest {
                         "auto",
                         "d1"));
         epoch = SECOND;
-        assertThat(state.bindingPolicy()).as("local is lost").isEqualTo(AckPolicy.AVAILABILITY);
+        assertThat(state.effectiveAckPolicy())
+                .as("local is lost")
+                .isEqualTo(AckPolicy.AVAILABILITY);
         done(
                 new StateCommand.ReplStateChange(
                         new ReplicationStatus(ReplicationStatus.Mode.SYNC, 1, 1)));
-        assertThat(state.bindingPolicy()).isEqualTo(AckPolicy.PROTECTION);
+        assertThat(state.effectiveAckPolicy()).isEqualTo(AckPolicy.PROTECTION);
     }
 }

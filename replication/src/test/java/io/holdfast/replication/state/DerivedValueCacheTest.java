@@ -10,9 +10,9 @@ class DerivedValueCacheTest {
     @Test
     void aValueIsKeptUntilItsSourceChangesOrItIsInvalid() {
         var map = PersistentMap.<Integer, String>empty().with(1, "a");
-        assertThat(map.list().derived().get(KEY, () -> "first")).isEqualTo("first");
-        assertThat(map.without(2).list().derived().get(KEY, () -> "next")).isEqualTo("first");
-        assertThat(map.with(2, "b").list().derived().get(KEY, () -> "next")).isEqualTo("next");
-        assertThat(map.list().derived().get(KEY, _ -> false, () -> "next")).isEqualTo("next");
+        assertThat(map.valueList().derived().get(KEY, () -> "first")).isEqualTo("first");
+        assertThat(map.without(2).valueList().derived().get(KEY, () -> "next")).isEqualTo("first");
+        assertThat(map.with(2, "b").valueList().derived().get(KEY, () -> "next")).isEqualTo("next");
+        assertThat(map.valueList().derived().get(KEY, _ -> false, () -> "next")).isEqualTo("next");
     }
 }

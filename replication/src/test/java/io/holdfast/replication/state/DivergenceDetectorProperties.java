@@ -152,7 +152,7 @@ class DivergenceDetectorProperties {
                 DivergenceDetector.forkOf(Samples.LINEAGE, theirs.state, ours).orElseThrow();
         assertThat(point.index()).isEqualTo(forked.forkIndex);
         assertThat(point.base()).isEqualTo(forked.base());
-        return DivergenceDetector.report(
+        return DivergenceDetector.buildReport(
                 "l1", Samples.LINEAGE, point, theirs.state, log, 1, theirs.index, ours);
     }
 
@@ -236,7 +236,8 @@ class DivergenceDetectorProperties {
                     CommandReply reply =
                             ours.apply(
                                     new StateCommand.PutResource(
-                                            item.theirs().orElseThrow(), StateCommand.NEW));
+                                            item.theirs().orElseThrow(),
+                                            StateCommand.MUST_NOT_EXIST));
                     assertThat(reply).as("seed %d", seed).isInstanceOf(CommandReply.Done.class);
                     assertThat(DivergenceDetector.classify(item, ours.state))
                             .isEqualTo(Kind.IDENTICAL);
@@ -262,7 +263,7 @@ class DivergenceDetectorProperties {
                         end.message(),
                         end.stored()));
         DivergenceReport report =
-                DivergenceDetector.report(
+                DivergenceDetector.buildReport(
                         "l1",
                         Samples.LINEAGE,
                         new DivergenceDetector.ForkPoint(1, 5, Map.of()),
@@ -298,7 +299,7 @@ class DivergenceDetectorProperties {
                         "disk full",
                         Optional.empty()));
         DivergenceReport report =
-                DivergenceDetector.report(
+                DivergenceDetector.buildReport(
                         "l1",
                         Samples.LINEAGE,
                         new DivergenceDetector.ForkPoint(1, 5, Map.of()),

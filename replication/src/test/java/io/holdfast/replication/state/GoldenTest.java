@@ -103,7 +103,7 @@ class GoldenTest {
         assertThat(read.job(Samples.id(40)).orElseThrow().continuedBy()).contains(Samples.id(41));
         assertThat(read.job(Samples.id(41)).orElseThrow().continues()).contains(Samples.id(40));
         assertThat(read.job(Samples.id(20)).orElseThrow().continues()).isEmpty();
-        assertThat(read.draining().orElseThrow().limitMillis()).isEqualTo(60_000);
+        assertThat(read.pendingSwitchover().orElseThrow().limitMillis()).isEqualTo(60_000);
     }
 
     private static ClusterState applied(ClusterState state, StateCommand command, long index) {
@@ -149,15 +149,15 @@ class GoldenTest {
         ClusterState read = ClusterState.parse(golden);
         assertThat(read.toBytes()).isEqualTo(golden);
         assertThat(read.expiries()).isEqualTo(state.expiries());
-        assertThat(read.keeper(Samples.id(1020))).contains(Site.DR);
-        assertThat(read.keeper(Samples.id(1021))).contains(Site.LOCAL);
-        assertThat(read.keeper(Samples.id(1022))).isEmpty();
+        assertThat(read.soleKeepingSite(Samples.id(1020))).contains(Site.DR);
+        assertThat(read.soleKeepingSite(Samples.id(1021))).contains(Site.LOCAL);
+        assertThat(read.soleKeepingSite(Samples.id(1022))).isEmpty();
     }
 
     @Test
     void unknownVersionIsRefusedWithAMessage() throws IOException {
         ByteString entry =
-                CommandEntryCodec.entry(
+                CommandEntryCodec.toProto(
                                 new CommandEntry(
                                         Samples.id(1),
                                         Samples.FIRST,
@@ -179,7 +179,7 @@ class GoldenTest {
         assertThatThrownBy(() -> ClusterState.parse(state))
                 .isInstanceOf(UnknownVersionException.class);
         ByteString unknownCommand =
-                CommandEntryCodec.entry(
+                CommandEntryCodec.toProto(
                                 new CommandEntry(
                                         Samples.id(1),
                                         Samples.FIRST,
@@ -197,7 +197,7 @@ class GoldenTest {
     @Test
     void aChangeOfEpochOfAnUnknownKindIsRefused() {
         var entry =
-                CommandEntryCodec.entry(
+                CommandEntryCodec.toProto(
                         new CommandEntry(
                                 Samples.id(1),
                                 Samples.FIRST,

@@ -84,9 +84,9 @@ class LogTailTest {
         LogTail old = tail(2, entry(2, 1, Samples.opened(20)));
         LogTail fork = seeded(Samples.SECOND, Samples.id(3));
         assertThat(LogTail.newest(List.of(old, fork))).contains(fork);
-        LogTail returned = old.joinedIn(new Epoch(4, Samples.FIRST.site()));
+        LogTail returned = old.withJoinedEpoch(new Epoch(4, Samples.FIRST.site()));
         assertThat(LogTail.newest(List.of(returned, fork))).contains(returned);
-        assertThat(returned.key().orElseThrow().lineage()).isEqualTo(Samples.FIRST);
+        assertThat(returned.rank().orElseThrow().lineage()).isEqualTo(Samples.FIRST);
     }
 
     /** A member that has joined and waits for its seed counts with the log of the lineage before. */
@@ -95,10 +95,10 @@ class LogTailTest {
         LogTail joined =
                 new LogTail(Samples.id(3), 0, -1, ClusterState.empty().toBytes(), List.of(), 0, -1);
         LogTail old = tail(1, entry(1, 1, Samples.opened(20)));
-        assertThat(joined.key()).isEmpty();
+        assertThat(joined.rank()).isEmpty();
         assertThat(LogTail.newest(List.of(joined, old))).contains(old);
         // A planned move names the next lineage in the old one's log; that does not open it there.
-        assertThat(old.key().orElseThrow().lineage()).isEqualTo(Samples.FIRST);
+        assertThat(old.rank().orElseThrow().lineage()).isEqualTo(Samples.FIRST);
     }
 
     private static LogTail seeded(Epoch epoch, UUID lineage) {

@@ -47,12 +47,12 @@ class MbrRevisionRulesTest {
                                         Endpoint.parse("l.example:6543"),
                                         "/mtree")
                                 .toResource(id(3)),
-                        StateCommand.NEW));
+                        StateCommand.MUST_NOT_EXIST));
         done(
                 new StateCommand.PutResource(
                         new CatalogResource("main", Endpoint.parse("l.example:9873"), false)
                                 .toResource(id(4)),
-                        StateCommand.NEW));
+                        StateCommand.MUST_NOT_EXIST));
         done(Samples.opened(20));
         done(Samples.completed(20));
     }
@@ -92,10 +92,10 @@ class MbrRevisionRulesTest {
         assertThat(state.resources(Resource.Type.REPLICATION))
                 .map(r -> ReplicationResource.of(r.resource()).remote().toString())
                 .containsExactly("dr.example", "dr.example:6543", "dr.example:9873");
-        assertThat(state.hasFilledDr()).isFalse();
+        assertThat(state.hasSyncedDr()).isFalse();
         done(new StateCommand.ProtectedMark(id(20)));
         done(SYNC);
-        assertThat(state.hasFilledDr()).isTrue();
+        assertThat(state.hasSyncedDr()).isTrue();
 
         done(leaving(Site.DR));
         assertThat(refused(Samples.expireAt(20, Site.LOCAL))).contains("being removed");
@@ -103,7 +103,7 @@ class MbrRevisionRulesTest {
         assertThat(state.resources()).isEqualTo(before);
         assertThat(state.unprotectedPieces()).hasSize(1);
         ClusterStateProperties.assertListed(state);
-        assertThat(state.repl().mode()).isEqualTo(ReplicationStatus.Mode.ASYNC);
+        assertThat(state.replicationStatus().mode()).isEqualTo(ReplicationStatus.Mode.ASYNC);
     }
 
     @Test
@@ -135,7 +135,7 @@ class MbrRevisionRulesTest {
         done(new StateCommand.AbandonSite(Site.DR, "ada", "burnt down"));
         done(leaving(Site.DR));
         done(with(Site.DR, List.of()));
-        assertThat(state.expiries()).singleElement().matches(ExpiredPiece::isEverywhere);
+        assertThat(state.expiries()).singleElement().matches(ExpiredPiece::isExpiredEverywhere);
         assertThat(state.unprotectedPieces()).as("what the next DR site would wait for").isEmpty();
     }
 

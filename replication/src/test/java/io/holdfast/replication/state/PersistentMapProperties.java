@@ -63,7 +63,7 @@ class PersistentMapProperties {
                         new ArrayList<>(model.tailMap(first).entrySet());
                 for (PersistentMap<Integer, Integer> map : List.of(copied, grown)) {
                     List<Map.Entry<Integer, Integer>> from = new ArrayList<>();
-                    map.from(first).forEachRemaining(from::add);
+                    map.iteratorFrom(first).forEachRemaining(from::add);
                     assertThat(from).as("seed %d from %d", seed, first).isEqualTo(range);
                 }
             }

@@ -110,7 +110,7 @@ class ReferentialIntegrityTest {
     }
 
     private void putAll() {
-        ReferentialIntegrity.inOrder(ALL).forEach(r -> done(put(r)));
+        ReferentialIntegrity.inDependencyOrder(ALL).forEach(r -> done(put(r)));
     }
 
     @Test
@@ -148,7 +148,7 @@ class ReferentialIntegrityTest {
             assertThat(refused(put(renamed))).contains("cannot be renamed", "names it");
             done(put(needed));
         }
-        List<Resource> order = new ArrayList<>(ReferentialIntegrity.inOrder(ALL));
+        List<Resource> order = new ArrayList<>(ReferentialIntegrity.inDependencyOrder(ALL));
         Collections.reverse(order);
         order.forEach(r -> done(new StateCommand.DeleteResource(r.id(), StateCommand.ANY_VERSION)));
         assertThat(state.resources()).isEmpty();
@@ -175,25 +175,26 @@ class ReferentialIntegrityTest {
 
     @Test
     void aLockIsNeverMadeShorter() {
-        assertThat(ReferentialIntegrity.unlocks(POLICY, LOCKED)).isEmpty();
-        assertThat(ReferentialIntegrity.unlocks(LOCKED, LOCKED)).isEmpty();
-        assertThat(ReferentialIntegrity.unlocks(LOCKED, POLICY)).contains("it is locked for P7D");
-        assertThat(ReferentialIntegrity.unlocks(GROUP, POLICY)).isEmpty();
+        assertThat(ReferentialIntegrity.weakenedLock(POLICY, LOCKED)).isEmpty();
+        assertThat(ReferentialIntegrity.weakenedLock(LOCKED, LOCKED)).isEmpty();
+        assertThat(ReferentialIntegrity.weakenedLock(LOCKED, POLICY))
+                .contains("it is locked for P7D");
+        assertThat(ReferentialIntegrity.weakenedLock(GROUP, POLICY)).isEmpty();
         done(put(POLICY));
         done(put(LOCKED));
         assertThat(refused(put(POLICY))).contains("policy 'month': it is locked for P7D");
-        assertThat(state.resource(POLICY.id()).orElseThrow().ruledMicros()).isZero();
+        assertThat(state.resource(POLICY.id()).orElseThrow().retentionChangedMicros()).isZero();
     }
 
     @Test
     void onlyWhatSaysHowLongDataStaysCountsAsSuch() {
-        assertThat(ReferentialIntegrity.rulesOtherwise(POLICY, LOCKED)).isFalse();
+        assertThat(ReferentialIntegrity.differsInRetention(POLICY, LOCKED)).isFalse();
         Resource longer =
                 new PolicyResource("month", Retention.FOREVER, PolicyResource.GreenAt.LOCAL)
                         .toResource(id(2));
-        assertThat(ReferentialIntegrity.rulesOtherwise(POLICY, longer)).isTrue();
+        assertThat(ReferentialIntegrity.differsInRetention(POLICY, longer)).isTrue();
         Resource other = new GroupResource("daily", "nightly", "year", "disk").toResource(id(6));
-        assertThat(ReferentialIntegrity.rulesOtherwise(GROUP, other)).isTrue();
+        assertThat(ReferentialIntegrity.differsInRetention(GROUP, other)).isTrue();
     }
 
     @Test

@@ -93,7 +93,7 @@ final class DrillCommand implements Callable<Integer> {
     int storages = 1;
 
     /** Returns the nodes whose stores are in a bucket. A site's first node runs its storage. */
-    private List<String> inBucket(DrillTopology topology) {
+    private List<String> nodesWithBucket(DrillTopology topology) {
         List<String> nodes = new ArrayList<>();
         if (isS3(localStorage)) {
             nodes.add(topology.local().getFirst());
@@ -124,15 +124,16 @@ final class DrillCommand implements Callable<Integer> {
                 throw new IllegalArgumentException(
                         "A pool keeps nothing in a bucket: omit --storages or --local-storage.");
             }
-            folder = source(directory, home());
-            if (!inBucket(topology).isEmpty() && Files.notExists(DrillS3Server.server(home()))) {
+            folder = resolveSource(directory, checkoutPath());
+            if (!nodesWithBucket(topology).isEmpty()
+                    && Files.notExists(DrillS3Server.serverJar(checkoutPath()))) {
                 throw new IllegalArgumentException(
                         "There is no S3 server at "
-                                + DrillS3Server.server(home())
+                                + DrillS3Server.serverJar(checkoutPath())
                                 + ". Run this drill in a checkout, whose build fetches it.");
             }
         } catch (IllegalArgumentException e) {
-            return notBegun(ExitCode.USAGE, String.valueOf(e.getMessage()), out, err);
+            return reportNotStarted(ExitCode.USAGE, String.valueOf(e.getMessage()), out, err);
         }
         DrillSource source;
         DrillWorkspace.Size size;
@@ -141,20 +142,23 @@ final class DrillCommand implements Callable<Integer> {
         try {
             topology.requireFreeAddresses();
             folder = folder.toRealPath();
-            source = directory == null ? DrillSource.checkout(folder) : DrillSource.whole(folder);
+            source =
+                    directory == null
+                            ? DrillSource.ofCheckout(folder)
+                            : DrillSource.ofFolder(folder);
             size = DrillWorkspace.measure(source);
             workspace = DrillWorkspace.create(folder, size, keep);
-            processes = processes(workspace, json ? err : out);
+            processes = newProcesses(workspace, json ? err : out);
         } catch (DrillFailed | IOException | RuntimeException e) {
-            return notBegun(ExitCode.FAILED, words(e), out, err);
+            return reportNotStarted(ExitCode.FAILED, describe(e), out, err);
         }
-        DrillProgressPrinter screen =
+        DrillProgressPrinter progress =
                 new DrillProgressPrinter(json ? err : out, !json && isTerminal());
-        return run(source, size, topology, workspace, processes, screen, json ? err : out, out);
+        return run(source, size, topology, workspace, processes, progress, json ? err : out, out);
     }
 
     /** Returns the checkout's path as set by {@code ./holdfast}; empty if started otherwise. */
-    private static String home() {
+    private static String checkoutPath() {
         return System.getProperty("holdfast.home", "");
     }
 
@@ -163,7 +167,7 @@ final class DrillCommand implements Callable<Integer> {
      *
      * @throws IllegalArgumentException if it is not a folder
      */
-    static Path source(@Nullable Path given, String home) {
+    static Path resolveSource(@Nullable Path given, String home) {
         if (given == null && home.isBlank()) {
             throw new IllegalArgumentException("Which folder? There is no checkout to begin with.");
         }
@@ -178,21 +182,21 @@ final class DrillCommand implements Callable<Integer> {
     }
 
     /** Prints why the drill could not start; with {@code --json}, also as a failed report. */
-    private int notBegun(int exit, String message, PrintWriter out, PrintWriter err) {
+    private int reportNotStarted(int exit, String message, PrintWriter out, PrintWriter err) {
         err.println("holdfast drill: " + message);
         if (exit == ExitCode.USAGE) {
             err.println("See: holdfast drill --help");
         }
         if (json) {
             DrillReport report = new DrillReport(profile);
-            report.failed(message);
-            out.println(report.json(List.of()));
+            report.recordFailure(message);
+            out.println(report.toJson(List.of()));
         }
         return exit;
     }
 
     /** Includes the type of file system and unexpected exceptions, whose messages may be just a path or null. */
-    private static String words(Exception e) {
+    private static String describe(Exception e) {
         return e instanceof FileSystemException || e instanceof RuntimeException
                 ? e.toString()
                 : String.valueOf(e.getMessage());
@@ -203,20 +207,20 @@ final class DrillCommand implements Callable<Integer> {
         return System.console() != null && System.console().isTerminal();
     }
 
-    private static ClusterProcesses processes(DrillWorkspace workspace, PrintWriter people)
+    private static ClusterProcesses newProcesses(DrillWorkspace workspace, PrintWriter console)
             throws IOException {
         Path logs = workspace.resolve("logs");
         return new ClusterProcesses(
                 logs,
                 () -> {
-                    people.println();
-                    people.println(
+                    console.println();
+                    console.println(
                             "Interrupted: all processes were ended. Logs: "
                                     + logs
                                     + "; remove "
                                     + workspace.root()
                                     + " when done.");
-                    people.flush();
+                    console.flush();
                 });
     }
 
@@ -226,95 +230,95 @@ final class DrillCommand implements Callable<Integer> {
             DrillTopology topology,
             DrillWorkspace workspace,
             ClusterProcesses processes,
-            DrillProgressPrinter screen,
-            PrintWriter people,
+            DrillProgressPrinter progress,
+            PrintWriter console,
             PrintWriter out)
             throws InterruptedException {
         DrillReport report = new DrillReport(topology.profile());
-        report.source(size);
-        boolean stays = false;
+        report.setSourceSize(size);
+        boolean keepRunning = false;
         List<String> portal = List.of();
         try {
-            begin(source, size, topology, workspace, screen);
+            printHeader(source, size, topology, workspace, progress);
             // Training costs more than it saves in one drill, so a first try, without DIR, skips
             // it.
             if (directory != null
                     && AotTraining.prepare(
-                            workspace.resolve("training"), processes, screen::plain)) {
+                            workspace.resolve("training"), processes, progress::printLine)) {
                 // Measure again: the caches are in the checkout, which may be the source.
                 DrillWorkspace.Size now = DrillWorkspace.measure(source);
                 workspace.requireSpace(now);
-                report.source(now);
+                report.setSourceSize(now);
             }
-            awaitTheEndIfInterrupted(processes);
+            blockIfShuttingDown(processes);
             Path cluster = workspace.resolve("cluster");
-            CliDriver commands = new CliDriver(new InProcessCli(), screen::command, cluster);
-            ProgramLauncher launch = new ProgramLauncher(processes, cluster);
-            DrillS3Server bucket =
+            CliDriver commands = new CliDriver(new InProcessCli(), progress::printCommand, cluster);
+            ProgramLauncher launcher = new ProgramLauncher(processes, cluster);
+            DrillS3Server s3Server =
                     new DrillS3Server(
-                            inBucket(topology),
-                            DrillS3Server.server(home()),
+                            nodesWithBucket(topology),
+                            DrillS3Server.serverJar(checkoutPath()),
                             workspace,
                             processes,
-                            launch,
+                            launcher,
                             commands,
-                            screen);
+                            progress);
             SiteLossDrill drill =
                     new SiteLossDrill(
-                            source, topology, workspace, processes, launch, commands, screen,
-                            report, bucket);
+                            source, topology, workspace, processes, launcher, commands, progress,
+                            report, s3Server);
             drill.run();
             if (keep) {
                 portal = drill.startPortal();
             }
-            screen.step(9, "Result");
-            stays = keep;
+            progress.beginStep(9, "Result");
+            keepRunning = keep;
         } catch (DrillFailed | CliDriver.CommandFailed | IOException | RuntimeException e) {
-            awaitTheEndIfInterrupted(processes);
-            screen.abandon();
-            report.failed(words(e));
-            explain(e, processes, people);
-            stays = keep && !processes.alive().isEmpty();
+            blockIfShuttingDown(processes);
+            progress.failPhase();
+            report.recordFailure(describe(e));
+            printFailure(e, processes, console);
+            keepRunning = keep && !processes.aliveNames().isEmpty();
         } finally {
-            screen.end();
-            if (!stays) {
+            progress.endPhase();
+            if (!keepRunning) {
                 processes.close();
             }
         }
-        double seconds = screen.elapsed();
-        if (stays) {
-            leave(processes);
-        } else if (report.ok()) {
-            delete(workspace, report, people);
+        double seconds = progress.elapsedSeconds();
+        if (keepRunning) {
+            leaveRunning(processes);
+        } else if (report.hasPassed()) {
+            deleteWorkspace(workspace, report, console);
         }
-        report.table(people, seconds);
+        report.printTable(console, seconds);
         if (json) {
-            out.println(report.json(screen.phases()));
+            out.println(report.toJson(progress.phases()));
             out.flush();
         }
-        if (!report.ok()) {
-            people.println(
+        if (!report.hasPassed()) {
+            console.println(
                     "Kept for you to look at: "
                             + workspace.root()
                             + " (logs in "
-                            + processes.logs()
+                            + processes.logFolder()
                             + ")");
         }
-        if (stays) {
-            farewell(people, workspace, processes);
-            portal.forEach(people::println);
+        if (keepRunning) {
+            printKeptClusterHelp(console, workspace, processes);
+            portal.forEach(console::println);
         }
-        people.flush();
-        return report.ok() ? ExitCode.DONE : ExitCode.FAILED;
+        console.flush();
+        return report.hasPassed() ? ExitCode.DONE : ExitCode.FAILED;
     }
 
-    private void begin(
+    private void printHeader(
             DrillSource source,
             DrillWorkspace.Size size,
             DrillTopology topology,
             DrillWorkspace workspace,
-            DrillProgressPrinter screen) {
-        screen.plain(
+            DrillProgressPrinter progress) {
+        progress.printLine(
                 "Holdfast drill, profile "
                         + topology.profile()
                         + ": "
@@ -323,25 +327,25 @@ final class DrillCommand implements Callable<Integer> {
                         + UnitFormat.plural(size.files(), "file")
                         + ", "
                         + UnitFormat.bytes(size.bytes()));
-        screen.plain(
+        progress.printLine(
                 "Everything happens in D="
                         + workspace.root()
                         + ", which may grow to "
-                        + UnitFormat.bytes(DrillWorkspace.needed(size, keep)));
-        screen.shorten(workspace.root().toString());
+                        + UnitFormat.bytes(DrillWorkspace.requiredBytes(size, keep)));
+        progress.abbreviateFolder(workspace.root().toString());
     }
 
     /** Blocks after Ctrl-C until the JVM exits, so that failures caused by the shutdown hook are not reported. */
-    private static void awaitTheEndIfInterrupted(ClusterProcesses processes)
+    private static void blockIfShuttingDown(ClusterProcesses processes)
             throws InterruptedException {
-        if (processes.isEnding()) {
+        if (processes.isShuttingDown()) {
             new CountDownLatch(1).await();
         }
     }
 
     /** Leaves the cluster running, and resumes any process that a failed step left paused. */
-    private static void leave(ClusterProcesses processes) {
-        for (String name : processes.alive()) {
+    private static void leaveRunning(ClusterProcesses processes) {
+        for (String name : processes.aliveNames()) {
             try {
                 processes.resume(List.of(name));
             } catch (IOException endedJustNow) {
@@ -351,43 +355,44 @@ final class DrillCommand implements Callable<Integer> {
         processes.release();
     }
 
-    private static void delete(DrillWorkspace workspace, DrillReport report, PrintWriter people)
+    private static void deleteWorkspace(
+            DrillWorkspace workspace, DrillReport report, PrintWriter console)
             throws InterruptedException {
         try {
             workspace.delete();
         } catch (IOException e) {
-            report.failed(words(e));
-            people.println("FAILED: " + words(e));
+            report.recordFailure(describe(e));
+            console.println("FAILED: " + describe(e));
         }
     }
 
     /** Prints the failure, and the last log lines of each process. */
-    private static void explain(Exception e, ClusterProcesses processes, PrintWriter people) {
-        people.println();
-        people.println("FAILED: " + e.getMessage());
+    private static void printFailure(Exception e, ClusterProcesses processes, PrintWriter console) {
+        console.println();
+        console.println("FAILED: " + e.getMessage());
         if (e instanceof RuntimeException) {
-            e.printStackTrace(people);
+            e.printStackTrace(console);
         }
         for (String name : processes.names()) {
-            List<String> tail = processes.tail(name, processes.isAlive(name) ? 8 : 25);
+            List<String> tail = processes.logTail(name, processes.isAlive(name) ? 8 : 25);
             if (!tail.isEmpty()) {
-                people.println(
+                console.println(
                         "-- "
                                 + name
-                                + processes.ending(name)
+                                + processes.exitDescription(name)
                                 + ", last lines of "
                                 + processes.get(name).log());
-                tail.forEach(line -> people.println("   " + line));
+                tail.forEach(line -> console.println("   " + line));
             }
         }
-        people.flush();
+        console.flush();
     }
 
-    private static void farewell(
-            PrintWriter people, DrillWorkspace workspace, ClusterProcesses processes) {
+    private static void printKeptClusterHelp(
+            PrintWriter console, DrillWorkspace workspace, ClusterProcesses processes) {
         List<Long> pids =
-                processes.alive().stream().map(n -> processes.get(n).process().pid()).toList();
-        people.println();
-        KeptClusterHelp.lines(home(), workspace.root(), pids).forEach(people::println);
+                processes.aliveNames().stream().map(n -> processes.get(n).process().pid()).toList();
+        console.println();
+        KeptClusterHelp.lines(checkoutPath(), workspace.root(), pids).forEach(console::println);
     }
 }

@@ -16,40 +16,40 @@ import java.util.UUID;
 
 /** Runs the drill's backups and restores, compares the restored data, and reports the results. */
 final class DrillJobRunner {
-    static final double JOB_SECONDS = 600;
+    static final double JOB_TIMEOUT_SECONDS = 600;
 
-    private final CliDriver holdfast;
-    private final Poller waits;
-    private final DrillProgressPrinter screen;
+    private final CliDriver cli;
+    private final Poller poller;
+    private final DrillProgressPrinter progress;
     private final DrillReport report;
     private final TreeComparer comparer;
-    private final Map<UUID, UUID> jobOfPiece = new HashMap<>();
+    private final Map<UUID, UUID> jobIdByPiece = new HashMap<>();
 
     DrillJobRunner(
             DrillWorkspace workspace,
-            CliDriver holdfast,
-            Poller waits,
-            DrillProgressPrinter screen,
+            CliDriver cli,
+            Poller poller,
+            DrillProgressPrinter progress,
             DrillReport report)
             throws IOException {
-        this.holdfast = holdfast;
-        this.waits = waits;
-        this.screen = screen;
+        this.cli = cli;
+        this.poller = poller;
+        this.progress = progress;
         this.report = report;
-        Path mine = workspace.root();
+        Path root = workspace.root();
         this.comparer =
                 new TreeComparer(
-                        ((Number) Files.getAttribute(mine, "unix:uid")).longValue(),
-                        ((Number) Files.getAttribute(mine, "unix:gid")).longValue());
+                        ((Number) Files.getAttribute(root, "unix:uid")).longValue(),
+                        ((Number) Files.getAttribute(root, "unix:gid")).longValue());
     }
 
     JobView backup(String phase, String client, boolean full) throws DrillFailed, CommandFailed {
-        screen.phase(phase);
-        return told(phase.replace(" backup of", ""), holdfast.backup(client, full));
+        progress.beginPhase(phase);
+        return recordBackup(phase.replace(" backup of", ""), cli.backup(client, full));
     }
 
     /** Adds a finished backup to the report, and prints its statistics. */
-    private JobView told(String what, JobView job) throws DrillFailed {
+    private JobView recordBackup(String label, JobView job) throws DrillFailed {
         if (!job.state().succeeded()) {
             throw new DrillFailed(
                     "backup of "
@@ -62,8 +62,8 @@ final class DrillJobRunner {
         JobView.Progress p = job.progress();
         DrillReport.Backup backup =
                 new DrillReport.Backup(
-                        what,
-                        piece(job),
+                        label,
+                        requirePiece(job),
                         p.files(),
                         p.filesUnchanged(),
                         p.sourceBytes(),
@@ -72,9 +72,9 @@ final class DrillJobRunner {
                         p.bytesStored(),
                         p.seconds(),
                         job.protectedSeconds());
-        report.backup(backup);
-        jobOfPiece.put(backup.piece(), job.id());
-        screen.fact(
+        report.addBackup(backup);
+        jobIdByPiece.put(backup.piece(), job.id());
+        progress.printDetail(
                 UnitFormat.plural(p.files(), "file")
                         + ", "
                         + UnitFormat.bytes(p.sourceBytes())
@@ -86,11 +86,11 @@ final class DrillJobRunner {
                         + UnitFormat.bytes(p.bytesStored())
                         + (p.bytesStored() == 0
                                 ? ", all of it known"
-                                : String.format(Locale.ROOT, ", dedup %.1f:1", backup.ratio()))
+                                : String.format(Locale.ROOT, ", dedup %.1f:1", backup.dedupRatio()))
                         + ", "
                         + UnitFormat.rate(p.sourceBytes(), p.seconds()));
         if (job.warnings() > 0) {
-            screen.fact(
+            progress.printDetail(
                     UnitFormat.plural(job.warnings(), "warning")
                             + job.log().stream()
                                     .filter(l -> l.level().equals("WARNING"))
@@ -101,7 +101,7 @@ final class DrillJobRunner {
         return job;
     }
 
-    static UUID piece(JobView job) throws DrillFailed {
+    static UUID requirePiece(JobView job) throws DrillFailed {
         UUID piece = job.piece();
         if (piece == null) {
             throw new DrillFailed("job " + job.id() + " has no backup");
@@ -111,26 +111,26 @@ final class DrillJobRunner {
 
     /** Fetches the current state of the job that made a backup. */
     JobView jobOf(UUID piece) throws CommandFailed {
-        return holdfast.job(Objects.requireNonNull(jobOfPiece.get(piece)));
+        return cli.job(Objects.requireNonNull(jobIdByPiece.get(piece)));
     }
 
     TreeDigest digest(String phase, Path tree) throws IOException {
-        screen.phase(phase);
+        progress.beginPhase(phase);
         return TreeDigest.of(tree);
     }
 
     void restore(String phase, UUID piece, String client, Path target)
             throws DrillFailed, CommandFailed, InterruptedException {
-        screen.phase(phase);
-        awaitJob(holdfast.startRestore(piece, client, target).id());
+        progress.beginPhase(phase);
+        awaitJob(cli.startRestore(piece, client, target).id());
     }
 
     JobView awaitJob(UUID id) throws DrillFailed, CommandFailed, InterruptedException {
         JobView job =
-                waits.await(
+                poller.await(
                         "the end of job " + id,
-                        JOB_SECONDS,
-                        () -> holdfast.job(id),
+                        JOB_TIMEOUT_SECONDS,
+                        () -> cli.job(id),
                         j -> j.state() != JobView.State.OPEN,
                         j ->
                                 j.progress().phase()
@@ -140,7 +140,7 @@ final class DrillJobRunner {
             throw new DrillFailed(
                     job.kind() + " " + id + " ended as " + job.state() + ": " + job.message());
         }
-        screen.fact(
+        progress.printDetail(
                 job.kind()
                         + ": "
                         + UnitFormat.plural(job.progress().files(), "file")
@@ -155,21 +155,22 @@ final class DrillJobRunner {
     }
 
     /** Compares a restored tree with its expected digest, reports the result, and returns whether they match. */
-    boolean compare(String what, TreeDigest expected, Path actual) throws DrillFailed, IOException {
-        screen.phase("compare: " + what);
+    boolean compare(String label, TreeDigest expected, Path actual)
+            throws DrillFailed, IOException {
+        progress.beginPhase("compare: " + label);
         TreeComparer.Report found = comparer.compare(expected, TreeDigest.of(actual));
-        report.compared(what, found);
-        screen.fact(
+        report.addComparison(label, found);
+        progress.printDetail(
                 UnitFormat.plural(found.paths(), "path")
                         + ", "
                         + UnitFormat.bytes(found.bytes())
                         + ": "
-                        + (found.same()
+                        + (found.isIdentical()
                                 ? "the same in every byte and attribute"
                                 : UnitFormat.plural(found.differences().size(), "MISMATCH")));
-        found.differences().stream().limit(5).forEach(d -> screen.fact("  " + d));
-        found.notCompared().forEach(n -> screen.fact("  not compared: " + n));
-        screen.end();
-        return found.same();
+        found.differences().stream().limit(5).forEach(d -> progress.printDetail("  " + d));
+        found.notCompared().forEach(n -> progress.printDetail("  not compared: " + n));
+        progress.endPhase();
+        return found.isIdentical();
     }
 }

@@ -16,8 +16,8 @@ final class DrillPortalSetup {
     static final String HOST = "127.10.11.86";
     static final int PORT = 8686;
 
-    private static final String PERSON = "ada";
-    private static final double START_SECONDS = 180;
+    private static final String USER_NAME = "ada";
+    private static final double START_TIMEOUT_SECONDS = 180;
 
     private DrillPortalSetup() {}
 
@@ -28,19 +28,20 @@ final class DrillPortalSetup {
      */
     static List<String> start(
             DrillWorkspace workspace,
-            CliDriver holdfast,
-            ProgramLauncher launch,
-            Poller waits,
-            DrillProgressPrinter screen,
+            CliDriver cli,
+            ProgramLauncher launcher,
+            Poller poller,
+            DrillProgressPrinter progress,
             String passphrase)
             throws DrillFailed, CommandFailed, IOException, InterruptedException {
-        screen.phase("a portal, and a data owner");
+        progress.beginPhase("a portal, and a data owner");
         String password = UUID.randomUUID().toString().substring(0, 18);
-        Path opens = Files.writeString(workspace.resolve("passphrase.txt"), passphrase + "\n");
-        Path chosen = Files.writeString(workspace.resolve("password.txt"), password + "\n");
+        Path passphraseFile =
+                Files.writeString(workspace.resolve("passphrase.txt"), passphrase + "\n");
+        Path passwordFile = Files.writeString(workspace.resolve("password.txt"), password + "\n");
         Path folder = workspace.resolve("portal");
         try {
-            holdfast.shown(
+            cli.runEchoed(
                     "portal",
                     "add",
                     "main",
@@ -49,41 +50,43 @@ final class DrillPortalSetup {
                     "--folder",
                     folder.toString(),
                     "--passphrase-file",
-                    opens.toString());
-            holdfast.shown(
+                    passphraseFile.toString());
+            cli.runEchoed(
                     "user",
                     "add",
-                    PERSON,
+                    USER_NAME,
                     "--role",
                     "data-owner",
                     "--password-file",
-                    chosen.toString(),
+                    passwordFile.toString(),
                     "--passphrase-file",
-                    opens.toString());
-            screen.command(launch.portal("portal", folder.resolve("portal.yml"), ""));
-            holdfast.shown(
+                    passphraseFile.toString());
+            progress.printCommand(launcher.startPortal("portal", folder.resolve("portal.yml"), ""));
+            cli.runEchoed(
                     "owner",
                     "add",
                     "finance",
                     "--person",
-                    PERSON,
+                    USER_NAME,
                     "--test-folder",
                     Files.createDirectory(workspace.resolve("restore-tests")).toString());
-            for (String client : List.of(DrillTopology.CRITICAL, DrillTopology.OTHER)) {
-                holdfast.shown("client", "set", client, "--owner", "finance");
+            for (String client :
+                    List.of(DrillTopology.CRITICAL_CLIENT, DrillTopology.OTHER_CLIENT)) {
+                cli.runEchoed("client", "set", client, "--owner", "finance");
             }
-            holdfast.shown("owner", "permit", "finance", "--passphrase-file", opens.toString());
+            cli.runEchoed(
+                    "owner", "permit", "finance", "--passphrase-file", passphraseFile.toString());
         } finally {
-            Files.delete(opens);
-            Files.delete(chosen);
+            Files.delete(passphraseFile);
+            Files.delete(passwordFile);
         }
-        waits.await(
+        poller.await(
                 "the portal",
-                START_SECONDS,
-                DrillPortalSetup::listens,
+                START_TIMEOUT_SECONDS,
+                DrillPortalSetup::isListening,
                 up -> up,
                 _ -> "it does not listen");
-        screen.end();
+        progress.endPhase();
         return List.of(
                 "Its data owners' portal, with a certificate that your browser does not know:",
                 "  https://"
@@ -91,12 +94,12 @@ final class DrillPortalSetup {
                         + ":"
                         + PORT
                         + "   name: "
-                        + PERSON
+                        + USER_NAME
                         + "   password: "
                         + password);
     }
 
-    private static boolean listens() {
+    private static boolean isListening() {
         try (Socket socket = new Socket(InetAddress.ofLiteral(HOST), PORT)) {
             return socket.isConnected();
         } catch (IOException e) {

@@ -10,16 +10,16 @@ import org.jspecify.annotations.Nullable;
  * Prints a drill's progress: each phase with its seconds, and below it the commands and their results. Not thread-safe.
  */
 final class DrillProgressPrinter {
-    private static final int WIDTH = 92;
+    private static final int LINE_WIDTH = 92;
 
     private final PrintWriter out;
     private final boolean terminal;
-    private String folder = "";
+    private String abbreviatedFolder = "";
     private final long startNanos = System.nanoTime();
     private final List<Phase> phases = new ArrayList<>();
-    private final List<String> below = new ArrayList<>();
-    private @Nullable String open;
-    private long openNanos;
+    private final List<String> bufferedLines = new ArrayList<>();
+    private @Nullable String currentPhase;
+    private long phaseStartNanos;
 
     /** One phase that has ended. */
     record Phase(String name, double seconds) {}
@@ -31,23 +31,23 @@ final class DrillProgressPrinter {
     }
 
     /** From now on commands show this folder as {@code $D}. */
-    void shorten(String longFolder) {
-        folder = longFolder;
+    void abbreviateFolder(String longFolder) {
+        abbreviatedFolder = longFolder;
     }
 
     /** Prints a step's heading. */
-    void step(int number, String title) {
-        end();
+    void beginStep(int number, String title) {
+        endPhase();
         out.println();
         out.printf(Locale.ROOT, "%d  %s%n", number, title);
         out.flush();
     }
 
-    /** Begins a phase, which ends with {@link #end} or with the next one. */
-    void phase(String name) {
-        end();
-        open = name;
-        openNanos = System.nanoTime();
+    /** Begins a phase, which ends with {@link #endPhase} or with the next one. */
+    void beginPhase(String name) {
+        endPhase();
+        currentPhase = name;
+        phaseStartNanos = System.nanoTime();
         if (terminal) {
             out.print("   " + name + " …");
             out.flush();
@@ -55,43 +55,47 @@ final class DrillProgressPrinter {
     }
 
     /** Ends the current phase: prints its duration, then its buffered lines. Returns the duration in seconds. */
-    double end() {
-        if (open == null) {
+    double endPhase() {
+        if (currentPhase == null) {
             return 0;
         }
-        double seconds = (System.nanoTime() - openNanos) / 1e9;
-        phases.add(new Phase(open, UnitFormat.milli(seconds)));
+        double seconds = (System.nanoTime() - phaseStartNanos) / 1e9;
+        phases.add(new Phase(currentPhase, UnitFormat.roundToMillis(seconds)));
         String time = UnitFormat.seconds(seconds);
-        int dots = Math.max(3, WIDTH - 3 - open.length() - time.length() - 2);
-        erase();
-        out.println("   " + open + " " + ".".repeat(dots) + " " + time);
-        open = null;
-        below.forEach(out::println);
-        below.clear();
+        int dots = Math.max(3, LINE_WIDTH - 3 - currentPhase.length() - time.length() - 2);
+        eraseLine();
+        out.println("   " + currentPhase + " " + ".".repeat(dots) + " " + time);
+        currentPhase = null;
+        bufferedLines.forEach(out::println);
+        bufferedLines.clear();
         out.flush();
         return seconds;
     }
 
     /** Prints a command as a user would type it. */
-    void command(String line) {
-        tell("       $ " + (folder.isEmpty() ? line : line.replace(folder, "$D")));
+    void printCommand(String line) {
+        printOrBuffer(
+                "       $ "
+                        + (abbreviatedFolder.isEmpty()
+                                ? line
+                                : line.replace(abbreviatedFolder, "$D")));
     }
 
     /** Prints a result below the current phase. */
-    void fact(String line) {
-        tell("       " + line);
+    void printDetail(String line) {
+        printOrBuffer("       " + line);
     }
 
     /** Ends the current phase, and prints an unindented line. */
-    void plain(String line) {
-        end();
+    void printLine(String line) {
+        endPhase();
         out.println(line);
         out.flush();
     }
 
-    private void tell(String line) {
-        if (open != null) {
-            below.add(line);
+    private void printOrBuffer(String line) {
+        if (currentPhase != null) {
+            bufferedLines.add(line);
         } else {
             out.println(line);
             out.flush();
@@ -99,20 +103,20 @@ final class DrillProgressPrinter {
     }
 
     /** Marks the current phase as failed, and prints its buffered lines. */
-    void abandon() {
-        if (open != null) {
-            erase();
-            out.println("   " + open + " ... NOT DONE");
-            below.forEach(out::println);
-            below.clear();
-            open = null;
+    void failPhase() {
+        if (currentPhase != null) {
+            eraseLine();
+            out.println("   " + currentPhase + " ... NOT DONE");
+            bufferedLines.forEach(out::println);
+            bufferedLines.clear();
+            currentPhase = null;
             out.flush();
         }
     }
 
-    private void erase() {
+    private void eraseLine() {
         if (terminal) {
-            out.print("\r" + " ".repeat(WIDTH) + "\r");
+            out.print("\r" + " ".repeat(LINE_WIDTH) + "\r");
         }
     }
 
@@ -121,7 +125,7 @@ final class DrillProgressPrinter {
         return List.copyOf(phases);
     }
 
-    double elapsed() {
+    double elapsedSeconds() {
         return (System.nanoTime() - startNanos) / 1e9;
     }
 }

@@ -18,21 +18,21 @@ import org.jspecify.annotations.Nullable;
 
 /** The results of a drill, as a table and as JSON. Not thread-safe. */
 final class DrillReport {
-    private static final int WIDTH = 92;
+    private static final int LINE_WIDTH = 92;
 
     private final String profile;
     private long files;
     private long bytes;
-    private final List<Compared> compared = new ArrayList<>();
+    private final List<Compared> comparisons = new ArrayList<>();
     private final List<Backup> backups = new ArrayList<>();
     private final List<Event> timeline = new ArrayList<>();
-    private final Map<String, IdentifierView> rewritten = new LinkedHashMap<>();
-    private final Map<String, Double> fromKill = new LinkedHashMap<>();
-    private final Map<String, Double> fromCommand = new LinkedHashMap<>();
-    private boolean automatic;
+    private final Map<String, IdentifierView> rewrittenIdentifiers = new LinkedHashMap<>();
+    private final Map<String, Double> rtoSecondsFromKill = new LinkedHashMap<>();
+    private final Map<String, Double> rtoSecondsFromCommand = new LinkedHashMap<>();
+    private boolean automaticFailover;
     private double rpoSeconds;
     private @Nullable LossLedgerView ledger;
-    private @Nullable ReconcileView reconciled;
+    private @Nullable ReconcileView reconcileReport;
     private long bytesMissing;
     private long bytesMoved;
     private @Nullable String error;
@@ -52,11 +52,11 @@ final class DrillReport {
             long bytesStored,
             double seconds,
             @Nullable Double protectedSeconds) {
-        double ratio() {
+        double dedupRatio() {
             return sourceBytes / (double) Math.max(1, bytesStored);
         }
 
-        Backup protectedAfter(double after) {
+        Backup withProtectedSeconds(double after) {
             return new Backup(
                     what,
                     piece,
@@ -78,16 +78,16 @@ final class DrillReport {
         this.profile = profile;
     }
 
-    void source(DrillWorkspace.Size size) {
+    void setSourceSize(DrillWorkspace.Size size) {
         files = size.files();
         bytes = size.bytes();
     }
 
-    void compared(String what, TreeComparer.Report report) {
-        compared.add(new Compared(what, report));
+    void addComparison(String what, TreeComparer.Report report) {
+        comparisons.add(new Compared(what, report));
     }
 
-    void backup(Backup backup) {
+    void addBackup(Backup backup) {
         backups.add(backup);
     }
 
@@ -96,87 +96,89 @@ final class DrillReport {
     }
 
     /** Records how long an already reported backup took to reach DR. */
-    void protectedAfter(UUID piece, double seconds) {
-        backups.replaceAll(
-                b -> b.piece().equals(piece) ? b.protectedAfter(UnitFormat.milli(seconds)) : b);
+    void recordProtection(UUID piece, double seconds) {
+        backups.replaceAll(b ->
+                b.piece().equals(piece)
+                        ? b.withProtectedSeconds(UnitFormat.roundToMillis(seconds))
+                        : b);
     }
 
-    void event(double afterKill, String what) {
+    void addEvent(double afterKill, String what) {
         timeline.add(new Event(afterKill, what));
     }
 
-    void rto(String what, double sinceKill, double sinceCommand) {
-        fromKill.put(what, UnitFormat.milli(sinceKill));
-        fromCommand.put(what, UnitFormat.milli(sinceCommand));
+    void recordRto(String milestone, double sinceKill, double sinceCommand) {
+        rtoSecondsFromKill.put(milestone, UnitFormat.roundToMillis(sinceKill));
+        rtoSecondsFromCommand.put(milestone, UnitFormat.roundToMillis(sinceCommand));
     }
 
     /** Marks the failover as automatic, so that all times count from the kill. */
-    void automatic() {
-        automatic = true;
+    void markAutomatic() {
+        automaticFailover = true;
     }
 
-    double secondsFromKill(String what) {
-        return fromKill.getOrDefault(what, Double.POSITIVE_INFINITY);
+    double secondsFromKill(String milestone) {
+        return rtoSecondsFromKill.getOrDefault(milestone, Double.POSITIVE_INFINITY);
     }
 
-    void rpo(double seconds) {
-        rpoSeconds = UnitFormat.milli(seconds);
+    void recordRpo(double seconds) {
+        rpoSeconds = UnitFormat.roundToMillis(seconds);
     }
 
-    void ledger(LossLedgerView view) {
+    void setLossLedger(LossLedgerView view) {
         ledger = view;
     }
 
-    void reconciled(ReconcileView view) {
-        reconciled = view;
+    void setReconcileReport(ReconcileView view) {
+        reconcileReport = view;
     }
 
-    void rewritten(IdentifierView view) {
+    void addRewrittenIdentifier(IdentifierView view) {
         if (view.physical() != null) {
-            rewritten.put(view.logical(), view);
+            rewrittenIdentifiers.put(view.logical(), view);
         }
     }
 
-    void failback(long missing, long moved) {
+    void recordFailback(long missing, long moved) {
         bytesMissing = missing;
         bytesMoved = moved;
     }
 
-    void failed(String message) {
+    void recordFailure(String message) {
         error = message;
     }
 
     /** Returns the number of differences over all comparisons. */
     long mismatches() {
-        return compared.stream().mapToLong(c -> c.report().differences().size()).sum();
+        return comparisons.stream().mapToLong(c -> c.report().differences().size()).sum();
     }
 
     /** Whether no step failed, and comparisons were made and found no difference. */
-    boolean ok() {
-        return error == null && !compared.isEmpty() && mismatches() == 0;
+    boolean hasPassed() {
+        return error == null && !comparisons.isEmpty() && mismatches() == 0;
     }
 
-    String json(List<DrillProgressPrinter.Phase> phases) {
+    String toJson(List<DrillProgressPrinter.Phase> phases) {
         Map<String, Object> all = new LinkedHashMap<>();
-        all.put("ok", ok());
+        all.put("ok", hasPassed());
         all.put("profile", profile);
         all.put("files", files);
         all.put("bytes", bytes);
         all.put("mismatches", mismatches());
         all.put("rpoSeconds", rpoSeconds);
-        all.put("automatic", automatic);
-        all.put("rtoSeconds", fromCommand);
-        all.put("rtoFromKillSeconds", fromKill);
+        all.put("automatic", automaticFailover);
+        all.put("rtoSeconds", rtoSecondsFromCommand);
+        all.put("rtoFromKillSeconds", rtoSecondsFromKill);
         all.put("lossLedger", ledger == null ? List.of() : ledger.entries());
         all.put(
                 "lossLedgerUnknownSince",
                 ledger == null || ledger.unknownSince() == null
                         ? null
                         : ledger.unknownSince().iso());
-        all.put("merged", reconciled == null ? List.of() : reconciled.merged());
+        all.put("merged", reconcileReport == null ? List.of() : reconcileReport.merged());
         all.put(
                 "rewritten",
-                rewritten.values().stream()
+                rewrittenIdentifiers.values().stream()
                         .map(v -> {
                             Map<String, Object> pair = new LinkedHashMap<>();
                             pair.put("logical", v.logical());
@@ -188,11 +190,11 @@ final class DrillReport {
         failback.put("bytesMoved", bytesMoved);
         failback.put("bytesMissing", bytesMissing);
         all.put("failback", failback);
-        all.put("speed", speed());
+        all.put("speed", speedFigures());
         all.put("backups", backups);
         all.put(
                 "comparisons",
-                compared.stream()
+                comparisons.stream()
                         .map(c -> {
                             Map<String, Object> one = new LinkedHashMap<>();
                             one.put("what", c.what());
@@ -223,14 +225,14 @@ final class DrillReport {
     }
 
     /** Returns the figures for {@code ops/bench/drill}: the speed of the first full and of the first unchanged backup. */
-    private Map<String, Object> speed() {
+    private Map<String, Object> speedFigures() {
         Map<String, Object> speed = new LinkedHashMap<>();
         backups.stream()
                 .findFirst()
                 .ifPresent(full ->
                         speed.put(
                                 "firstFullMegabytesPerSecond",
-                                UnitFormat.milli(
+                                UnitFormat.roundToMillis(
                                         full.sourceBytes()
                                                 / 1e6
                                                 / Math.max(full.seconds(), 1e-3))));
@@ -240,33 +242,33 @@ final class DrillReport {
                 .ifPresent(unchanged ->
                         speed.put(
                                 "unchangedSecondsPer20000Files",
-                                UnitFormat.milli(
+                                UnitFormat.roundToMillis(
                                         unchanged.seconds() * 20_000 / unchanged.files())));
         return speed;
     }
 
-    void table(PrintWriter out, double seconds) {
-        String line = "─".repeat(WIDTH);
+    void printTable(PrintWriter out, double seconds) {
+        String line = "─".repeat(LINE_WIDTH);
         out.println();
         out.println(line);
         out.printf(
                 Locale.ROOT,
                 " %s   %s in %s   profile %s   %s%n",
-                ok() ? "THE DRILL HELD" : "THE DRILL DID NOT HOLD",
+                hasPassed() ? "THE DRILL HELD" : "THE DRILL DID NOT HOLD",
                 UnitFormat.bytes(bytes),
                 UnitFormat.plural(files, "file"),
                 profile,
                 UnitFormat.seconds(seconds));
         out.println(line);
-        backupRows(out);
-        timelineRows(out);
-        objectives(out);
-        comparisons(out);
+        printBackups(out);
+        printTimeline(out);
+        printRecoveryTimes(out);
+        printComparisons(out);
         out.println(line);
         out.flush();
     }
 
-    private void backupRows(PrintWriter out) {
+    private void printBackups(PrintWriter out) {
         if (backups.isEmpty()) {
             return;
         }
@@ -288,7 +290,7 @@ final class DrillReport {
                     UnitFormat.bytes(b.sourceBytes()),
                     UnitFormat.bytes(b.bytesNew()),
                     UnitFormat.bytes(b.bytesStored()),
-                    b.bytesStored() == 0 ? "all" : ratio(b.ratio()),
+                    b.bytesStored() == 0 ? "all" : formatRatio(b.dedupRatio()),
                     UnitFormat.seconds(b.seconds()),
                     b.protectedSeconds() == null
                             ? "-"
@@ -296,13 +298,13 @@ final class DrillReport {
         }
     }
 
-    private static String ratio(double ratio) {
+    private static String formatRatio(double ratio) {
         return ratio >= 100
                 ? String.format(Locale.ROOT, "%,.0f:1", ratio)
                 : String.format(Locale.ROOT, "%.1f:1", ratio);
     }
 
-    private void timelineRows(PrintWriter out) {
+    private void printTimeline(PrintWriter out) {
         if (timeline.isEmpty()) {
             return;
         }
@@ -312,22 +314,22 @@ final class DrillReport {
         }
     }
 
-    private void objectives(PrintWriter out) {
+    private void printRecoveryTimes(PrintWriter out) {
         out.printf(
                 Locale.ROOT,
                 " %-38s %18s %18s%n",
                 "Recovery",
-                automatic ? "no command" : "from the command",
+                automaticFailover ? "no command" : "from the command",
                 "from the kill");
-        row(out, "RTO  writable", "writable");
-        row(out, "RTO  first restored byte", "firstRestoreByte");
-        row(out, "RTO  first critical backup started", "firstCriticalBackup");
+        printRtoRow(out, "RTO  writable", "writable");
+        printRtoRow(out, "RTO  first restored byte", "firstRestoreByte");
+        printRtoRow(out, "RTO  first critical backup started", "firstCriticalBackup");
         if (rpoSeconds > 0) {
             String lost =
-                    reconciled == null || reconciled.merged().isEmpty()
+                    reconcileReport == null || reconcileReport.merged().isEmpty()
                             ? ""
                             : "   ("
-                                    + UnitFormat.plural(reconciled.merged().size(), "backup")
+                                    + UnitFormat.plural(reconcileReport.merged().size(), "backup")
                                     + " came back with the site)";
             out.printf(
                     Locale.ROOT,
@@ -346,22 +348,22 @@ final class DrillReport {
         }
     }
 
-    private void row(PrintWriter out, String title, String key) {
-        Double command = fromCommand.get(key);
-        Double kill = fromKill.get(key);
+    private void printRtoRow(PrintWriter out, String title, String key) {
+        Double command = rtoSecondsFromCommand.get(key);
+        Double kill = rtoSecondsFromKill.get(key);
         if (command != null && kill != null) {
             out.printf(
                     Locale.ROOT,
                     "   %-36s %18s %18s%n",
                     title,
-                    automatic ? "" : UnitFormat.seconds(command),
+                    automaticFailover ? "" : UnitFormat.seconds(command),
                     UnitFormat.seconds(kill));
         }
     }
 
-    private void comparisons(PrintWriter out) {
+    private void printComparisons(PrintWriter out) {
         out.println(" Compared path by path: bytes, modes, owners, times, links, attributes");
-        for (Compared c : compared) {
+        for (Compared c : comparisons) {
             TreeComparer.Report r = c.report();
             out.printf(
                     Locale.ROOT,
@@ -369,7 +371,9 @@ final class DrillReport {
                     c.what(),
                     UnitFormat.count(r.paths()),
                     UnitFormat.bytes(r.bytes()),
-                    r.same() ? "same" : UnitFormat.plural(r.differences().size(), "MISMATCH"));
+                    r.isIdentical()
+                            ? "same"
+                            : UnitFormat.plural(r.differences().size(), "MISMATCH"));
             r.notCompared().forEach(n -> out.println("      not compared: " + n));
             r.differences().stream().limit(10).forEach(d -> out.println("      " + d));
         }

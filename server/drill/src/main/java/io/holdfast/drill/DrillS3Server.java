@@ -19,58 +19,62 @@ import java.util.UUID;
  * come from the bucket.
  */
 final class DrillS3Server {
-    private static final String NAME = "s3";
-    private static final double WAIT_SECONDS = 180;
+    private static final String PROCESS_NAME = "s3";
+    private static final double TIMEOUT_SECONDS = 180;
 
     private final List<String> nodes;
-    private final Path server;
+    private final Path serverJar;
     private final DrillWorkspace workspace;
     private final ClusterProcesses processes;
-    private final ProgramLauncher launch;
-    private final CliDriver holdfast;
-    private final DrillProgressPrinter screen;
+    private final ProgramLauncher launcher;
+    private final CliDriver cli;
+    private final DrillProgressPrinter progress;
     private String endpoint = "";
 
     /** @param nodes the nodes whose stores are in the bucket; if empty, this class does nothing */
     DrillS3Server(
             List<String> nodes,
-            Path server,
+            Path serverJar,
             DrillWorkspace workspace,
             ClusterProcesses processes,
-            ProgramLauncher launch,
-            CliDriver holdfast,
-            DrillProgressPrinter screen) {
+            ProgramLauncher launcher,
+            CliDriver cli,
+            DrillProgressPrinter progress) {
         this.nodes = nodes;
-        this.server = server;
+        this.serverJar = serverJar;
         this.workspace = workspace;
         this.processes = processes;
-        this.launch = launch;
-        this.holdfast = holdfast;
-        this.screen = screen;
+        this.launcher = launcher;
+        this.cli = cli;
+        this.progress = progress;
     }
 
     /** Returns the path of the S3Proxy jar in a built checkout. */
-    static Path server(String home) {
+    static Path serverJar(String home) {
         return Path.of(home, "libs/object-store/target/server/s3proxy.jar");
     }
 
     /** Starts the server, and gives each store a prefix, before its node starts. */
-    void attach() throws IOException, CommandFailed, DrillFailed, InterruptedException {
+    void startAndAttach() throws IOException, CommandFailed, DrillFailed, InterruptedException {
         if (!nodes.isEmpty()) {
-            screen.phase("start an S3 server (S3Proxy)");
+            progress.beginPhase("start an S3 server (S3Proxy)");
             start();
         }
         for (String node : nodes) {
-            holdfast.attach(node, place(node), "--tail-seconds", "1", "--cache-gb", "0");
+            cli.attachBucket(node, bucketArgs(node), "--tail-seconds", "1", "--cache-gb", "0");
         }
     }
 
-    private List<String> place(String node) {
+    private List<String> bucketArgs(String node) {
         return List.of(
-                "s3://drill/" + node, "--endpoint", endpoint, "--credentials", key().toString());
+                "s3://drill/" + node,
+                "--endpoint",
+                endpoint,
+                "--credentials",
+                credentialsFile().toString());
     }
 
-    private Path key() {
+    private Path credentialsFile() {
         return workspace.resolve("s3/key");
     }
 
@@ -84,7 +88,8 @@ final class DrillS3Server {
         }
         endpoint = "http://127.0.0.1:" + port;
         UUID secret = UUID.randomUUID();
-        Files.writeString(key(), "aws_access_key_id = drill\naws_secret_access_key = " + secret);
+        Files.writeString(
+                credentialsFile(), "aws_access_key_id = drill\naws_secret_access_key = " + secret);
         Path properties = workspace.resolve("s3/server.properties");
         Files.write(
                 properties,
@@ -97,24 +102,26 @@ final class DrillS3Server {
                         "jclouds.filesystem.basedir=" + buckets));
         String java = Path.of(System.getProperty("java.home"), "bin", "java").toString();
         processes.start(
-                NAME,
+                PROCESS_NAME,
                 List.of(
                         java,
                         "-Xmx256m",
                         "-XX:+UseSerialGC",
                         "-jar",
-                        server.toString(),
+                        serverJar.toString(),
                         "--properties",
                         properties.toString()),
                 workspace.root());
-        for (double until = Poller.seconds() + WAIT_SECONDS; !listens(port); Poller.pause()) {
-            if (!processes.isAlive(NAME) || Poller.seconds() > until) {
+        for (double until = Poller.nowSeconds() + TIMEOUT_SECONDS;
+                !isListening(port);
+                Poller.pause()) {
+            if (!processes.isAlive(PROCESS_NAME) || Poller.nowSeconds() > until) {
                 throw new DrillFailed("the S3 server does not start");
             }
         }
     }
 
-    private static boolean listens(int port) {
+    private static boolean isListening(int port) {
         try (Socket _ = new Socket(InetAddress.getLoopbackAddress(), port)) {
             return true;
         } catch (IOException e) {
@@ -123,27 +130,29 @@ final class DrillS3Server {
     }
 
     /** Waits until each store can be rebuilt completely from its bucket. */
-    void requireWhole() throws IOException, CommandFailed, DrillFailed, InterruptedException {
+    void awaitBucketComplete()
+            throws IOException, CommandFailed, DrillFailed, InterruptedException {
         for (String node : nodes) {
-            requireWhole(node);
+            awaitBucketComplete(node);
         }
     }
 
-    private void requireWhole(String node)
+    private void awaitBucketComplete(String node)
             throws IOException, CommandFailed, DrillFailed, InterruptedException {
-        screen.phase("rebuild the store of " + node + " from its bucket alone");
-        double until = Poller.seconds() + WAIT_SECONDS;
+        progress.beginPhase("rebuild the store of " + node + " from its bucket alone");
+        double until = Poller.nowSeconds() + TIMEOUT_SECONDS;
         while (true) {
             Thread.sleep(2_000); // --tail-seconds, plus time for the upload
             Path fetched = Files.createTempDirectory(workspace.resolve("s3"), "fetched-");
-            holdfast.fetch(place(node), fetched);
-            long lacks = StoreDifference.between(fetched, launch.store(node)).missingAtFirst();
+            cli.fetchBucket(bucketArgs(node), fetched);
+            long lacks =
+                    StoreDifference.between(fetched, launcher.storeFolder(node)).missingAtFirst();
             workspace.discard(fetched);
             if (lacks == 0) {
-                screen.fact("the bucket lacks nothing that the store has");
+                progress.printDetail("the bucket lacks nothing that the store has");
                 return;
             }
-            if (Poller.seconds() > until) {
+            if (Poller.nowSeconds() > until) {
                 throw new DrillFailed(
                         "the bucket of " + node + " lacks " + UnitFormat.bytes(lacks));
             }

@@ -14,12 +14,12 @@ import java.util.stream.Stream;
  * @param skipped the folders below {@code folder} that are left out
  */
 record DrillSource(Path folder, List<Path> skipped) {
-    static DrillSource whole(Path folder) {
+    static DrillSource ofFolder(Path folder) {
         return new DrillSource(folder, List.of());
     }
 
     /** A checkout without its history and its build output, which are many times the size of its sources. */
-    static DrillSource checkout(Path folder) throws IOException {
+    static DrillSource ofCheckout(Path folder) throws IOException {
         List<Path> skipped = new ArrayList<>(List.of(folder.resolve(".git")));
         // Modules are at most two folders below the root.
         for (Path top : children(folder)) {
@@ -31,18 +31,18 @@ record DrillSource(Path folder, List<Path> skipped) {
     }
 
     /** Returns the files and whole folders that cover the source without its skipped folders. */
-    List<Path> parts() throws IOException {
-        return parts(folder);
+    List<Path> includedPaths() throws IOException {
+        return includedPaths(folder);
     }
 
-    private List<Path> parts(Path path) throws IOException {
+    private List<Path> includedPaths(Path path) throws IOException {
         if (skipped.stream().noneMatch(one -> one.startsWith(path))) {
             return List.of(path);
         }
         List<Path> parts = new ArrayList<>();
         if (!skipped.contains(path)) {
             for (Path child : children(path)) {
-                parts.addAll(parts(child));
+                parts.addAll(includedPaths(child));
             }
         }
         return parts;

@@ -14,36 +14,40 @@ import java.util.List;
 /** The drill's client without a stand-in: DR suspends it while it is down, and serves it once its own agent answers. */
 record DrillSurvivorScenario(
         DrillWorkspace workspace,
-        ProgramLauncher launch,
-        CliDriver holdfast,
-        Poller waits,
+        ProgramLauncher launcher,
+        CliDriver cli,
+        Poller poller,
         DrillJobRunner jobs,
-        DrillProgressPrinter screen) {
-    private static final double RETURN_SECONDS = 180;
+        DrillProgressPrinter progress) {
+    private static final double RETURN_TIMEOUT_SECONDS = 180;
 
     void requireSuspended() throws DrillFailed, CommandFailed {
-        screen.phase("the client without a DR address");
-        StatusView status = holdfast.status();
+        progress.beginPhase("the client without a DR address");
+        StatusView status = cli.status();
         StatusView.ClientState other =
                 status.clients().stream()
-                        .filter(c -> c.name().equals(DrillTopology.OTHER))
+                        .filter(c -> c.name().equals(DrillTopology.OTHER_CLIENT))
                         .findFirst()
                         .orElseThrow(() ->
-                                new DrillFailed(DrillTopology.OTHER + " is not in the status"));
+                                new DrillFailed(
+                                        DrillTopology.OTHER_CLIENT + " is not in the status"));
         if (!other.state().equals("SUSPENDED") || other.reason() == null) {
             throw new DrillFailed(
-                    DrillTopology.OTHER + " is " + other.state() + " in DR mode, not SUSPENDED");
+                    DrillTopology.OTHER_CLIENT
+                            + " is "
+                            + other.state()
+                            + " in DR mode, not SUSPENDED");
         }
-        screen.fact(other.name() + " is " + other.state() + ": " + other.reason());
+        progress.printDetail(other.name() + " is " + other.state() + ": " + other.reason());
         try {
-            holdfast.startBackup(DrillTopology.OTHER);
+            cli.startBackup(DrillTopology.OTHER_CLIENT);
             throw new DrillFailed(
-                    "a backup of " + DrillTopology.OTHER + " was not refused in DR mode");
+                    "a backup of " + DrillTopology.OTHER_CLIENT + " was not refused in DR mode");
         } catch (CommandFailed refused) {
             if (refused.exit() != 3) {
                 throw refused;
             }
-            screen.fact("refused, exit code 3");
+            progress.printDetail("refused, exit code 3");
         }
     }
 
@@ -54,20 +58,26 @@ record DrillSurvivorScenario(
      */
     void restart(Path source, TreeDigest digest)
             throws DrillFailed, CommandFailed, IOException, InterruptedException {
-        screen.phase("its machine has survived, and starts again");
-        Files.move(workspace.hidden("local-" + DrillTopology.OTHER), source);
-        screen.command(launch.agent(DrillTopology.OTHER_AGENT));
-        waits.awaitStatus(
-                DrillTopology.OTHER + " to answer DR",
-                List.of(DrillTopology.agent(DrillTopology.OTHER_AGENT)),
-                RETURN_SECONDS,
+        progress.beginPhase("its machine has survived, and starts again");
+        Files.move(workspace.hiddenPath("local-" + DrillTopology.OTHER_CLIENT), source);
+        progress.printCommand(launcher.startAgent(DrillTopology.OTHER_AGENT));
+        poller.awaitStatus(
+                DrillTopology.OTHER_CLIENT + " to answer DR",
+                List.of(DrillTopology.agentProcessName(DrillTopology.OTHER_AGENT)),
+                RETURN_TIMEOUT_SECONDS,
                 s -> s.clients().stream().allMatch(c -> c.state().equals("ACTIVE")));
-        screen.fact("DR has found its own agent, without a command");
+        progress.printDetail("DR has found its own agent, without a command");
         JobView job =
                 jobs.backup(
-                        "backup of " + DrillTopology.OTHER + " at DR", DrillTopology.OTHER, false);
+                        "backup of " + DrillTopology.OTHER_CLIENT + " at DR",
+                        DrillTopology.OTHER_CLIENT,
+                        false);
         Path copy = source.resolveSibling("from-dr");
-        jobs.restore("restore it there", DrillJobRunner.piece(job), DrillTopology.OTHER, copy);
+        jobs.restore(
+                "restore it there",
+                DrillJobRunner.requirePiece(job),
+                DrillTopology.OTHER_CLIENT,
+                copy);
         if (jobs.compare("the surviving client, from DR", digest, copy)) {
             workspace.discard(copy);
         }

@@ -17,7 +17,7 @@ import java.util.List;
  */
 public record DrillTopology(
         String profile, List<String> local, List<String> dr, List<String> witness, int storages) {
-    private static final int MOST_STORAGES = 8;
+    private static final int MAX_STORAGES = 8;
 
     private static final List<String> LOCAL_HOSTS =
             List.of("127.10.11.44", "127.10.11.46", "127.10.11.47");
@@ -26,10 +26,10 @@ public record DrillTopology(
     private static final int[] SERVER_PORTS = {8443, 8444, 8445, 9871, 9872, 9873};
 
     /** The critical client, which has a stand-in at DR. */
-    public static final String CRITICAL = "crit";
+    public static final String CRITICAL_CLIENT = "crit";
 
     /** The client without a stand-in. */
-    static final String OTHER = "noncrit";
+    static final String OTHER_CLIENT = "noncrit";
 
     /** The listen addresses of the clients' agents. */
     public static final String CRITICAL_ADDRESS = "127.10.11.22:3456";
@@ -77,9 +77,9 @@ public record DrillTopology(
 
     /** @throws IllegalArgumentException if the count is out of range */
     DrillTopology withStorages(int count) {
-        if (count < 1 || count > MOST_STORAGES) {
+        if (count < 1 || count > MAX_STORAGES) {
             throw new IllegalArgumentException(
-                    "A drill has 1 to " + MOST_STORAGES + " storages, not " + count + ".");
+                    "A drill has 1 to " + MAX_STORAGES + " storages, not " + count + ".");
         }
         return new DrillTopology(profile, local, dr, witness, count);
     }
@@ -94,7 +94,7 @@ public record DrillTopology(
     }
 
     /** Whether a witness lets DR take over by itself. */
-    boolean isAutomatic() {
+    boolean hasAutomaticFailover() {
         return !witness.isEmpty();
     }
 
@@ -117,15 +117,15 @@ public record DrillTopology(
         }
         for (String host : hosts) {
             for (int port : SERVER_PORTS) {
-                probe(host, port, taken);
+                addIfInUse(host, port, taken);
             }
         }
-        probe("127.10.11.44", 6543, taken);
-        probe("127.50.4.4", 3456, taken);
-        probe(DrillPortalSetup.HOST, DrillPortalSetup.PORT, taken);
+        addIfInUse("127.10.11.44", 6543, taken);
+        addIfInUse("127.50.4.4", 3456, taken);
+        addIfInUse(DrillPortalSetup.HOST, DrillPortalSetup.PORT, taken);
         for (String address : List.of(CRITICAL_ADDRESS, CRITICAL_DR_ADDRESS, OTHER_ADDRESS)) {
             int colon = address.indexOf(':');
-            probe(
+            addIfInUse(
                     address.substring(0, colon),
                     Integer.parseInt(address.substring(colon + 1)),
                     taken);
@@ -138,7 +138,7 @@ public record DrillTopology(
         }
     }
 
-    private static void probe(String host, int port, List<String> taken) {
+    private static void addIfInUse(String host, int port, List<String> taken) {
         try (ServerSocket socket = new ServerSocket()) {
             socket.setReuseAddress(true);
             socket.bind(new InetSocketAddress(host, port));
@@ -150,19 +150,19 @@ public record DrillTopology(
     /** Returns the processes of the local site, which the drill kills. */
     List<String> localProcesses() {
         List<String> all = new ArrayList<>(local);
-        all.add(agent(CRITICAL_AGENT));
-        all.add(agent(OTHER_AGENT));
+        all.add(agentProcessName(CRITICAL_AGENT));
+        all.add(agentProcessName(OTHER_AGENT));
         return all;
     }
 
-    public static String agent(String folder) {
+    public static String agentProcessName(String folder) {
         return "agent-" + folder;
     }
 
     /** The processes of the DR site: its servers, and the agent of the critical client's DR system. */
     List<String> drProcesses() {
         List<String> all = new ArrayList<>(dr());
-        all.add(agent(CRITICAL_DR_AGENT));
+        all.add(agentProcessName(CRITICAL_DR_AGENT));
         return all;
     }
 }

@@ -27,23 +27,23 @@ final class DrillWorkspace {
      *   origins hidden, both restored at local       2               1+2   5
      * </pre>
      */
-    private static final int TREES = 5;
+    private static final int PEAK_TREE_COPIES = 5;
 
     /** The peak disk use with {@code --keep}, in source trees: 2 stores, 2 copies, 3 restores at DR and 2 at local. */
-    private static final int TREES_KEPT = 9;
+    private static final int PEAK_TREE_COPIES_KEPT = 9;
 
     /** The disk space that a file takes beyond its content: block padding, directory entry and inode. */
-    private static final long FILE_BYTES = 4096;
+    private static final long PER_FILE_OVERHEAD_BYTES = 4096;
 
     /** Logs, databases, Raft logs and the drill's own random files. */
-    private static final long OWN_BYTES = 1_500_000_000L;
+    private static final long FIXED_OVERHEAD_BYTES = 1_500_000_000L;
 
     private final Path root;
-    private final boolean keep;
+    private final boolean keepFiles;
 
-    private DrillWorkspace(Path root, boolean keep) {
+    private DrillWorkspace(Path root, boolean keepFiles) {
         this.root = root;
-        this.keep = keep;
+        this.keepFiles = keepFiles;
     }
 
     /** Size of a tree. */
@@ -85,10 +85,10 @@ final class DrillWorkspace {
     /**
      * Creates the folder below TMPDIR or the system's temporary folder.
      *
-     * @param keep whether to keep all intermediate files
+     * @param keepFiles whether to keep all intermediate files
      * @throws DrillFailed if there is not enough space, or the folder would be inside {@code source}
      */
-    static DrillWorkspace create(Path source, Size size, boolean keep)
+    static DrillWorkspace create(Path source, Size size, boolean keepFiles)
             throws IOException, DrillFailed {
         Path base = TempFolders.base();
         if (base.startsWith(source)) {
@@ -99,18 +99,18 @@ final class DrillWorkspace {
                             + source
                             + ", which is only read; set TMPDIR to a folder outside of it");
         }
-        requireSpace(base, size, keep);
-        return new DrillWorkspace(Files.createTempDirectory(base, "holdfast-drill-"), keep);
+        requireSpace(base, size, keepFiles);
+        return new DrillWorkspace(Files.createTempDirectory(base, "holdfast-drill-"), keepFiles);
     }
 
     /** Fails when there is not enough space for a tree of this size; before it is copied. */
     void requireSpace(Size size) throws IOException, DrillFailed {
-        requireSpace(root, size, keep);
+        requireSpace(root, size, keepFiles);
     }
 
-    private static void requireSpace(Path folder, Size size, boolean keep)
+    private static void requireSpace(Path folder, Size size, boolean keepFiles)
             throws IOException, DrillFailed {
-        long needed = needed(size, keep);
+        long needed = requiredBytes(size, keepFiles);
         long free = Files.getFileStore(folder).getUsableSpace();
         if (free < needed) {
             throw new DrillFailed(
@@ -120,7 +120,7 @@ final class DrillWorkspace {
                             + UnitFormat.bytes(needed)
                             + " in "
                             + folder
-                            + (keep ? " with --keep" : "")
+                            + (keepFiles ? " with --keep" : "")
                             + ", and "
                             + UnitFormat.bytes(free)
                             + " are free; set TMPDIR to a larger disk or give a smaller folder");
@@ -128,9 +128,9 @@ final class DrillWorkspace {
     }
 
     /** Returns the drill's peak disk use for a tree of this size. */
-    static long needed(Size size, boolean keep) {
-        long tree = size.bytes() + FILE_BYTES * size.files();
-        return (keep ? TREES_KEPT : TREES) * tree + OWN_BYTES;
+    static long requiredBytes(Size size, boolean keepFiles) {
+        long tree = size.bytes() + PER_FILE_OVERHEAD_BYTES * size.files();
+        return (keepFiles ? PEAK_TREE_COPIES_KEPT : PEAK_TREE_COPIES) * tree + FIXED_OVERHEAD_BYTES;
     }
 
     Path root() {
@@ -154,7 +154,8 @@ final class DrillWorkspace {
             command.add(from.folder() + "/.");
         } else {
             command.addAll(List.of("--parents", "--"));
-            from.parts().forEach(part -> command.add(from.folder().relativize(part).toString()));
+            from.includedPaths()
+                    .forEach(part -> command.add(from.folder().relativize(part).toString()));
         }
         Process cp =
                 new ProcessBuilder(command)
@@ -178,20 +179,20 @@ final class DrillWorkspace {
     }
 
     /** Flushes the copies to disk, so that they do not slow down a backup's fsync. */
-    void settle() throws IOException, InterruptedException {
+    void syncToDisk() throws IOException, InterruptedException {
         run("sync", "-f", root.toString());
     }
 
     /** Moves a folder out of reach, as if its disk were gone. */
-    void hide(Path folder, String as) throws IOException {
-        Path to = hidden(as);
+    void hide(Path folder, String name) throws IOException {
+        Path to = hiddenPath(name);
         Files.createDirectories(to.getParent());
         Files.move(folder, to);
     }
 
     /** Returns the path to which {@link #hide} moves a folder. */
-    Path hidden(String as) {
-        return root.resolve("out-of-reach").resolve(as);
+    Path hiddenPath(String name) {
+        return root.resolve("out-of-reach").resolve(name);
     }
 
     /** Deletes a folder that no later step needs, unless everything is to be kept. */
@@ -199,7 +200,7 @@ final class DrillWorkspace {
         if (folder.equals(root) || !folder.startsWith(root)) {
             throw new IllegalArgumentException(folder + " does not lie in " + root);
         }
-        if (!keep) {
+        if (!keepFiles) {
             delete(folder);
         }
     }

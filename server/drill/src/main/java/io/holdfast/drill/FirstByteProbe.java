@@ -11,11 +11,12 @@ final class FirstByteProbe {
     private FirstByteProbe() {}
 
     /** Whether the folder tree contains a non-empty regular file. */
-    static boolean below(Path folder) throws IOException {
+    static boolean hasContent(Path folder) throws IOException {
         if (!Files.isDirectory(folder)) {
             return false;
         }
-        try (Stream<Path> found = Files.find(folder, Integer.MAX_VALUE, (_, a) -> isContent(a))) {
+        try (Stream<Path> found =
+                Files.find(folder, Integer.MAX_VALUE, (_, a) -> isNonEmptyFile(a))) {
             return found.findFirst().isPresent();
         } catch (java.io.UncheckedIOException changing) {
             // A file vanished during the walk, because the restore is running.
@@ -23,7 +24,7 @@ final class FirstByteProbe {
         }
     }
 
-    private static boolean isContent(BasicFileAttributes attributes) {
+    private static boolean isNonEmptyFile(BasicFileAttributes attributes) {
         return attributes.isRegularFile() && attributes.size() > 0;
     }
 }

@@ -7,7 +7,7 @@ import java.util.List;
 
 /** Prints the instructions for a cluster that keeps running after its drill. */
 final class KeptClusterHelp {
-    private static final List<String> LOOKS =
+    private static final List<String> INSPECT_COMMANDS =
             List.of("status", "backups", "jobs", "loss-ledger", "reconcile", "client list");
 
     private KeptClusterHelp() {}
@@ -23,21 +23,21 @@ final class KeptClusterHelp {
         String program =
                 home.isBlank()
                         ? "holdfast"
-                        : CliDriver.quoted(
+                        : CliDriver.shellQuote(
                                 Path.of(home).toAbsolutePath().resolve("holdfast").toString());
         String context =
                 " --context "
-                        + CliDriver.quoted(
+                        + CliDriver.shellQuote(
                                 root.resolve("cluster/operator/context.json").toString());
         List<String> lines = new ArrayList<>();
         lines.add("The cluster is still running. Look at it:");
-        LOOKS.forEach(look -> lines.add("  " + program + " " + look + context));
+        INSPECT_COMMANDS.forEach(command -> lines.add("  " + program + " " + command + context));
         lines.add("Stop it:");
         lines.add(
                 "  kill -KILL "
                         + String.join(" ", pids.stream().map(String::valueOf).toList())
                         + "; rm -rf "
-                        + CliDriver.quoted(root.toString()));
+                        + CliDriver.shellQuote(root.toString()));
         return List.copyOf(lines);
     }
 }

@@ -10,11 +10,11 @@ import java.util.Optional;
 /** Polls for a condition, and fails with the last answer on timeout. */
 final class Poller {
     private final ClusterProcesses processes;
-    private final CliDriver holdfast;
+    private final CliDriver cli;
 
-    Poller(ClusterProcesses processes, CliDriver holdfast) {
+    Poller(ClusterProcesses processes, CliDriver cli) {
         this.processes = processes;
-        this.holdfast = holdfast;
+        this.cli = cli;
     }
 
     interface Asked<T> {
@@ -26,26 +26,29 @@ final class Poller {
     }
 
     interface Shown<T> {
-        String of(T value);
+        String describe(T value);
     }
 
-    void mustLive(List<String> names) throws DrillFailed {
-        Optional<String> ended = processes.ended(names);
+    void requireAlive(List<String> names) throws DrillFailed {
+        Optional<String> ended = processes.describeFirstExited(names);
         if (ended.isPresent()) {
             throw new DrillFailed(ended.get());
         }
     }
 
     StatusView awaitStatus(
-            String what, List<String> mustLive, double seconds, Wished<StatusView> wish)
+            String description,
+            List<String> requiredProcesses,
+            double timeoutSeconds,
+            Wished<StatusView> condition)
             throws DrillFailed, InterruptedException {
-        double until = seconds() + seconds;
+        double deadline = nowSeconds() + timeoutSeconds;
         String last = "no answer";
         while (true) {
-            mustLive(mustLive);
+            requireAlive(requiredProcesses);
             try {
-                StatusView status = holdfast.status();
-                if (wish.test(status)) {
+                StatusView status = cli.status();
+                if (condition.test(status)) {
                     return status;
                 }
                 last =
@@ -59,12 +62,12 @@ final class Poller {
             } catch (CommandFailed notYet) {
                 last = notYet.getMessage();
             }
-            if (seconds() > until) {
+            if (nowSeconds() > deadline) {
                 throw new DrillFailed(
                         "waited "
-                                + UnitFormat.seconds(seconds)
+                                + UnitFormat.seconds(timeoutSeconds)
                                 + " for "
-                                + what
+                                + description
                                 + "; last seen: "
                                 + last);
             }
@@ -72,22 +75,27 @@ final class Poller {
         }
     }
 
-    <T> T await(String what, double seconds, Asked<T> asked, Wished<T> wish, Shown<T> shown)
+    <T> T await(
+            String description,
+            double timeoutSeconds,
+            Asked<T> query,
+            Wished<T> condition,
+            Shown<T> formatter)
             throws DrillFailed, CommandFailed, InterruptedException {
-        double until = seconds() + seconds;
+        double deadline = nowSeconds() + timeoutSeconds;
         while (true) {
-            T now = asked.get();
-            if (wish.test(now)) {
+            T now = query.get();
+            if (condition.test(now)) {
                 return now;
             }
-            if (seconds() > until) {
+            if (nowSeconds() > deadline) {
                 throw new DrillFailed(
                         "waited "
-                                + UnitFormat.seconds(seconds)
+                                + UnitFormat.seconds(timeoutSeconds)
                                 + " for "
-                                + what
+                                + description
                                 + "; last seen: "
-                                + shown.of(now));
+                                + formatter.describe(now));
             }
             pause();
         }
@@ -97,11 +105,11 @@ final class Poller {
         Thread.sleep(50);
     }
 
-    static double seconds() {
+    static double nowSeconds() {
         return System.nanoTime() / 1e9;
     }
 
-    static double sinceNanos(long nanos) {
-        return (System.nanoTime() - nanos) / 1e9;
+    static double secondsSince(long startNanos) {
+        return (System.nanoTime() - startNanos) / 1e9;
     }
 }

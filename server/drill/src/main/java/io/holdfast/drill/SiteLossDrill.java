@@ -46,41 +46,41 @@ import org.jspecify.annotations.Nullable;
  * </pre>
  */
 final class SiteLossDrill {
-    private static final double START_SECONDS = 240;
-    private static final double PROTECT_SECONDS = 180;
-    private static final double RETURN_SECONDS = 180;
+    private static final double START_TIMEOUT_SECONDS = 240;
+    private static final double PROTECT_TIMEOUT_SECONDS = 180;
+    private static final double RETURN_TIMEOUT_SECONDS = 180;
 
-    private static final long FIRST_UNFINISHED_BYTES = 384L << 20;
-    private static final int UNFINISHED_ATTEMPTS = 3;
+    private static final long LARGE_FILE_BYTES = 384L << 20;
+    private static final int MAX_LARGE_BACKUP_ATTEMPTS = 3;
     private static final Set<String> FENCED_ROLES = Set.of("FENCED", "RECONCILING", "STANDBY");
 
     private final DrillSource source;
     private final DrillTopology topology;
     private final DrillWorkspace workspace;
     private final ClusterProcesses processes;
-    private final ProgramLauncher launch;
-    private final CliDriver holdfast;
-    private final DrillProgressPrinter screen;
+    private final ProgramLauncher launcher;
+    private final CliDriver cli;
+    private final DrillProgressPrinter progress;
     private final DrillReport report;
-    private final Poller waits;
+    private final Poller poller;
     private final DrillJobRunner jobs;
-    private final DrillS3Server bucket;
+    private final DrillS3Server s3Server;
     private final DrillPoolScenario pool;
     private final String passphrase = UUID.randomUUID().toString();
 
     // State that is carried from one step to the next.
     private final List<UUID> protectedPieces = new ArrayList<>();
-    private @Nullable UUID firstFull;
+    private @Nullable UUID firstFullBackup;
     private @Nullable TreeDigest firstFullDigest;
-    private @Nullable UUID newestProtected;
+    private @Nullable UUID newestProtectedBackup;
     private @Nullable TreeDigest newestProtectedDigest;
-    private @Nullable UUID otherProtected;
-    private @Nullable TreeDigest otherDigest;
-    private @Nullable UUID unprotected;
+    private @Nullable UUID otherClientBackup;
+    private @Nullable TreeDigest otherClientDigest;
+    private @Nullable UUID unprotectedBackup;
     private @Nullable TreeDigest unprotectedDigest;
-    private @Nullable UUID drPiece;
+    private @Nullable UUID drBackup;
     private @Nullable TreeDigest drDigest;
-    private @Nullable UUID restoreAtDr;
+    private @Nullable UUID drRestoreJob;
     private long killedNanos;
 
     SiteLossDrill(
@@ -88,40 +88,41 @@ final class SiteLossDrill {
             DrillTopology topology,
             DrillWorkspace workspace,
             ClusterProcesses processes,
-            ProgramLauncher launch,
-            CliDriver holdfast,
-            DrillProgressPrinter screen,
+            ProgramLauncher launcher,
+            CliDriver cli,
+            DrillProgressPrinter progress,
             DrillReport report,
-            DrillS3Server bucket)
+            DrillS3Server s3Server)
             throws IOException {
         this.source = source;
         this.topology = topology;
         this.workspace = workspace;
         this.processes = processes;
-        this.launch = launch;
-        this.holdfast = holdfast;
-        this.screen = screen;
+        this.launcher = launcher;
+        this.cli = cli;
+        this.progress = progress;
         this.report = report;
-        this.bucket = bucket;
-        this.waits = new Poller(processes, holdfast);
-        this.jobs = new DrillJobRunner(workspace, holdfast, waits, screen, report);
+        this.s3Server = s3Server;
+        this.poller = new Poller(processes, cli);
+        this.jobs = new DrillJobRunner(workspace, cli, poller, progress, report);
         this.pool =
                 new DrillPoolScenario(
-                        topology, workspace, processes, launch, holdfast, screen, jobs);
+                        topology, workspace, processes, launcher, cli, progress, jobs);
     }
 
     /** Runs steps 1 to 8. The caller prints the result. */
     void run() throws DrillFailed, CommandFailed, IOException, InterruptedException {
-        create();
+        createCluster();
         backUp();
-        protect();
-        pool.loseOne(Objects.requireNonNull(otherProtected), other(), passphrase);
-        loseTheSite();
+        awaitProtection();
+        pool.killAndReplaceMember(
+                Objects.requireNonNull(otherClientBackup), otherDataFolder(), passphrase);
+        killLocalSite();
         failOver();
         restoreAtDr();
-        goOnAtDr();
-        comeHome();
-        restoreAtHome();
+        continueAtDr();
+        failBack();
+        restoreAtLocal();
     }
 
     /**
@@ -131,82 +132,87 @@ final class SiteLossDrill {
      */
     List<String> startPortal()
             throws DrillFailed, CommandFailed, IOException, InterruptedException {
-        return DrillPortalSetup.start(workspace, holdfast, launch, waits, screen, passphrase);
+        return DrillPortalSetup.start(workspace, cli, launcher, poller, progress, passphrase);
     }
 
-    private void create() throws DrillFailed, CommandFailed, IOException, InterruptedException {
-        screen.step(
+    private void createCluster()
+            throws DrillFailed, CommandFailed, IOException, InterruptedException {
+        progress.beginStep(
                 1,
-                topology.isAutomatic()
+                topology.hasAutomaticFailover()
                         ? "Create a cluster of two sites and a witness"
                         : "Create a cluster of two sites");
-        screen.phase("copy the files for two clients");
-        Set<String> uncopied = new TreeSet<>(workspace.copy(source, critical()));
-        uncopied.addAll(workspace.copy(source, other()));
-        new TreeMutator(other(), "own", 11).apply(2000);
-        workspace.settle();
+        progress.beginPhase("copy the files for two clients");
+        Set<String> uncopied = new TreeSet<>(workspace.copy(source, criticalDataFolder()));
+        uncopied.addAll(workspace.copy(source, otherDataFolder()));
+        new TreeMutator(otherDataFolder(), "own", 11).apply(2000);
+        workspace.syncToDisk();
         if (!uncopied.isEmpty()) {
-            screen.fact(
+            progress.printDetail(
                     UnitFormat.plural(uncopied.size(), "path")
                             + " could not be read and are skipped, first: "
                             + uncopied.iterator().next());
         }
-        screen.phase("certificates, Master Backup Record, keys");
+        progress.beginPhase("certificates, Master Backup Record, keys");
         Path file = Files.writeString(workspace.resolve("passphrase.txt"), passphrase + "\n");
-        holdfast.init(topology.profile(), file);
+        cli.init(topology.profile(), file);
         Files.delete(file);
-        screen.fact(
+        progress.printDetail(
                 "the passphrase file is deleted: no backup, failover or restore can ask for it");
-        screen.command("export HOLDFAST_CONTEXT=" + holdfast.context());
-        bucket.attach();
-        screen.phase(
+        progress.printCommand("export HOLDFAST_CONTEXT=" + cli.contextFile());
+        s3Server.startAndAttach();
+        progress.beginPhase(
                 "start "
                         + topology.local().size()
                         + " + "
                         + topology.dr().size()
-                        + (topology.isAutomatic() ? " + 1" : "")
+                        + (topology.hasAutomaticFailover() ? " + 1" : "")
                         + " servers, each a process");
         for (String node : allServers()) {
-            screen.command(launch.server(node));
+            progress.printCommand(launcher.startServer(node));
         }
-        waits.awaitStatus(
+        poller.awaitStatus(
                 "an ACTIVE local site with all its servers",
                 allServers(),
-                START_SECONDS,
+                START_TIMEOUT_SECONDS,
                 s -> s.role().equals("ACTIVE") && s.leader() != null && allReachable(s));
-        screen.phase("two clients with three media agents");
-        holdfast.addClient(
-                DrillTopology.CRITICAL,
-                critical(),
+        progress.beginPhase("two clients with three media agents");
+        cli.addClient(
+                DrillTopology.CRITICAL_CLIENT,
+                criticalDataFolder(),
                 "--address",
                 DrillTopology.CRITICAL_ADDRESS,
                 "--dr-address",
                 DrillTopology.CRITICAL_DR_ADDRESS,
                 "--critical");
-        holdfast.addClient(DrillTopology.OTHER, other(), "--address", DrillTopology.OTHER_ADDRESS);
+        cli.addClient(
+                DrillTopology.OTHER_CLIENT,
+                otherDataFolder(),
+                "--address",
+                DrillTopology.OTHER_ADDRESS);
         for (String agent : agents()) {
-            screen.command(launch.agent(agent));
+            progress.printCommand(launcher.startAgent(agent));
         }
         StatusView status =
-                waits.awaitStatus(
+                poller.awaitStatus(
                         "replication in SYNC with DR",
-                        everything(),
-                        START_SECONDS,
+                        allProcesses(),
+                        START_TIMEOUT_SECONDS,
                         s ->
                                 s.role().equals("ACTIVE")
                                         && s.replication().equals("SYNC")
                                         && allReachable(s)
                                         && s.stores().stream()
                                                 .allMatch(StatusView.Store::reachable));
-        screen.fact(
+        progress.printDetail(
                 "replication "
                         + status.replication()
                         + ", "
-                        + UnitFormat.plural(processes.alive().size(), "process")
+                        + UnitFormat.plural(processes.aliveNames().size(), "process")
                         + ": "
-                        + String.join(" ", processes.alive()));
+                        + String.join(" ", processes.aliveNames()));
         pool.create(passphrase);
-        screen.end();
+        progress.endPhase();
     }
 
     private static boolean allReachable(StatusView status) {
@@ -220,71 +226,76 @@ final class SiteLossDrill {
                 DrillTopology.CRITICAL_DR_AGENT);
     }
 
-    private List<String> everything() {
+    private List<String> allProcesses() {
         List<String> all = allServers();
-        agents().forEach(a -> all.add(DrillTopology.agent(a)));
+        agents().forEach(a -> all.add(DrillTopology.agentProcessName(a)));
         return all;
     }
 
     private List<String> allServers() {
-        return pool.and(topology.servers());
+        return pool.withStorageNodes(topology.servers());
     }
 
     /** Returns the first DR node, which runs that site's storage. */
-    private String firstDr() {
+    private String firstDrNode() {
         return topology.dr().getFirst();
     }
 
     /** Returns the folder that stands for a client's disk. */
-    private Path system(String client) {
+    private Path clientDisk(String client) {
         return workspace.resolve("systems").resolve(client);
     }
 
-    private Path critical() {
-        return system(DrillTopology.CRITICAL).resolve("data");
+    private Path criticalDataFolder() {
+        return clientDisk(DrillTopology.CRITICAL_CLIENT).resolve("data");
     }
 
-    private Path other() {
-        return system(DrillTopology.OTHER).resolve("data");
+    private Path otherDataFolder() {
+        return clientDisk(DrillTopology.OTHER_CLIENT).resolve("data");
     }
 
     private void backUp() throws DrillFailed, CommandFailed, IOException {
-        screen.step(2, "Back up: full, then what has changed");
-        firstFullDigest = jobs.digest("checksum the critical client's files", critical());
+        progress.beginStep(2, "Back up: full, then what has changed");
+        firstFullDigest = jobs.digest("checksum the critical client's files", criticalDataFolder());
         JobView full =
                 jobs.backup(
-                        "full backup of " + DrillTopology.CRITICAL, DrillTopology.CRITICAL, true);
-        firstFull = DrillJobRunner.piece(full);
-        jobs.backup("full backup of " + DrillTopology.OTHER, DrillTopology.OTHER, true);
+                        "full backup of " + DrillTopology.CRITICAL_CLIENT,
+                        DrillTopology.CRITICAL_CLIENT,
+                        true);
+        firstFullBackup = DrillJobRunner.requirePiece(full);
+        jobs.backup(
+                "full backup of " + DrillTopology.OTHER_CLIENT, DrillTopology.OTHER_CLIENT, true);
 
-        screen.phase("a day's work on the critical client");
-        List<TreeMutator.Change> changes = new TreeMutator(critical(), "day-1", 101).apply(100);
-        screen.fact(TreeMutator.summary(changes));
-        newestProtectedDigest = jobs.digest("checksum its files again", critical());
+        progress.beginPhase("a day's work on the critical client");
+        List<TreeMutator.Change> changes =
+                new TreeMutator(criticalDataFolder(), "day-1", 101).apply(100);
+        progress.printDetail(TreeMutator.summary(changes));
+        newestProtectedDigest = jobs.digest("checksum its files again", criticalDataFolder());
         JobView incremental =
                 jobs.backup(
-                        "incremental backup of " + DrillTopology.CRITICAL,
-                        DrillTopology.CRITICAL,
+                        "incremental backup of " + DrillTopology.CRITICAL_CLIENT,
+                        DrillTopology.CRITICAL_CLIENT,
                         false);
-        newestProtected = DrillJobRunner.piece(incremental);
-        otherDigest = jobs.digest("checksum the other client's files", other());
+        newestProtectedBackup = DrillJobRunner.requirePiece(incremental);
+        otherClientDigest = jobs.digest("checksum the other client's files", otherDataFolder());
         JobView unchanged =
                 jobs.backup(
-                        "incremental backup of " + DrillTopology.OTHER + ", nothing changed",
-                        DrillTopology.OTHER,
+                        "incremental backup of " + DrillTopology.OTHER_CLIENT + ", nothing changed",
+                        DrillTopology.OTHER_CLIENT,
                         false);
-        otherProtected = DrillJobRunner.piece(unchanged);
-        screen.end();
+        otherClientBackup = DrillJobRunner.requirePiece(unchanged);
+        progress.endPhase();
     }
 
-    private void protect() throws DrillFailed, CommandFailed, IOException, InterruptedException {
-        screen.step(3, "Wait until every backup is at DR");
-        screen.phase("chunks, manifests, catalog rows, keys");
+    private void awaitProtection()
+            throws DrillFailed, CommandFailed, IOException, InterruptedException {
+        progress.beginStep(3, "Wait until every backup is at DR");
+        progress.beginPhase("chunks, manifests, catalog rows, keys");
         List<PieceView> pieces =
-                waits.await(
+                poller.await(
                         "every backup DR_PROTECTED",
-                        PROTECT_SECONDS,
-                        holdfast::pieces,
+                        PROTECT_TIMEOUT_SECONDS,
+                        cli::pieces,
                         list ->
                                 list.size() >= report.backups().size()
                                         && list.stream()
@@ -302,8 +313,8 @@ final class SiteLossDrill {
             JobView job = jobs.jobOf(backup.piece());
             Double after = job.protectedSeconds();
             if (after != null) {
-                report.protectedAfter(backup.piece(), after);
-                screen.fact(
+                report.recordProtection(backup.piece(), after);
+                progress.printDetail(
                         String.format(
                                 Locale.ROOT,
                                 "%-40s DR_PROTECTED %s after its acknowledgement",
@@ -311,67 +322,71 @@ final class SiteLossDrill {
                                 UnitFormat.seconds(after)));
             }
         }
-        bucket.requireWhole();
-        screen.end();
+        s3Server.awaitBucketComplete();
+        progress.endPhase();
     }
 
-    private void loseTheSite()
+    private void killLocalSite()
             throws DrillFailed, CommandFailed, IOException, InterruptedException {
-        screen.step(4, "Lose the local site, at a bad moment");
+        progress.beginStep(4, "Lose the local site, at a bad moment");
         // Do this before pausing DR: on a large tree it takes minutes, and a node exits after a
         // one-minute pause.
-        screen.phase("another day's work on the critical client");
-        screen.fact(TreeMutator.summary(new TreeMutator(critical(), "day-2", 102).apply(150)));
-        unprotectedDigest = jobs.digest("checksum its files", critical());
-        screen.phase("pause DR (SIGSTOP)");
+        progress.beginPhase("another day's work on the critical client");
+        progress.printDetail(
+                TreeMutator.summary(
+                        new TreeMutator(criticalDataFolder(), "day-2", 102).apply(150)));
+        unprotectedDigest = jobs.digest("checksum its files", criticalDataFolder());
+        progress.beginPhase("pause DR (SIGSTOP)");
         List<String> dr = topology.drProcesses();
-        screen.command("kill -STOP " + pids(dr));
+        progress.printCommand("kill -STOP " + pids(dr));
         processes.pause(dr);
         // Every change that DR will lack is made after this moment.
         long oldestChangeNanos = System.nanoTime();
         JobView alone =
                 jobs.backup(
-                        "incremental backup of " + DrillTopology.CRITICAL + ", DR out of reach",
-                        DrillTopology.CRITICAL,
+                        "incremental backup of "
+                                + DrillTopology.CRITICAL_CLIENT
+                                + ", DR out of reach",
+                        DrillTopology.CRITICAL_CLIENT,
                         false);
-        unprotected = DrillJobRunner.piece(alone);
+        unprotectedBackup = DrillJobRunner.requirePiece(alone);
         if (alone.protection() != Protection.UNPROTECTED) {
             throw new DrillFailed(
                     "the backup without DR is shown " + alone.protection() + ", not UNPROTECTED");
         }
         StatusView status =
-                waits.awaitStatus(
+                poller.awaitStatus(
                         "RPO at risk",
                         topology.local(),
                         30,
                         s -> s.unprotectedPieces() > 0 && s.rpoSeconds() > 0);
-        screen.fact(
+        progress.printDetail(
                 "shown UNPROTECTED; replication "
                         + status.replication()
                         + ", RPO at risk for "
                         + UnitFormat.seconds(status.rpoSeconds()));
-        JobView unfinished = startUnfinished();
-        screen.phase("SIGKILL for every local process");
-        List<String> local = pool.and(topology.localProcesses());
-        screen.command("kill -KILL " + pids(local));
+        JobView unfinished = startLargeBackup();
+        progress.beginPhase("SIGKILL for every local process");
+        List<String> local = pool.withStorageNodes(topology.localProcesses());
+        progress.printCommand("kill -KILL " + pids(local));
         killedNanos = System.nanoTime();
         processes.kill(local);
         // No change is made after the kill, so this interval is an upper bound of the RPO.
-        report.rpo(Poller.sinceNanos(oldestChangeNanos));
-        screen.fact(
+        report.recordRpo(Poller.secondsSince(oldestChangeNanos));
+        progress.printDetail(
                 "the unfinished job had "
                         + UnitFormat.plural(unfinished.progress().chunksDurable(), "durable chunk")
                         + " ("
                         + UnitFormat.bytes(unfinished.progress().bytesDurable())
                         + ")");
-        report.event(
+        report.addEvent(
                 0, "local site lost: " + UnitFormat.plural(local.size(), "process") + " killed");
-        workspace.hide(critical(), "local-" + DrillTopology.CRITICAL);
-        workspace.hide(other(), "local-" + DrillTopology.OTHER);
-        screen.fact("the disks of both local clients are out of reach");
-        screen.command("kill -CONT " + pids(dr));
+        workspace.hide(criticalDataFolder(), "local-" + DrillTopology.CRITICAL_CLIENT);
+        workspace.hide(otherDataFolder(), "local-" + DrillTopology.OTHER_CLIENT);
+        progress.printDetail("the disks of both local clients are out of reach");
+        progress.printCommand("kill -CONT " + pids(dr));
         processes.resume(dr);
-        screen.end();
+        progress.endPhase();
     }
 
     private String pids(List<String> names) {
@@ -381,128 +396,140 @@ final class SiteLossDrill {
     }
 
     /** Starts a large backup, and returns once it has a durable chunk but is still running. */
-    private JobView startUnfinished()
+    private JobView startLargeBackup()
             throws DrillFailed, CommandFailed, IOException, InterruptedException {
-        long bytes = FIRST_UNFINISHED_BYTES;
-        for (int attempt = 1; attempt <= UNFINISHED_ATTEMPTS; attempt++) {
-            screen.phase("yet another backup, unfinished");
-            Path big = critical().resolve("day-2-video-" + attempt + ".bin");
+        long bytes = LARGE_FILE_BYTES;
+        for (int attempt = 1; attempt <= MAX_LARGE_BACKUP_ATTEMPTS; attempt++) {
+            progress.beginPhase("yet another backup, unfinished");
+            Path big = criticalDataFolder().resolve("day-2-video-" + attempt + ".bin");
             TreeMutator.writeRandom(big, bytes, 200 + attempt);
-            JobView job = holdfast.startBackup(DrillTopology.CRITICAL);
-            double until = Poller.seconds() + 60;
-            while (job.state() == JobView.State.OPEN && Poller.seconds() < until) {
+            JobView job = cli.startBackup(DrillTopology.CRITICAL_CLIENT);
+            double until = Poller.nowSeconds() + 60;
+            while (job.state() == JobView.State.OPEN && Poller.nowSeconds() < until) {
                 if (job.progress().chunksDurable() > 0) {
                     return job;
                 }
                 Poller.pause();
-                job = holdfast.job(job.id());
+                job = cli.job(job.id());
             }
-            screen.fact("it finished too quickly (" + job.state() + "); retrying with more data");
+            progress.printDetail(
+                    "it finished too quickly (" + job.state() + "); retrying with more data");
             bytes *= 2;
         }
         throw new DrillFailed("no backup was seen with a durable chunk before its end");
     }
 
     private void failOver() throws DrillFailed, CommandFailed, IOException, InterruptedException {
-        screen.step(
+        progress.beginStep(
                 5,
-                topology.isAutomatic()
+                topology.hasAutomaticFailover()
                         ? "DR takes over automatically: no command, and no passphrase"
                         : "Fail over at DR, by one command and without a passphrase");
-        Path state = Files.createDirectories(system(DrillTopology.CRITICAL).resolve("dr-state"));
+        Path state =
+                Files.createDirectories(
+                        clientDisk(DrillTopology.CRITICAL_CLIENT).resolve("dr-state"));
         Files.writeString(state.resolve("orders.log"), "jobs accepted at DR\n");
         TimedFailover takeover =
-                new TimedFailover(topology, holdfast, waits, screen, report, killedNanos);
-        restoreAtDr = takeover.run(Objects.requireNonNull(newestProtected), critical(), state);
-        screen.end();
+                new TimedFailover(topology, cli, poller, progress, report, killedNanos);
+        drRestoreJob =
+                takeover.run(
+                        Objects.requireNonNull(newestProtectedBackup), criticalDataFolder(), state);
+        progress.endPhase();
     }
 
     private void restoreAtDr()
             throws DrillFailed, CommandFailed, IOException, InterruptedException {
-        screen.step(6, "Restore onto the critical client's DR system, and compare");
-        screen.phase("every protected backup is known at DR");
+        progress.beginStep(6, "Restore onto the critical client's DR system, and compare");
+        progress.beginPhase("every protected backup is known at DR");
         Set<UUID> known = new HashSet<>();
-        holdfast.pieces().forEach(p -> known.add(p.piece()));
+        cli.pieces().forEach(p -> known.add(p.piece()));
         List<UUID> lost = protectedPieces.stream().filter(p -> !known.contains(p)).toList();
         if (!lost.isEmpty()) {
             throw new DrillFailed("DR_PROTECTED, but not known at DR: " + lost);
         }
-        screen.fact(UnitFormat.plural(known.size(), "backup") + " in the combined catalog");
-        screen.phase("restore the newest protected backup");
-        jobs.awaitJob(Objects.requireNonNull(restoreAtDr));
+        progress.printDetail(
+                UnitFormat.plural(known.size(), "backup") + " in the combined catalog");
+        progress.beginPhase("restore the newest protected backup");
+        jobs.awaitJob(Objects.requireNonNull(drRestoreJob));
         if (jobs.compare(
                 "newest protected, at DR",
                 Objects.requireNonNull(newestProtectedDigest),
-                critical())) {
-            workspace.discard(workspace.hidden("local-" + DrillTopology.CRITICAL));
+                criticalDataFolder())) {
+            workspace.discard(workspace.hiddenPath("local-" + DrillTopology.CRITICAL_CLIENT));
         }
-        Path older = system(DrillTopology.CRITICAL).resolve("as-of-first-full");
+        Path older = clientDisk(DrillTopology.CRITICAL_CLIENT).resolve("as-of-first-full");
         jobs.restore(
                 "restore the first full backup beside it",
-                Objects.requireNonNull(firstFull),
-                DrillTopology.CRITICAL,
+                Objects.requireNonNull(firstFullBackup),
+                DrillTopology.CRITICAL_CLIENT,
                 older);
         if (jobs.compare(
                 "first full backup, at DR", Objects.requireNonNull(firstFullDigest), older)) {
             workspace.discard(older);
         }
-        report.event(Poller.sinceNanos(killedNanos), "restored at DR and compared");
+        report.addEvent(Poller.secondsSince(killedNanos), "restored at DR and compared");
     }
 
-    private void goOnAtDr() throws DrillFailed, CommandFailed, IOException, InterruptedException {
-        screen.step(7, "Continue at DR");
-        screen.phase("a day's work on the DR system");
-        screen.fact(TreeMutator.summary(new TreeMutator(critical(), "day-3", 103).apply(120)));
-        drDigest = jobs.digest("checksum its files", critical());
+    private void continueAtDr()
+            throws DrillFailed, CommandFailed, IOException, InterruptedException {
+        progress.beginStep(7, "Continue at DR");
+        progress.beginPhase("a day's work on the DR system");
+        progress.printDetail(
+                TreeMutator.summary(
+                        new TreeMutator(criticalDataFolder(), "day-3", 103).apply(120)));
+        drDigest = jobs.digest("checksum its files", criticalDataFolder());
         JobView job =
                 jobs.backup(
-                        "backup of " + DrillTopology.CRITICAL + " at DR",
-                        DrillTopology.CRITICAL,
+                        "backup of " + DrillTopology.CRITICAL_CLIENT + " at DR",
+                        DrillTopology.CRITICAL_CLIENT,
                         false);
-        drPiece = DrillJobRunner.piece(job);
+        drBackup = DrillJobRunner.requirePiece(job);
         for (JobView.Pair pair : job.identifiers()) {
             showRewritten(pair.input());
             showRewritten(pair.output());
         }
-        report.event(Poller.sinceNanos(killedNanos), "the DR system's new files backed up at DR");
+        report.addEvent(
+                Poller.secondsSince(killedNanos), "the DR system's new files backed up at DR");
         DrillSurvivorScenario survivor =
-                new DrillSurvivorScenario(workspace, launch, holdfast, waits, jobs, screen);
+                new DrillSurvivorScenario(workspace, launcher, cli, poller, jobs, progress);
         survivor.requireSuspended();
-        survivor.restart(other(), Objects.requireNonNull(otherDigest));
-        report.event(
-                Poller.sinceNanos(killedNanos), "a surviving client backed up and restored at DR");
-        screen.end();
+        survivor.restart(otherDataFolder(), Objects.requireNonNull(otherClientDigest));
+        report.addEvent(
+                Poller.secondsSince(killedNanos),
+                "a surviving client backed up and restored at DR");
+        progress.endPhase();
     }
 
     private void showRewritten(IdentifierView view) {
-        report.rewritten(view);
-        screen.fact("logical   " + view.logical());
-        screen.fact("rewritten " + (view.physical() == null ? view.refusal() : view.physical()));
+        report.addRewrittenIdentifier(view);
+        progress.printDetail("logical   " + view.logical());
+        progress.printDetail(
+                "rewritten " + (view.physical() == null ? view.refusal() : view.physical()));
     }
 
-    private void comeHome() throws DrillFailed, CommandFailed, IOException, InterruptedException {
-        screen.step(8, "Local comes back, is fenced, catches up, and takes over again");
-        screen.phase("compare the two stores' pack indexes");
+    private void failBack() throws DrillFailed, CommandFailed, IOException, InterruptedException {
+        progress.beginStep(8, "Local comes back, is fenced, catches up, and takes over again");
+        progress.beginPhase("compare the two stores' pack indexes");
         StoreDifference difference =
-                StoreDifference.between(pool.stores(), launch.store(firstDr()));
-        screen.fact(
+                StoreDifference.between(pool.storeFolders(), launcher.storeFolder(firstDrNode()));
+        progress.printDetail(
                 "local lacks "
                         + UnitFormat.bytes(difference.missingAtFirst())
                         + " of DR's frames, DR lacks "
                         + UnitFormat.bytes(difference.missingAtSecond())
                         + " of local's");
-        screen.phase("start the local site as new processes");
-        for (String node : pool.and(topology.local())) {
-            screen.command(launch.server(node));
+        progress.beginPhase("start the local site as new processes");
+        for (String node : pool.withStorageNodes(topology.local())) {
+            progress.printCommand(launcher.startServer(node));
         }
-        screen.command(launch.agent(DrillTopology.CRITICAL_AGENT));
-        double returned = Poller.sinceNanos(killedNanos);
-        report.event(returned, "local site started again");
+        progress.printCommand(launcher.startAgent(DrillTopology.CRITICAL_AGENT));
+        double returned = Poller.secondsSince(killedNanos);
+        report.addEvent(returned, "local site started again");
         Set<String> roles = new LinkedHashSet<>();
-        waits.awaitStatus(
+        poller.awaitStatus(
                 "local fenced by DR",
-                everything(),
-                RETURN_SECONDS,
+                allProcesses(),
+                RETURN_TIMEOUT_SECONDS,
                 s -> {
                     for (StatusView.Member member : s.members()) {
                         if (member.site().equals("local") && member.reachable()) {
@@ -519,21 +546,21 @@ final class SiteLossDrill {
                             && s.activeSite().equals("dr")
                             && roles.stream().anyMatch(FENCED_ROLES::contains);
                 });
-        screen.fact(
+        progress.printDetail(
                 "it learns of the failover and is fenced; its role: " + String.join(", ", roles));
 
-        screen.phase("merge and catch up");
+        progress.beginPhase("merge and catch up");
         ReconcileView reconciled =
-                waits.await(
+                poller.await(
                         "the returned site to be reconciled",
-                        RETURN_SECONDS,
-                        holdfast::reconcile,
+                        RETURN_TIMEOUT_SECONDS,
+                        cli::reconcileReport,
                         r -> r.state().equals("DONE"),
                         ReconcileView::state);
-        report.reconciled(reconciled);
-        report.failback(difference.missingAtFirst(), reconciled.bytesMoved());
+        report.setReconcileReport(reconciled);
+        report.recordFailback(difference.missingAtFirst(), reconciled.bytesMoved());
         for (ReconcileView.Merged merged : reconciled.merged()) {
-            screen.fact(
+            progress.printDetail(
                     "merged: backup "
                             + merged.piece()
                             + " of "
@@ -543,23 +570,29 @@ final class SiteLossDrill {
                             + ", backed up "
                             + merged.backupTime().iso());
         }
-        reconciled.aborted().forEach(job -> screen.fact("aborted: unfinished job " + job));
-        if (topology.isAutomatic()) {
+        reconciled.aborted().forEach(job -> progress.printDetail("aborted: unfinished job " + job));
+        if (topology.hasAutomaticFailover()) {
             // With a witness there is one log: DR knew of the backup, and lacked only its data and
             // catalog row.
-            if (holdfast.pieces().stream()
+            if (cli.pieces().stream()
                     .noneMatch(p ->
-                            p.piece().equals(unprotected)
+                            p.piece().equals(unprotectedBackup)
                                     && p.protection() == Protection.DR_PROTECTED)) {
                 throw new DrillFailed(
-                        "backup " + unprotected + " was acknowledged at local and is not at DR");
+                        "backup "
+                                + unprotectedBackup
+                                + " was acknowledged at local and is not at DR");
             }
-            screen.fact("backup " + unprotected + " came back with its site: at both sites now");
-        } else if (reconciled.merged().stream().noneMatch(m -> m.piece().equals(unprotected))) {
+            progress.printDetail(
+                    "backup " + unprotectedBackup + " came back with its site: at both sites now");
+        } else if (reconciled.merged().stream()
+                .noneMatch(m -> m.piece().equals(unprotectedBackup))) {
             throw new DrillFailed(
-                    "backup " + unprotected + " was acknowledged at local and was not merged");
+                    "backup "
+                            + unprotectedBackup
+                            + " was acknowledged at local and was not merged");
         }
-        screen.fact(
+        progress.printDetail(
                 "moved "
                         + UnitFormat.bytes(reconciled.bytesMoved())
                         + " to local, "
@@ -573,21 +606,23 @@ final class SiteLossDrill {
                             + difference.missingAtFirst()
                             + " were missing");
         }
-        StoreDifference after = StoreDifference.between(pool.stores(), launch.store(firstDr()));
+        StoreDifference after =
+                StoreDifference.between(pool.storeFolders(), launcher.storeFolder(firstDrNode()));
         if (after.missingAtFirst() > 0) {
             throw new DrillFailed(
                     "local is said to have caught up and still lacks "
                             + after.missingAtFirst()
                             + " bytes of DR's frames");
         }
-        screen.fact("compared again: local lacks nothing that DR has");
-        TimedFailover.showLedger(holdfast.lossLedger(), screen, report);
-        report.event(Poller.sinceNanos(killedNanos), "unprotected backup merged, local caught up");
-        Path merged = system(DrillTopology.CRITICAL).resolve("merged");
+        progress.printDetail("compared again: local lacks nothing that DR has");
+        TimedFailover.showLedger(cli.lossLedger(), progress, report);
+        report.addEvent(
+                Poller.secondsSince(killedNanos), "unprotected backup merged, local caught up");
+        Path merged = clientDisk(DrillTopology.CRITICAL_CLIENT).resolve("merged");
         jobs.restore(
                 "restore the merged backup",
-                Objects.requireNonNull(unprotected),
-                DrillTopology.CRITICAL,
+                Objects.requireNonNull(unprotectedBackup),
+                DrillTopology.CRITICAL_CLIENT,
                 merged);
         if (jobs.compare(
                 "merged backup, never seen by DR before",
@@ -596,59 +631,68 @@ final class SiteLossDrill {
             workspace.discard(merged);
         }
 
-        screen.phase("planned switchover back to local");
-        waits.awaitStatus(
+        progress.beginPhase("planned switchover back to local");
+        poller.awaitStatus(
                 "replication in SYNC with local",
                 allServers(),
-                RETURN_SECONDS,
+                RETURN_TIMEOUT_SECONDS,
                 s -> s.replication().equals("SYNC") && s.unprotectedPieces() == 0);
-        if (holdfast.reconcile().needsSignature()) {
-            holdfast.signReconcile();
+        if (cli.reconcileReport().needsSignature()) {
+            cli.signReconcile();
         }
-        SwitchoverView switchover = holdfast.switchover("local");
+        SwitchoverView switchover = cli.switchover("local");
         StatusView home =
-                waits.awaitStatus(
+                poller.awaitStatus(
                         "local ACTIVE",
                         allServers(),
-                        RETURN_SECONDS,
+                        RETURN_TIMEOUT_SECONDS,
                         s -> s.role().equals("ACTIVE") && s.site().equals("local"));
-        screen.fact(
+        progress.printDetail(
                 "resumed: "
                         + String.join(", ", switchover.resumed())
-                        + suspended(switchover.suspended()));
-        report.event(
-                Poller.sinceNanos(killedNanos), "failback: " + home.activeSite() + " is active");
-        screen.end();
+                        + suspendedSuffix(switchover.suspended()));
+        report.addEvent(
+                Poller.secondsSince(killedNanos), "failback: " + home.activeSite() + " is active");
+        progress.endPhase();
     }
 
-    private static String suspended(List<SuspendedView> views) {
+    private static String suspendedSuffix(List<SuspendedView> views) {
         return views.isEmpty()
                 ? ""
                 : "; suspended: "
                         + views.stream().map(SuspendedView::name).collect(Collectors.joining(", "));
     }
 
-    private void restoreAtHome()
+    private void restoreAtLocal()
             throws DrillFailed, CommandFailed, IOException, InterruptedException {
-        screen.phase("hide every origin folder");
+        progress.beginPhase("hide every origin folder");
         workspace.hide(workspace.resolve("systems"), "dr-systems");
-        Files.createDirectories(system(DrillTopology.CRITICAL));
-        Files.createDirectories(system(DrillTopology.OTHER));
+        Files.createDirectories(clientDisk(DrillTopology.CRITICAL_CLIENT));
+        Files.createDirectories(clientDisk(DrillTopology.OTHER_CLIENT));
         jobs.restore(
                 "restore at local what was backed up at DR",
-                Objects.requireNonNull(drPiece),
-                DrillTopology.CRITICAL,
-                critical());
-        jobs.compare("backed up at DR, at local", Objects.requireNonNull(drDigest), critical());
+                Objects.requireNonNull(drBackup),
+                DrillTopology.CRITICAL_CLIENT,
+                criticalDataFolder());
+        jobs.compare(
+                "backed up at DR, at local",
+                Objects.requireNonNull(drDigest),
+                criticalDataFolder());
         jobs.restore(
                 "restore the other client at local",
-                Objects.requireNonNull(otherProtected),
-                DrillTopology.OTHER,
-                other());
-        jobs.compare("the other client, at local", Objects.requireNonNull(otherDigest), other());
-        report.event(Poller.sinceNanos(killedNanos), "restored at local and compared");
-        jobs.backup("regular backup of " + DrillTopology.OTHER, DrillTopology.OTHER, false);
-        bucket.requireWhole();
-        screen.end();
+                Objects.requireNonNull(otherClientBackup),
+                DrillTopology.OTHER_CLIENT,
+                otherDataFolder());
+        jobs.compare(
+                "the other client, at local",
+                Objects.requireNonNull(otherClientDigest),
+                otherDataFolder());
+        report.addEvent(Poller.secondsSince(killedNanos), "restored at local and compared");
+        jobs.backup(
+                "regular backup of " + DrillTopology.OTHER_CLIENT,
+                DrillTopology.OTHER_CLIENT,
+                false);
+        s3Server.awaitBucketComplete();
+        progress.endPhase();
     }
 }

@@ -17,27 +17,27 @@ import java.util.UUID;
  */
 final class TimedFailover {
     /** The time allowed from the kill to the first accepted write, with a witness. */
-    private static final double AUTOMATIC_SECONDS = 45;
+    private static final double MAX_AUTO_FAILOVER_SECONDS = 45;
 
     private final DrillTopology topology;
-    private final CliDriver holdfast;
-    private final Poller waits;
-    private final DrillProgressPrinter screen;
+    private final CliDriver cli;
+    private final Poller poller;
+    private final DrillProgressPrinter progress;
     private final DrillReport report;
     private final long killedNanos;
     private long commandNanos;
 
     TimedFailover(
             DrillTopology topology,
-            CliDriver holdfast,
-            Poller waits,
-            DrillProgressPrinter screen,
+            CliDriver cli,
+            Poller poller,
+            DrillProgressPrinter progress,
             DrillReport report,
             long killedNanos) {
         this.topology = topology;
-        this.holdfast = holdfast;
-        this.waits = waits;
-        this.screen = screen;
+        this.cli = cli;
+        this.poller = poller;
+        this.progress = progress;
         this.report = report;
         this.killedNanos = killedNanos;
     }
@@ -47,112 +47,119 @@ final class TimedFailover {
      *
      * @param piece what to restore
      * @param target where to restore the piece
-     * @param state a small folder to back up
+     * @param backupSource a small folder to back up
      * @return the job of the restore, which may still run
      */
-    UUID run(UUID piece, Path target, Path state)
+    UUID run(UUID piece, Path target, Path backupSource)
             throws DrillFailed, CommandFailed, IOException, InterruptedException {
-        if (topology.isAutomatic()) {
-            awaitTakeover(state);
+        if (topology.hasAutomaticFailover()) {
+            awaitAutomaticFailover(backupSource);
         } else {
-            commandFailover();
+            failOverManually();
         }
 
-        screen.phase("first byte of a restore");
-        JobView restore = holdfast.startRestore(piece, DrillTopology.CRITICAL, target);
-        while (!FirstByteProbe.below(target)) {
-            waits.mustLive(topology.drProcesses());
-            JobView now = holdfast.job(restore.id());
+        progress.beginPhase("first byte of a restore");
+        JobView restore = cli.startRestore(piece, DrillTopology.CRITICAL_CLIENT, target);
+        while (!FirstByteProbe.hasContent(target)) {
+            poller.requireAlive(topology.drProcesses());
+            JobView now = cli.job(restore.id());
             if (now.state() != JobView.State.OPEN && !now.state().succeeded()) {
                 throw new DrillFailed("the restore ended as " + now.state() + ": " + now.message());
             }
-            if (Poller.sinceNanos(commandNanos) > DrillJobRunner.JOB_SECONDS) {
+            if (Poller.secondsSince(commandNanos) > DrillJobRunner.JOB_TIMEOUT_SECONDS) {
                 throw new DrillFailed(
                         "no byte was restored within "
-                                + UnitFormat.seconds(DrillJobRunner.JOB_SECONDS));
+                                + UnitFormat.seconds(DrillJobRunner.JOB_TIMEOUT_SECONDS));
             }
             Thread.sleep(10);
         }
-        rto("firstRestoreByte", "first byte restored");
+        recordRto("firstRestoreByte", "first byte restored");
 
-        screen.phase("first critical backup");
+        progress.beginPhase("first critical backup");
         JobView backup =
-                holdfast.startBackup(
-                        DrillTopology.CRITICAL, "--source", state.toString(), "--full");
-        rto("firstCriticalBackup", "first critical backup started at DR");
-        screen.fact("job " + backup.id() + " is " + backup.state());
+                cli.startBackup(
+                        DrillTopology.CRITICAL_CLIENT,
+                        "--source",
+                        backupSource.toString(),
+                        "--full");
+        recordRto("firstCriticalBackup", "first critical backup started at DR");
+        progress.printDetail("job " + backup.id() + " is " + backup.state());
         return restore.id();
     }
 
-    private void commandFailover() throws CommandFailed {
-        screen.phase("failover");
+    private void failOverManually() throws CommandFailed {
+        progress.beginPhase("failover");
         commandNanos = System.nanoTime();
-        FailoverView failover = holdfast.failover();
-        rto("writable", "DR is active and writable");
+        FailoverView failover = cli.failover();
+        recordRto("writable", "DR is active and writable");
         failover.steps()
                 .forEach(s ->
-                        screen.fact(
+                        progress.printDetail(
                                 String.format(
                                         Locale.ROOT,
                                         "%-44s %7s",
                                         s.title(),
                                         UnitFormat.seconds(s.millis() / 1000.0))));
-        failover.rewritten().forEach(report::rewritten);
-        showLedger(failover.lossLedger(), screen, report);
+        failover.rewritten().forEach(report::addRewrittenIdentifier);
+        showLedger(failover.lossLedger(), progress, report);
     }
 
     /** Waits until DR is active and accepts a write. */
-    private void awaitTakeover(Path state) throws DrillFailed, CommandFailed, InterruptedException {
-        screen.phase("wait for the witness and DR");
-        report.automatic();
+    private void awaitAutomaticFailover(Path backupSource)
+            throws DrillFailed, CommandFailed, InterruptedException {
+        progress.beginPhase("wait for the witness and DR");
+        report.markAutomatic();
         commandNanos = killedNanos;
         String last = "no answer";
         while (true) {
-            waits.mustLive(topology.drProcesses());
-            waits.mustLive(topology.witness());
+            poller.requireAlive(topology.drProcesses());
+            poller.requireAlive(topology.witness());
             try {
-                StatusView seen = holdfast.status();
+                StatusView seen = cli.status();
                 last = seen.node() + " is " + seen.role() + ", epoch " + seen.epoch();
                 if (seen.role().equals("ACTIVE") && seen.activeSite().equals("dr")) {
                     JobView first =
-                            holdfast.startBackup(
-                                    DrillTopology.CRITICAL, "--source", state.toString(), "--full");
-                    rto("writable", "the first write is accepted at DR: job " + first.id());
+                            cli.startBackup(
+                                    DrillTopology.CRITICAL_CLIENT,
+                                    "--source",
+                                    backupSource.toString(),
+                                    "--full");
+                    recordRto("writable", "the first write is accepted at DR: job " + first.id());
                     break;
                 }
             } catch (CommandFailed notYet) {
                 last = String.valueOf(notYet.getMessage());
             }
-            if (Poller.sinceNanos(killedNanos) > 2 * AUTOMATIC_SECONDS) {
+            if (Poller.secondsSince(killedNanos) > 2 * MAX_AUTO_FAILOVER_SECONDS) {
                 throw new DrillFailed("DR did not take over automatically; last seen: " + last);
             }
             Poller.pause();
         }
-        StatusView status = holdfast.status();
-        screen.fact("active site " + status.activeSite() + ", leader " + status.leader());
+        StatusView status = cli.status();
+        progress.printDetail("active site " + status.activeSite() + ", leader " + status.leader());
         if (!status.activeSite().equals("dr")) {
             throw new DrillFailed("site " + status.activeSite() + " is active, not dr");
         }
-        showLedger(holdfast.lossLedger(), screen, report);
-        if (report.secondsFromKill("writable") > AUTOMATIC_SECONDS) {
+        showLedger(cli.lossLedger(), progress, report);
+        if (report.secondsFromKill("writable") > MAX_AUTO_FAILOVER_SECONDS) {
             throw new DrillFailed(
                     "the first write was accepted "
                             + UnitFormat.seconds(report.secondsFromKill("writable"))
                             + " after the kill; the limit is "
-                            + UnitFormat.seconds(AUTOMATIC_SECONDS));
+                            + UnitFormat.seconds(MAX_AUTO_FAILOVER_SECONDS));
         }
     }
 
-    private void rto(String what, String event) {
-        double sinceKill = Poller.sinceNanos(killedNanos);
-        double sinceCommand = Poller.sinceNanos(commandNanos);
-        report.rto(what, sinceKill, sinceCommand);
-        report.event(sinceKill, event);
-        screen.fact(
+    private void recordRto(String milestone, String event) {
+        double sinceKill = Poller.secondsSince(killedNanos);
+        double sinceCommand = Poller.secondsSince(commandNanos);
+        report.recordRto(milestone, sinceKill, sinceCommand);
+        report.addEvent(sinceKill, event);
+        progress.printDetail(
                 event
                         + ": "
                         + UnitFormat.seconds(sinceCommand)
-                        + (topology.isAutomatic()
+                        + (topology.hasAutomaticFailover()
                                 ? " after the kill"
                                 : " after the command, "
                                         + UnitFormat.seconds(sinceKill)
@@ -160,16 +167,17 @@ final class TimedFailover {
     }
 
     /** Prints the loss ledger, and adds it to the report. */
-    static void showLedger(LossLedgerView ledger, DrillProgressPrinter screen, DrillReport report) {
-        report.ledger(ledger);
-        screen.fact(
+    static void showLedger(
+            LossLedgerView ledger, DrillProgressPrinter progress, DrillReport report) {
+        report.setLossLedger(ledger);
+        progress.printDetail(
                 "loss ledger: "
                         + (ledger.complete() || ledger.unknownSince() == null
                                 ? "complete"
                                 : "unknown since the last contact at "
                                         + ledger.unknownSince().iso()));
         for (LossLedgerView.Entry entry : ledger.entries()) {
-            screen.fact(
+            progress.printDetail(
                     "  "
                             + entry.clientName()
                             + " job "

@@ -49,7 +49,7 @@ final class UnitFormat {
         return count(count) + " " + noun + ending;
     }
 
-    static double milli(double seconds) {
+    static double roundToMillis(double seconds) {
         return Math.round(seconds * 1000) / 1000.0;
     }
 }

@@ -75,9 +75,10 @@ class DrillCommandTest {
 
     @Test
     void withoutAFolderTheCheckoutIsProtectedWhereverThisRuns() {
-        assertThat(DrillCommand.source(null, folder.toString())).isEqualTo(folder);
-        assertThat(DrillCommand.source(Path.of("/"), folder.toString())).isEqualTo(Path.of("/"));
-        assertThatThrownBy(() -> DrillCommand.source(null, ""))
+        assertThat(DrillCommand.resolveSource(null, folder.toString())).isEqualTo(folder);
+        assertThat(DrillCommand.resolveSource(Path.of("/"), folder.toString()))
+                .isEqualTo(Path.of("/"));
+        assertThatThrownBy(() -> DrillCommand.resolveSource(null, ""))
                 .isInstanceOf(IllegalArgumentException.class);
     }
 

@@ -22,8 +22,8 @@ class DrillReportTest {
 
     private static DrillReport full() {
         DrillReport report = new DrillReport("p2-small");
-        report.source(new DrillWorkspace.Size(1234, 98_000_000, List.of()));
-        report.backup(
+        report.setSourceSize(new DrillWorkspace.Size(1234, 98_000_000, List.of()));
+        report.addBackup(
                 new DrillReport.Backup(
                         "full crit",
                         ID,
@@ -35,7 +35,7 @@ class DrillReportTest {
                         40_000_000,
                         0.5,
                         null));
-        report.backup(
+        report.addBackup(
                 new DrillReport.Backup(
                         "nothing changed",
                         new UUID(1, 3),
@@ -47,13 +47,13 @@ class DrillReportTest {
                         400,
                         0.1,
                         0.2));
-        report.protectedAfter(ID, 1.25);
-        report.rpo(2.5);
-        report.rto("writable", 7, 3.1);
-        report.rto("firstRestoreByte", 8, 4.1);
-        report.rto("firstCriticalBackup", 9, 5.1);
-        report.event(0, "local site lost");
-        report.ledger(
+        report.recordProtection(ID, 1.25);
+        report.recordRpo(2.5);
+        report.recordRto("writable", 7, 3.1);
+        report.recordRto("firstRestoreByte", 8, 4.1);
+        report.recordRto("firstCriticalBackup", 9, 5.1);
+        report.addEvent(0, "local site lost");
+        report.setLossLedger(
                 new LossLedgerView(
                         "2.dr",
                         Moment.of(1_000_000),
@@ -70,7 +70,7 @@ class DrillReportTest {
                                         0,
                                         null,
                                         "no outcome seen"))));
-        report.reconciled(
+        report.setReconcileReport(
                 new ReconcileView(
                         "DONE",
                         "local",
@@ -96,13 +96,13 @@ class DrillReportTest {
                         0,
                         0,
                         0));
-        report.rewritten(
+        report.addRewrittenIdentifier(
                 new IdentifierView(
                         "127.10.11.22:3456?READ?/data",
                         "127.50.4.22:3456?READ?/data",
                         null,
                         List.of()));
-        report.failback(5_000_000, 4_900_000);
+        report.recordFailback(5_000_000, 4_900_000);
         return report;
     }
 
@@ -113,11 +113,11 @@ class DrillReportTest {
     @Test
     void theJsonHasTheExpectedFields() throws Exception {
         DrillReport report = full();
-        report.compared("at DR", same());
+        report.addComparison("at DR", same());
         JsonNode json =
                 new ObjectMapper()
                         .readTree(
-                                report.json(
+                                report.toJson(
                                         List.of(new DrillProgressPrinter.Phase("create", 1.5))));
         assertThat(json.get("ok").booleanValue()).isTrue();
         assertThat(json.get("profile").textValue()).isEqualTo("p2-small");
@@ -145,15 +145,15 @@ class DrillReportTest {
     @Test
     void oneMismatchIsEnoughToFail() {
         DrillReport report = full();
-        report.compared("at DR", same());
-        report.compared(
+        report.addComparison("at DR", same());
+        report.addComparison(
                 "at local",
                 new TreeComparer.Report(
                         1300,
                         98_000_000,
                         List.of(new TreeDifference("a/b", TreeDifference.Kind.MODE, "644", "600")),
                         List.of("owner: 3")));
-        assertThat(report.ok()).isFalse();
+        assertThat(report.hasPassed()).isFalse();
         assertThat(report.mismatches()).isEqualTo(1);
         assertThat(table(report))
                 .contains("DID NOT HOLD", "1 MISMATCH", "a/b: mode, expected 644, found 600")
@@ -162,21 +162,21 @@ class DrillReportTest {
 
     @Test
     void nothingComparedIsNotGood() {
-        assertThat(full().ok()).isFalse();
+        assertThat(full().hasPassed()).isFalse();
     }
 
     @Test
     void aFailedStepIsNotGood() {
         DrillReport report = full();
-        report.compared("at DR", same());
-        report.failed("no");
-        assertThat(report.ok()).isFalse();
+        report.addComparison("at DR", same());
+        report.recordFailure("no");
+        assertThat(report.hasPassed()).isFalse();
     }
 
     @Test
     void theTableFitsAScreen() {
         DrillReport report = full();
-        report.compared("newest protected, at DR", same());
+        report.addComparison("newest protected, at DR", same());
         String table = table(report);
         assertThat(table).contains("THE DRILL HELD", "RPO", "RTO  writable", "3.1 s", "7.0 s");
         assertThat(table.lines()).allSatisfy(line -> assertThat(line.length()).isLessThan(100));
@@ -184,7 +184,7 @@ class DrillReportTest {
 
     private static String table(DrillReport report) {
         StringWriter text = new StringWriter();
-        report.table(new PrintWriter(text), 61.5);
+        report.printTable(new PrintWriter(text), 61.5);
         return text.toString();
     }
 

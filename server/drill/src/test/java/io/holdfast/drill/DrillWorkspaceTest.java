@@ -27,10 +27,10 @@ class DrillWorkspaceTest {
             Files.createDirectories(folder.resolve(name).getParent());
             Files.writeString(folder.resolve(name), name);
         }
-        DrillSource source = DrillSource.checkout(folder);
+        DrillSource source = DrillSource.ofCheckout(folder);
         DrillWorkspace.Size size = DrillWorkspace.measure(source);
         assertThat(size.files()).isEqualTo(sources.size());
-        assertThat(DrillWorkspace.measure(DrillSource.whole(folder)).files()).isEqualTo(8);
+        assertThat(DrillWorkspace.measure(DrillSource.ofFolder(folder)).files()).isEqualTo(8);
 
         DrillWorkspace workspace = DrillWorkspace.create(folder, size, false);
         try {
@@ -47,18 +47,18 @@ class DrillWorkspaceTest {
     void aWorkspaceCopiesHidesAndGoes() throws Exception {
         Path source = Files.createDirectories(folder.resolve("source"));
         Files.writeString(source.resolve("file"), "text");
-        DrillWorkspace.Size size = DrillWorkspace.measure(DrillSource.whole(source));
+        DrillWorkspace.Size size = DrillWorkspace.measure(DrillSource.ofFolder(source));
         assertThat(size.files()).isEqualTo(1);
         assertThat(size.bytes()).isEqualTo(4);
         DrillWorkspace workspace = DrillWorkspace.create(source, size, false);
         try {
             Path copy = workspace.resolve("systems/crit/data");
-            assertThat(workspace.copy(DrillSource.whole(source), copy)).isEmpty();
+            assertThat(workspace.copy(DrillSource.ofFolder(source), copy)).isEmpty();
             assertThat(copy.resolve("file")).hasContent("text");
-            assertThat(FirstByteProbe.below(copy)).isTrue();
+            assertThat(FirstByteProbe.hasContent(copy)).isTrue();
             workspace.hide(copy, "crit");
             assertThat(copy).doesNotExist();
-            assertThat(FirstByteProbe.below(copy)).isFalse();
+            assertThat(FirstByteProbe.hasContent(copy)).isFalse();
         } finally {
             workspace.delete();
         }
@@ -79,10 +79,10 @@ class DrillWorkspaceTest {
     void fiveTreesAtATimeAndNineWhenAllIsKept() {
         DrillWorkspace.Size none = new DrillWorkspace.Size(0, 0, List.of());
         DrillWorkspace.Size some = new DrillWorkspace.Size(1000, 10_000_000, List.of());
-        long own = DrillWorkspace.needed(none, false);
-        assertThat(DrillWorkspace.needed(none, true)).isEqualTo(own);
-        assertThat(DrillWorkspace.needed(some, false) - own).isEqualTo(5 * 14_096_000);
-        assertThat(DrillWorkspace.needed(some, true) - own).isEqualTo(9 * 14_096_000);
+        long own = DrillWorkspace.requiredBytes(none, false);
+        assertThat(DrillWorkspace.requiredBytes(none, true)).isEqualTo(own);
+        assertThat(DrillWorkspace.requiredBytes(some, false) - own).isEqualTo(5 * 14_096_000);
+        assertThat(DrillWorkspace.requiredBytes(some, true) - own).isEqualTo(9 * 14_096_000);
     }
 
     @Test
@@ -92,8 +92,8 @@ class DrillWorkspaceTest {
             Path copy = Files.createDirectories(workspace.resolve("systems/crit/data"));
             Files.writeString(copy.resolve("file"), "text");
             workspace.hide(copy, "local-crit");
-            workspace.discard(workspace.hidden("local-crit"));
-            assertThat(workspace.hidden("local-crit")).doesNotExist();
+            workspace.discard(workspace.hiddenPath("local-crit"));
+            assertThat(workspace.hiddenPath("local-crit")).doesNotExist();
             assertThat(workspace.root()).exists();
         } finally {
             workspace.delete();
@@ -130,6 +130,6 @@ class DrillWorkspaceTest {
     private DrillWorkspace workspace(boolean keep) throws Exception {
         Path source = Files.createDirectories(folder.resolve("source"));
         return DrillWorkspace.create(
-                source, DrillWorkspace.measure(DrillSource.whole(source)), keep);
+                source, DrillWorkspace.measure(DrillSource.ofFolder(source)), keep);
     }
 }

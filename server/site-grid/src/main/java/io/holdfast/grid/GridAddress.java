@@ -19,7 +19,7 @@ import java.util.Collection;
 record GridAddress(String host, InetAddress local) {
     /** Takes the host's address if this machine has it, and otherwise the one that routes to another member. May ask DNS. */
     static GridAddress of(String host, Collection<String> others) throws IOException {
-        InetAddress bound = InetAddress.getByName(BindAddressChooser.host(host));
+        InetAddress bound = InetAddress.getByName(BindAddressChooser.bindHost(host));
         if (!bound.isAnyLocalAddress()) {
             return new GridAddress(host, bound);
         }

@@ -28,7 +28,7 @@ final class GridPeerVerifier extends X509ExtendedTrustManager {
     private final TlsMaterial tls;
     private final Predicate<String> isMember;
     private final SecurityAlarmSink alarms;
-    private final Set<List<X509Certificate>> admitted = ConcurrentHashMap.newKeySet();
+    private final Set<List<X509Certificate>> admittedChains = ConcurrentHashMap.newKeySet();
 
     GridPeerVerifier(TlsMaterial tls, Predicate<String> isMember, SecurityAlarmSink alarms) {
         this.tls = tls;
@@ -37,7 +37,7 @@ final class GridPeerVerifier extends X509ExtendedTrustManager {
     }
 
     /** Returns a new TLS context factory with these checks, so that no session of an earlier Ignite node is resumed. */
-    Factory<SSLContext> contexts() {
+    Factory<SSLContext> newContextFactory() {
         AbstractSslContextFactory contexts =
                 new AbstractSslContextFactory() {
                     @Override
@@ -58,10 +58,10 @@ final class GridPeerVerifier extends X509ExtendedTrustManager {
     }
 
     /** Rechecks all admitted peers, and returns why one of them would now be refused. */
-    Optional<String> regret() {
-        for (List<X509Certificate> chain : admitted) {
+    Optional<String> recheckAdmitted() {
+        for (List<X509Certificate> chain : admittedChains) {
             try {
-                requireMember(tls.judge(chain));
+                requireMember(tls.verifyPeer(chain));
             } catch (CertificateException e) {
                 return Optional.of(String.valueOf(e.getMessage()));
             }
@@ -79,9 +79,10 @@ final class GridPeerVerifier extends X509ExtendedTrustManager {
     /** @param socket null where Ignite does not say who has connected */
     private void admit(X509Certificate[] chain, @Nullable Socket socket)
             throws CertificateException {
-        PeerIdentity shown = tls.judge(List.of(chain));
-        if (!shown.role().equals(PeerIdentity.STORAGE)) {
-            String message = "Refused a certificate of role " + shown.role() + " at a pool's port";
+        PeerIdentity claimed = tls.verifyPeer(List.of(chain));
+        if (!claimed.role().equals(PeerIdentity.STORAGE)) {
+            String message =
+                    "Refused a certificate of role " + claimed.role() + " at a pool's port";
             if (socket != null) {
                 // Name the address, not the certificate's owner: the key is not proven yet, and
                 // anybody can copy a certificate.
@@ -93,8 +94,8 @@ final class GridPeerVerifier extends X509ExtendedTrustManager {
             }
             throw new CertificateException(message);
         }
-        requireMember(shown);
-        admitted.add(List.of(chain));
+        requireMember(claimed);
+        admittedChains.add(List.of(chain));
     }
 
     @Override

@@ -37,22 +37,22 @@ final class GridPorts implements AutoCloseable {
 
     private final String bindHost;
     private final SSLContext tls;
-    private final Consumer<String> failed;
+    private final Consumer<String> onFailure;
     private final Set<Closeable> sockets = ConcurrentHashMap.newKeySet();
     private volatile boolean closed;
 
-    /** @param failed notified when a port accepts no more connections */
-    GridPorts(String bindHost, SSLContext tls, Consumer<String> failed) {
+    /** @param onFailure notified when a port accepts no more connections */
+    GridPorts(String bindHost, SSLContext tls, Consumer<String> onFailure) {
         this.bindHost = bindHost;
         this.tls = tls;
-        this.failed = failed;
+        this.onFailure = onFailure;
     }
 
     /** Listens on a public port, and relays its connections to Ignite's port on {@link #LOOPBACK}. */
     void open(int port, int ignitePort) throws IOException {
         ServerSocket listener = track(new ServerSocket());
         listener.bind(new InetSocketAddress(bindHost, port), ConnectionLimiter.MAX_PENDING);
-        start(() -> accept(listener, ignitePort));
+        startThread(() -> accept(listener, ignitePort));
     }
 
     private void accept(ServerSocket listener, int ignitePort) {
@@ -61,25 +61,25 @@ final class GridPorts implements AutoCloseable {
             while (!closed) {
                 Socket peer = track(listener.accept());
                 ConnectionLimiter.Connection connection =
-                        limiter.accept(peer.getRemoteSocketAddress(), () -> drop(peer));
+                        limiter.accept(peer.getRemoteSocketAddress(), () -> closeQuietly(peer));
                 if (connection == null) {
-                    drop(peer);
+                    closeQuietly(peer);
                 } else {
-                    start(() -> serve(peer, connection, ignitePort));
+                    startThread(() -> relay(peer, connection, ignitePort));
                 }
             }
         } catch (IOException e) {
-            failed.accept("port " + listener.getLocalPort() + ": " + e.getMessage());
+            onFailure.accept("port " + listener.getLocalPort() + ": " + e.getMessage());
         }
     }
 
-    private void serve(Socket peer, ConnectionLimiter.Connection connection, int ignitePort) {
+    private void relay(Socket peer, ConnectionLimiter.Connection connection, int ignitePort) {
         Socket ignite = track(new Socket());
         // Closes the plain sockets, since closing one with TLS can block.
         Runnable end =
                 () -> {
-                    drop(peer);
-                    drop(ignite);
+                    closeQuietly(peer);
+                    closeQuietly(ignite);
                 };
         try {
             SSLSocket outer = handshake(peer, connection);
@@ -89,7 +89,7 @@ final class GridPorts implements AutoCloseable {
                 inner.setSoTimeout(MAX_HANDSHAKE_SECONDS * 1_000);
                 inner.startHandshake();
                 inner.setSoTimeout(0);
-                start(() -> {
+                startThread(() -> {
                     copy(inner, outer);
                     end.run();
                 });
@@ -108,7 +108,7 @@ final class GridPorts implements AutoCloseable {
         CompletableFuture.delayedExecutor(MAX_HANDSHAKE_SECONDS, TimeUnit.SECONDS, Runnable::run)
                 .execute(() -> {
                     if (!connection.isAuthenticated()) {
-                        drop(peer);
+                        closeQuietly(peer);
                     }
                 });
         SSLSocket socket = withTls(peer);
@@ -139,19 +139,19 @@ final class GridPorts implements AutoCloseable {
     }
 
     /** Uses a platform thread: the CPU time of a virtual one cannot be measured. */
-    private static void start(Runnable task) {
+    private static void startThread(Runnable task) {
         Thread.ofPlatform().name("grid-port").daemon().start(task);
     }
 
     private <T extends Closeable> T track(T socket) {
         sockets.add(socket);
         if (closed) {
-            drop(socket);
+            closeQuietly(socket);
         }
         return socket;
     }
 
-    private void drop(Closeable socket) {
+    private void closeQuietly(Closeable socket) {
         sockets.remove(socket);
         try {
             socket.close();
@@ -163,6 +163,6 @@ final class GridPorts implements AutoCloseable {
     @Override
     public void close() {
         closed = true;
-        sockets.forEach(this::drop);
+        sockets.forEach(this::closeQuietly);
     }
 }

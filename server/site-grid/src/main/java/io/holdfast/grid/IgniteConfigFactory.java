@@ -26,25 +26,25 @@ final class IgniteConfigFactory {
      * A job holds a thread while it waits for its work or member, so this allows one of each kind, plus two lost members.
      * Ignite starts all these threads before it reuses one. Work whose job stays queued is run without the grid.
      */
-    private static final int JOBS = 12;
+    private static final int JOB_THREADS = 12;
 
     /** Makes instance names unique, because a node that hangs while stopping keeps its name. */
-    private static final AtomicLong LIVES = new AtomicLong();
+    private static final AtomicLong INSTANCE_COUNTER = new AtomicLong();
 
     private IgniteConfigFactory() {}
 
     /**
      * @param joinable the hosts of the members to join, in the order in which they are tried
-     * @param failed notified when the node fails
+     * @param onFailure notified when the node fails
      */
-    static IgniteConfiguration of(
+    static IgniteConfiguration create(
             String self,
             GridAddress address,
             GridPorts ports,
             Supplier<List<String>> joinable,
-            Path work,
+            Path workFolder,
             Factory<SSLContext> tls,
-            Consumer<String> failed) {
+            Consumer<String> onFailure) {
         TcpDiscoverySpi discovery = new RelayedDiscoverySpi(ports, address, joinable);
         discovery
                 .setLocalPort(ComputeGrid.PORT)
@@ -56,12 +56,13 @@ final class IgniteConfigFactory {
         communication.setSelectorsCount(1);
         communication.setMessageQueueLimit(1_024);
         return new IgniteConfiguration()
-                .setIgniteInstanceName(self + "@" + address.host() + "#" + LIVES.incrementAndGet())
+                .setIgniteInstanceName(
+                        self + "@" + address.host() + "#" + INSTANCE_COUNTER.incrementAndGet())
                 .setConsistentId(self)
                 .setLocalHost(address.local().getHostAddress())
                 .setAddressResolver(bound -> List.of(address.external(bound.getPort())))
                 .setMetricExporterSpi(new NoopMetricExporterSpi())
-                .setWorkDirectory(work.toAbsolutePath().toString())
+                .setWorkDirectory(workFolder.toAbsolutePath().toString())
                 .setClassLoader(IgniteConfigFactory.class.getClassLoader())
                 .setGridLogger(new IgniteLogBridge())
                 .setDiscoverySpi(discovery)
@@ -74,13 +75,13 @@ final class IgniteConfigFactory {
                 .setSegmentationPolicy(SegmentationPolicy.USE_FAILURE_HANDLER)
                 .setSystemWorkerBlockedTimeout(0)
                 .setFailureHandler((_, failure) -> {
-                    failed.accept(failure.type().toString());
+                    onFailure.accept(failure.type().toString());
                     return false;
                 })
                 .setMetricsLogFrequency(0)
                 .setMetricsUpdateFrequency(5_000)
                 .setMetricsHistorySize(1)
-                .setPublicThreadPoolSize(JOBS)
+                .setPublicThreadPoolSize(JOB_THREADS)
                 .setSystemThreadPoolSize(2)
                 .setStripedPoolSize(1)
                 .setDataStreamerThreadPoolSize(1)

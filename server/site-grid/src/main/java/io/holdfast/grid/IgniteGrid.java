@@ -37,74 +37,75 @@ import org.slf4j.LoggerFactory;
  */
 final class IgniteGrid implements ComputeGrid {
     private static final Logger LOG = LoggerFactory.getLogger(IgniteGrid.class);
-    private static final Duration LOOK = Duration.ofSeconds(1);
+    private static final Duration CHECK_INTERVAL = Duration.ofSeconds(1);
 
     /**
      * How many checks a reachable member may stay outside the grid, since it may be joining; also how many pass before a failed
      * node is replaced. Doubles each time, until the grid is complete.
      */
-    private static final int PATIENCE = 4;
+    private static final int MIN_BACKOFF_CHECKS = 4;
 
-    private static final int MOST_PATIENCE = 64;
+    private static final int MAX_BACKOFF_CHECKS = 64;
 
     /** Generous, because on an overloaded machine a restart would only discard the startup's progress. */
-    private static final int START_LOOKS = 300;
+    private static final int MAX_STARTUP_CHECKS = 300;
 
     private final TlsMaterial tls;
     private final String self;
-    private final Path work;
+    private final Path workFolder;
     private final Worker worker;
     private final SecurityAlarmSink alarms;
     private final CountDownLatch closed = new CountDownLatch(1);
-    private final Thread keeper = Thread.ofPlatform().name("grid").daemon().unstarted(this::keep);
-    private volatile NavigableMap<String, String> hosts;
+    private final Thread supervisor =
+            Thread.ofPlatform().name("grid").daemon().unstarted(this::supervise);
+    private volatile NavigableMap<String, String> hostsByMember;
     private volatile @Nullable IgniteLifecycle lifecycle;
 
     // Confined to the supervisor thread.
-    private int patience = PATIENCE;
-    private String trouble = "";
+    private int backoffChecks = MIN_BACKOFF_CHECKS;
+    private String lastError = "";
 
     IgniteGrid(
             TlsMaterial tls,
-            Map<String, String> hosts,
-            Path work,
+            Map<String, String> hostsByMember,
+            Path workFolder,
             Worker worker,
             SecurityAlarmSink alarms) {
         this.tls = tls;
         this.self = tls.identity().id();
-        this.hosts = new TreeMap<>(hosts);
-        this.work = work;
+        this.hostsByMember = new TreeMap<>(hostsByMember);
+        this.workFolder = workFolder;
         this.worker = worker;
         this.alarms = alarms;
     }
 
     IgniteGrid start() {
-        keeper.setContextClassLoader(IgniteGrid.class.getClassLoader());
-        keeper.start();
+        supervisor.setContextClassLoader(IgniteGrid.class.getClassLoader());
+        supervisor.start();
         return this;
     }
 
     @Override
-    public void members(Map<String, String> newHosts) {
-        hosts = new TreeMap<>(newHosts);
+    public void setMembers(Map<String, String> newHosts) {
+        hostsByMember = new TreeMap<>(newHosts);
     }
 
-    private void keep() {
+    private void supervise() {
         do {
             try {
-                LOG.info("Left the grid: {}", live());
+                LOG.info("Left the grid: {}", runNode());
             } catch (IOException | RuntimeException | LinkageError e) {
-                if (!trouble.equals(e.toString()) && closed.getCount() > 0) {
+                if (!lastError.equals(e.toString()) && closed.getCount() > 0) {
                     LOG.warn(
                             "The pool's grid at ports {} and {} has failed, and is started again: {}",
                             PORT,
                             PORT + 1,
                             e.getMessage());
                 }
-                trouble = e.toString();
+                lastError = e.toString();
                 LOG.debug("Cause of the grid's failure", e);
-                var _ = rests(LOOK.multipliedBy(patience));
-                patience = Math.min(2 * patience, MOST_PATIENCE);
+                var _ = sleepUnlessClosed(CHECK_INTERVAL.multipliedBy(backoffChecks));
+                backoffChecks = Math.min(2 * backoffChecks, MAX_BACKOFF_CHECKS);
             }
         } while (closed.getCount() > 0);
     }
@@ -114,59 +115,65 @@ final class IgniteGrid implements ComputeGrid {
      *
      * @return the reason why it ended
      */
-    private String live() throws IOException {
+    private String runNode() throws IOException {
         GridPeerVerifier verifier =
-                new GridPeerVerifier(tls, member -> hosts.containsKey(member), alarms);
+                new GridPeerVerifier(tls, member -> hostsByMember.containsKey(member), alarms);
         AtomicReference<@Nullable String> failure = new AtomicReference<>();
         Consumer<String> failed = why -> failure.compareAndSet(null, why);
-        String host = hosts.getOrDefault(self, "localhost");
-        GridAddress address = GridAddress.of(host, others());
-        SSLContext context = verifier.contexts().create();
+        String host = hostsByMember.getOrDefault(self, "localhost");
+        GridAddress address = GridAddress.of(host, otherHosts());
+        SSLContext context = verifier.newContextFactory().create();
         GridProbe probe = new GridProbe(context, address.local().getHostAddress());
-        try (GridPorts ports = new GridPorts(BindAddressChooser.host(host), context, failed);
+        try (GridPorts ports = new GridPorts(BindAddressChooser.bindHost(host), context, failed);
                 IgniteLifecycle node =
                         new IgniteLifecycle(
-                                IgniteConfigFactory.of(
+                                IgniteConfigFactory.create(
                                         self,
                                         address,
                                         ports,
-                                        () -> probe.open(others()),
-                                        Files.createDirectories(work),
-                                        verifier.contexts(),
+                                        () -> probe.joinableHosts(otherHosts()),
+                                        Files.createDirectories(workFolder),
+                                        verifier.newContextFactory(),
                                         failed),
                                 worker,
                                 failed)) {
             lifecycle = node;
-            List<String> told = List.of();
-            for (int apart = 0, looks = 1; rests(LOOK); looks++) {
+            List<String> loggedMembers = List.of();
+            for (int splitChecks = 0, checks = 1; sleepUnlessClosed(CHECK_INTERVAL); checks++) {
                 if (failure.get() != null) {
                     throw new IOException(failure.get());
                 }
-                Optional<String> why = verifier.regret();
+                Optional<String> why = verifier.recheckAdmitted();
                 if (why.isPresent()) {
                     return why.get();
                 }
-                if (!host.equals(hosts.getOrDefault(self, host)) || address.isGone()) {
+                if (!host.equals(hostsByMember.getOrDefault(self, host)) || address.isGone()) {
                     return "this member's address has changed";
                 }
-                List<String> present = present();
+                List<String> present = liveMembers();
                 if (present.isEmpty()) {
-                    if (looks > START_LOOKS) {
-                        throw new IOException("it has not started in " + START_LOOKS + " seconds");
+                    if (checks > MAX_STARTUP_CHECKS) {
+                        throw new IOException(
+                                "it has not started in " + MAX_STARTUP_CHECKS + " seconds");
                     }
                     continue;
                 }
-                trouble = "";
-                if (!present.equals(told)) {
-                    LOG.info("The grid has {} of {}", present, hosts.keySet());
-                    told = present;
+                lastError = "";
+                if (!present.equals(loggedMembers)) {
+                    LOG.info("The grid has {} of {}", present, hostsByMember.keySet());
+                    loggedMembers = present;
                 }
-                patience = present.containsAll(hosts.keySet()) ? PATIENCE : patience;
+                backoffChecks =
+                        present.containsAll(hostsByMember.keySet())
+                                ? MIN_BACKOFF_CHECKS
+                                : backoffChecks;
                 boolean split =
-                        !probe.open(hosts.headMap(Collections.min(present)).values()).isEmpty();
-                apart = split ? apart + 1 : 0;
-                if (apart > patience) {
-                    patience = Math.min(2 * patience, MOST_PATIENCE);
+                        !probe.joinableHosts(
+                                        hostsByMember.headMap(Collections.min(present)).values())
+                                .isEmpty();
+                splitChecks = split ? splitChecks + 1 : 0;
+                if (splitChecks > backoffChecks) {
+                    backoffChecks = Math.min(2 * backoffChecks, MAX_BACKOFF_CHECKS);
                     return "it is split, and this member joins the other part";
                 }
             }
@@ -177,14 +184,14 @@ final class IgniteGrid implements ComputeGrid {
     }
 
     /** The hosts of the other members, by name. */
-    private Collection<String> others() {
-        NavigableMap<String, String> others = new TreeMap<>(hosts);
+    private Collection<String> otherHosts() {
+        NavigableMap<String, String> others = new TreeMap<>(hostsByMember);
         others.remove(self);
         return others.values();
     }
 
     /** @return false if the grid was closed */
-    private boolean rests(Duration time) {
+    private boolean sleepUnlessClosed(Duration time) {
         try {
             return !closed.await(time.toMillis(), TimeUnit.MILLISECONDS);
         } catch (InterruptedException e) {
@@ -198,7 +205,7 @@ final class IgniteGrid implements ComputeGrid {
     }
 
     @Override
-    public List<String> present() {
+    public List<String> liveMembers() {
         Ignite node = ignite();
         try {
             return node == null
@@ -206,7 +213,7 @@ final class IgniteGrid implements ComputeGrid {
                     : node.cluster().nodes().stream()
                             .sorted(Comparator.comparingLong(ClusterNode::order))
                             .map(one -> one.consistentId().toString())
-                            .filter(hosts::containsKey)
+                            .filter(hostsByMember::containsKey)
                             .toList();
         } catch (IllegalStateException stopping) {
             return List.of();
@@ -214,28 +221,29 @@ final class IgniteGrid implements ComputeGrid {
     }
 
     @Override
-    public GridTask execute(TaskKind kind, byte[] order, Collection<String> members) {
+    public GridTask execute(TaskKind kind, byte[] request, Collection<String> members) {
         GridTask task = new GridTask(members);
         Ignite node = ignite();
         if (node == null) {
-            task.fail("the grid node of storage " + self + " does not run");
-        } else if (order.length > MAX_BYTES) {
-            task.fail(order.length + " bytes exceed the grid's message size limit");
+            task.failAll("the grid node of storage " + self + " does not run");
+        } else if (request.length > MAX_MESSAGE_BYTES) {
+            task.failAll(request.length + " bytes exceed the grid's message size limit");
         } else {
             // Ignite connects on the calling thread, and would block it on a stalled member.
-            Thread.startVirtualThread(() -> run(node, new MemberTask(kind, task), order, task));
+            Thread.startVirtualThread(
+                    () -> runTask(node, new MemberTask(kind, task), request, task));
         }
         return task;
     }
 
-    private static void run(Ignite node, MemberTask mapper, byte[] order, GridTask task) {
+    private static void runTask(Ignite node, MemberTask mapper, byte[] request, GridTask task) {
         try {
-            ComputeTaskFuture<Boolean> running = node.compute().executeAsync(mapper, order);
+            ComputeTaskFuture<Boolean> running = node.compute().executeAsync(mapper, request);
             task.onCancel(() -> Thread.startVirtualThread(() -> cancel(running)));
             var _ = running.get();
-            task.fail("the task ended without a result from this member");
+            task.failAll("the task ended without a result from this member");
         } catch (RuntimeException e) {
-            task.fail(String.valueOf(e.getMessage()));
+            task.failAll(String.valueOf(e.getMessage()));
         }
     }
 
@@ -251,7 +259,7 @@ final class IgniteGrid implements ComputeGrid {
     public void close() {
         closed.countDown();
         try {
-            var _ = keeper.join(Duration.ofSeconds(10));
+            var _ = supervisor.join(Duration.ofSeconds(10));
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }

@@ -17,7 +17,7 @@ import org.apache.ignite.cluster.ClusterNode;
 public final class IgniteGridEngine implements GridEngine {
     /** For the service loader. */
     public IgniteGridEngine() {
-        IgniteJvmSetup.once();
+        IgniteJvmSetup.ensureInitialized();
     }
 
     /**
@@ -58,9 +58,9 @@ public final class IgniteGridEngine implements GridEngine {
     public ComputeGrid start(
             TlsMaterial storage,
             Map<String, String> hosts,
-            Path work,
+            Path workFolder,
             ComputeGrid.Worker worker,
             SecurityAlarmSink alarms) {
-        return new IgniteGrid(storage, hosts, work, worker, alarms).start();
+        return new IgniteGrid(storage, hosts, workFolder, worker, alarms).start();
     }
 }

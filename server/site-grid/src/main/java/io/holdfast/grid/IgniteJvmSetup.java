@@ -21,12 +21,12 @@ final class IgniteJvmSetup {
                     // read remote exceptions.
                     "IGNITE_ENABLE_OBJECT_INPUT_FILTER_AUTOCONFIGURATION", "false");
 
-    private static boolean done;
+    private static boolean initialized;
 
     private IgniteJvmSetup() {}
 
-    static synchronized void once() {
-        if (done) {
+    static synchronized void ensureInitialized() {
+        if (initialized) {
             return;
         }
         PROPERTIES.forEach(System::setProperty);
@@ -34,8 +34,10 @@ final class IgniteJvmSetup {
             ObjectInputFilter.Config.setSerialFilter(
                     ObjectInputFilter.Config.createFilter(
                             "maxdepth=64;maxrefs=200000;maxarray=%d;maxbytes=%d"
-                                    .formatted(ComputeGrid.MAX_BYTES, 2 * ComputeGrid.MAX_BYTES)));
+                                    .formatted(
+                                            ComputeGrid.MAX_MESSAGE_BYTES,
+                                            2 * ComputeGrid.MAX_MESSAGE_BYTES)));
         }
-        done = true;
+        initialized = true;
     }
 }

@@ -14,34 +14,34 @@ import org.slf4j.LoggerFactory;
 /** Starts and stops one Ignite node on a separate thread, since either can hang. Thread-safe. */
 final class IgniteLifecycle implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(IgniteLifecycle.class);
-    private static final Duration STOP = Duration.ofSeconds(8);
+    private static final Duration STOP_TIMEOUT = Duration.ofSeconds(8);
 
-    private final CountDownLatch over = new CountDownLatch(1);
+    private final CountDownLatch stopRequested = new CountDownLatch(1);
     private final Thread thread;
     private volatile @Nullable Ignite node;
 
     IgniteLifecycle(
-            IgniteConfiguration settings, ComputeGrid.Worker worker, Consumer<String> failed) {
+            IgniteConfiguration settings, ComputeGrid.Worker worker, Consumer<String> onFailure) {
         thread =
                 Thread.ofPlatform()
                         .name("grid-node")
                         .daemon()
-                        .start(() -> run(settings, worker, failed));
+                        .start(() -> run(settings, worker, onFailure));
     }
 
     private void run(
-            IgniteConfiguration settings, ComputeGrid.Worker worker, Consumer<String> failed) {
+            IgniteConfiguration settings, ComputeGrid.Worker worker, Consumer<String> onFailure) {
         try (Ignite started = Ignition.start(settings)) {
-            started.cluster().nodeLocalMap().put(MemberJob.WORKER, worker);
+            started.cluster().nodeLocalMap().put(MemberJob.WORKER_KEY, worker);
             node = started;
-            over.await();
+            stopRequested.await();
         } catch (InterruptedException | RuntimeException | LinkageError e) {
             Throwable cause = e;
             while (cause.getCause() != null) {
                 cause = cause.getCause();
             }
             LOG.debug("The grid's node has ended", e);
-            failed.accept(cause.toString());
+            onFailure.accept(cause.toString());
         }
     }
 
@@ -52,12 +52,12 @@ final class IgniteLifecycle implements AutoCloseable {
 
     @Override
     public void close() {
-        over.countDown();
+        stopRequested.countDown();
         if (node == null) {
             thread.interrupt(); // makes Ignite abort its startup
         }
         try {
-            if (!thread.join(STOP)) {
+            if (!thread.join(STOP_TIMEOUT)) {
                 LOG.warn("The grid's node has not stopped yet");
             }
         } catch (InterruptedException e) {

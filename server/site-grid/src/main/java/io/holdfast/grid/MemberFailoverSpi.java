@@ -18,8 +18,8 @@ import org.jspecify.annotations.Nullable;
  */
 @IgniteSpiMultipleInstancesSupport(true)
 final class MemberFailoverSpi extends IgniteSpiAdapter implements FailoverSpi {
-    static final int MOST_MOVES = 6;
-    private static final String MOVES = "moves";
+    static final int MAX_FAILOVERS = 6;
+    private static final String FAILOVER_COUNT_KEY = "moves";
 
     static Optional<ClusterNode> nodeOf(Ignite ignite, String member) {
         return ignite.cluster().nodes().stream()
@@ -32,10 +32,12 @@ final class MemberFailoverSpi extends IgniteSpiAdapter implements FailoverSpi {
      *
      * @return false if it has had too many
      */
-    static boolean mayMove(ComputeJobResult failed) {
-        int moves = Objects.requireNonNullElse(failed.getJobContext().getAttribute(MOVES), 0);
-        failed.getJobContext().setAttribute(MOVES, moves + 1);
-        return moves < MOST_MOVES;
+    static boolean tryCountFailover(ComputeJobResult failed) {
+        int moves =
+                Objects.requireNonNullElse(
+                        failed.getJobContext().getAttribute(FAILOVER_COUNT_KEY), 0);
+        failed.getJobContext().setAttribute(FAILOVER_COUNT_KEY, moves + 1);
+        return moves < MAX_FAILOVERS;
     }
 
     @Override

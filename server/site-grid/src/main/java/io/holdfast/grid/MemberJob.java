@@ -23,12 +23,12 @@ final class MemberJob implements ComputeJob {
     private static final long serialVersionUID = 1;
 
     /** The key of a member's {@link ComputeGrid.Worker} in Ignite's node-local map. */
-    static final String WORKER = "worker";
+    static final String WORKER_KEY = "worker";
 
-    private static final Duration LOOK = Duration.ofMillis(250);
+    private static final Duration POLL_INTERVAL = Duration.ofMillis(250);
 
     /** How many times a job polls for its member or worker. */
-    private static final int PATIENCE = 240;
+    private static final int MAX_POLLS = 240;
 
     private final String member;
     private final String kind;
@@ -50,7 +50,9 @@ final class MemberJob implements ComputeJob {
     @Override
     public Object execute() {
         try {
-            return member.equals(ignite.cluster().localNode().consistentId()) ? work() : standBy();
+            return member.equals(ignite.cluster().localNode().consistentId())
+                    ? runWorker()
+                    : awaitMember();
         } catch (ExecutionException e) {
             if (!cancelled) {
                 return String.valueOf(Objects.requireNonNullElse(e.getCause(), e).getMessage());
@@ -62,25 +64,26 @@ final class MemberJob implements ComputeJob {
     }
 
     /** Runs the worker on its own thread, because Ignite interrupts cancelled jobs, which would close the store's files. */
-    private Object work() throws InterruptedException, ExecutionException {
+    private Object runWorker() throws InterruptedException, ExecutionException {
         // A node is in the topology a moment before its start returns.
-        for (int look = 0; look < PATIENCE; look++) {
-            if (ignite.cluster().nodeLocalMap().get(WORKER) instanceof ComputeGrid.Worker worker) {
+        for (int poll = 0; poll < MAX_POLLS; poll++) {
+            if (ignite.cluster().nodeLocalMap().get(WORKER_KEY)
+                    instanceof ComputeGrid.Worker worker) {
                 FutureTask<byte[]> work =
-                        new FutureTask<>(
-                                () -> worker.work(TaskKind.valueOf(kind), order, this::report));
+                        new FutureTask<>(() ->
+                                worker.work(TaskKind.valueOf(kind), order, this::reportProgress));
                 Thread.startVirtualThread(work);
                 return work.get();
             }
-            Thread.sleep(LOOK);
+            Thread.sleep(POLL_INTERVAL);
         }
         return "its grid node is starting";
     }
 
-    private boolean report(byte[] soFar) {
+    private boolean reportProgress(byte[] progress) {
         try {
             if (!cancelled) {
-                session.setAttribute(member, soFar);
+                session.setAttribute(member, progress);
             }
         } catch (IgniteException | IllegalStateException taskIsGone) {
             cancelled = true;
@@ -88,9 +91,9 @@ final class MemberJob implements ComputeJob {
         return !cancelled;
     }
 
-    private String standBy() throws InterruptedException {
-        for (int look = 0; look < PATIENCE; look++) {
-            Thread.sleep(LOOK);
+    private String awaitMember() throws InterruptedException {
+        for (int poll = 0; poll < MAX_POLLS; poll++) {
+            Thread.sleep(POLL_INTERVAL);
             if (MemberFailoverSpi.nodeOf(ignite, member).isPresent()) {
                 throw new ComputeJobFailoverException("it is back in the grid");
             }

@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
 @SuppressWarnings("NullAway.Init") // Ignite injects the session
 final class MemberTask implements ComputeTask<byte[], Boolean> {
     private static final long serialVersionUID = 1;
-    private static final int MAX_REASON = 500;
+    private static final int MAX_REASON_CHARS = 500;
 
     private final TaskKind kind;
     private final transient GridTask task;
@@ -44,8 +44,8 @@ final class MemberTask implements ComputeTask<byte[], Boolean> {
                 (key, value) -> {
                     if (key instanceof String member
                             && task.members().contains(member)
-                            && value instanceof byte[] soFar) {
-                        task.reported(member, soFar);
+                            && value instanceof byte[] progress) {
+                        task.recordProgress(member, progress);
                     }
                 },
                 false);
@@ -68,16 +68,16 @@ final class MemberTask implements ComputeTask<byte[], Boolean> {
     @Override
     public ComputeJobResultPolicy result(ComputeJobResult result, List<ComputeJobResult> before) {
         String member = result.<MemberJob>getJob().member();
-        IgniteException lost = result.getException();
-        if (lost != null && kind.failsOver() && MemberFailoverSpi.mayMove(result)) {
-            task.interrupted(member);
+        IgniteException failure = result.getException();
+        if (failure != null && kind.failsOver() && MemberFailoverSpi.tryCountFailover(result)) {
+            task.markInterrupted(member);
             return ComputeJobResultPolicy.FAILOVER;
         }
-        Object said = lost == null ? result.getData() : lost.getMessage();
-        if (said instanceof byte[] done) {
+        Object outcome = failure == null ? result.getData() : failure.getMessage();
+        if (outcome instanceof byte[] done) {
             task.result(member).complete(done);
         } else {
-            task.fail(member, LogSanitizer.of(String.valueOf(said), MAX_REASON));
+            task.fail(member, LogSanitizer.of(String.valueOf(outcome), MAX_REASON_CHARS));
         }
         return ComputeJobResultPolicy.WAIT;
     }

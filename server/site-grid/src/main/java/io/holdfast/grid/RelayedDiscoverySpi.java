@@ -25,7 +25,8 @@ import org.jspecify.annotations.Nullable;
  */
 final class RelayedDiscoverySpi extends TcpDiscoverySpi {
     private static final int COMMUNICATION_PORT = ComputeGrid.PORT + 1;
-    private static final String COMMUNICATION = TcpCommunicationSpi.class.getSimpleName() + ".";
+    private static final String COMMUNICATION_PREFIX =
+            TcpCommunicationSpi.class.getSimpleName() + ".";
 
     private final GridPorts ports;
     private final GridAddress address;
@@ -54,14 +55,15 @@ final class RelayedDiscoverySpi extends TcpDiscoverySpi {
     public void setNodeAttributes(Map<String, Object> attributes, IgniteProductVersion version) {
         Map<String, Object> announced = new HashMap<>(attributes);
         Object bound =
-                announced.put(COMMUNICATION + TcpCommunicationSpi.ATTR_PORT, COMMUNICATION_PORT);
+                announced.put(
+                        COMMUNICATION_PREFIX + TcpCommunicationSpi.ATTR_PORT, COMMUNICATION_PORT);
         Map.of(
                         TcpCommunicationSpi.ATTR_ADDRS, List.of(address.local().getHostAddress()),
                         TcpCommunicationSpi.ATTR_HOST_NAMES, List.of(),
                         TcpCommunicationSpi.ATTR_EXT_ADDRS,
                                 List.of(address.external(COMMUNICATION_PORT)))
                 .forEach((name, values) ->
-                        announced.put(COMMUNICATION + name, new ArrayList<>(values)));
+                        announced.put(COMMUNICATION_PREFIX + name, new ArrayList<>(values)));
         try {
             ports.open(COMMUNICATION_PORT, (Integer) Objects.requireNonNull(bound));
         } catch (IOException e) {

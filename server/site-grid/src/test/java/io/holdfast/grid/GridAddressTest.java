@@ -16,7 +16,7 @@ class GridAddressTest {
 
     @Test
     void aNameThatMeansAllAddressesAnnouncesOnlyTheRouteToTheOthers() throws IOException {
-        assertThat(BindAddressChooser.host(OWN_NAME)).isEqualTo("0.0.0.0");
+        assertThat(BindAddressChooser.bindHost(OWN_NAME)).isEqualTo("0.0.0.0");
         GridAddress address = GridAddress.of(OWN_NAME, List.of("127.94.0.2"));
         assertThat(address.local()).isEqualTo(InetAddress.ofLiteral("127.0.0.1"));
         assertThat(address.external(1)).isEqualTo(new InetSocketAddress(address.local(), 1));

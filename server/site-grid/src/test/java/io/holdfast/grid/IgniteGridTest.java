@@ -71,7 +71,7 @@ class IgniteGridTest {
     private static CertificateAuthority issuer() {
         return CertificateAuthority.createRoot(
                         UUID.randomUUID(), YEAR, InstantSource.system(), new SecureRandom())
-                .createIssuing("local", YEAR);
+                .createMemberIssuer("local", YEAR);
     }
 
     private TlsMaterial identity(String role, String id) throws Exception {
@@ -160,15 +160,16 @@ class IgniteGridTest {
         assertThat(ask(b, "a", "you"))
                 .contains("Storage a has not done its job: it is not in the grid");
 
-        grids.forEach(grid -> grid.members(THREE));
-        await(() -> a.present().size() == 3);
+        grids.forEach(grid -> grid.setMembers(THREE));
+        await(() -> a.liveMembers().size() == 3);
         awaitAnswer(a, "b");
         awaitAnswer(c, "a");
-        assertThat(c.present()).startsWith("a").isEqualTo(a.present());
-        String much = "x".repeat(ComputeGrid.MAX_BYTES - 100);
+        assertThat(c.liveMembers()).startsWith("a").isEqualTo(a.liveMembers());
+        String much = "x".repeat(ComputeGrid.MAX_MESSAGE_BYTES - 100);
         assertThat(ask(c, "a", much).equals("a heard " + much)).isTrue();
         assertThat(ask(c, "a", "")).contains("nothing was asked");
-        assertThat(ask(c, "a", much + "x".repeat(101))).contains("exceed the grid's message size limit");
+        assertThat(ask(c, "a", much + "x".repeat(101)))
+                .contains("exceed the grid's message size limit");
         assertThat(alarms).isEmpty();
     }
 
@@ -204,8 +205,8 @@ class IgniteGridTest {
         ComputeGrid b = start("b", TWO);
         awaitAnswer(b, "a");
         Instant later = Instant.now().plusSeconds(60);
-        own.obey(subject -> Optional.of(later).filter(_ -> subject.equals("storage/b")));
-        await(() -> b.present().equals(List.of("b")) && a.present().equals(List.of("a")));
+        own.setRevocations(subject -> Optional.of(later).filter(_ -> subject.equals("storage/b")));
+        await(() -> b.liveMembers().equals(List.of("b")) && a.liveMembers().equals(List.of("a")));
         assertThat(ask(b, "a", "you")).contains("has not done its job");
         awaitAnswer(a, "a");
     }
@@ -217,7 +218,7 @@ class IgniteGridTest {
         try (var _ = new ServerSocket(ComputeGrid.PORT + 1, 1, InetAddress.getByName(B))) {
             b = start("b", TWO);
             awaitAnswer(a, "a");
-            assertThat(b.present()).isEmpty();
+            assertThat(b.liveMembers()).isEmpty();
             assertThat(ask(b, "b", "you")).contains("does not run");
         }
         awaitAnswer(b, "a");
@@ -240,7 +241,7 @@ class IgniteGridTest {
                             });
             begun.get();
             Map<String, String> withoutB = Map.of("a", A, "c", C);
-            a.members(withoutB);
+            a.setMembers(withoutB);
             ComputeGrid c = start("c", withoutB);
             await(() -> !stuck.equals(((IgniteGrid) a).ignite()));
             awaitAnswer(a, "c");
@@ -268,7 +269,7 @@ class IgniteGridTest {
                 assertThat(
                                 getsIn(
                                         identity("storage", "b")
-                                                .sslContext(PeerIdentity.PRODUCTION),
+                                                .sslContext(PeerIdentity.PRODUCTION_ROLES),
                                         port))
                         .isTrue();
             }
@@ -312,13 +313,25 @@ class IgniteGridTest {
                 },
                 null);
         for (int port : List.of(ComputeGrid.PORT, ComputeGrid.PORT + 1)) {
-            assertThat(getsIn(identity("storage", "b").sslContext(PeerIdentity.PRODUCTION), port))
+            assertThat(
+                            getsIn(
+                                    identity("storage", "b")
+                                            .sslContext(PeerIdentity.PRODUCTION_ROLES),
+                                    port))
                     .isTrue();
             assertThat(getsIn(nobody, port)).as("without a certificate").isFalse();
-            assertThat(getsIn(identity("storage", "d1").sslContext(PeerIdentity.PRODUCTION), port))
+            assertThat(
+                            getsIn(
+                                    identity("storage", "d1")
+                                            .sslContext(PeerIdentity.PRODUCTION_ROLES),
+                                    port))
                     .isFalse();
             for (String role : List.of("agent", "node", "operator", "portal", "rehearsal")) {
-                assertThat(getsIn(identity(role, "b").sslContext(PeerIdentity.PRODUCTION), port))
+                assertThat(
+                                getsIn(
+                                        identity(role, "b")
+                                                .sslContext(PeerIdentity.PRODUCTION_ROLES),
+                                        port))
                         .as(role)
                         .isFalse();
             }

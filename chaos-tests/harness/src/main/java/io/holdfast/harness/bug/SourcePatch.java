@@ -19,7 +19,7 @@ import javax.tools.ToolProvider;
  *
  * @param file below the module's {@code src/main/java/io/holdfast}
  */
-record SourcePatch(String module, String file, String text, String replacement) {
+record SourcePatch(String module, String file, String original, String replacement) {
     /** Compiles the patched files into a jar for {@code -javaagent}. */
     static Path compile(List<SourcePatch> patches, Path folder) throws IOException {
         Path sources = Files.createDirectories(folder.resolve("patched-sources"));
@@ -56,15 +56,15 @@ record SourcePatch(String module, String file, String text, String replacement) 
                         file);
         Path copy = folder.resolve(path.getFileName());
         String source = Files.readString(Files.exists(copy) ? copy : path);
-        if (!source.contains(text)) {
+        if (!source.contains(original)) {
             throw new IOException(
                     "The planted bug no longer fits "
                             + path
                             + ", which lacks: "
-                            + text
+                            + original
                             + " Update PlantedBug.");
         }
-        return Files.writeString(copy, source.replace(text, replacement));
+        return Files.writeString(copy, source.replace(original, replacement));
     }
 
     private static Path agentJar(Path classes, Path jar) throws IOException {

@@ -24,7 +24,7 @@ public final class AppendChecker {
         Map<String, List<Operation>> reads = writes.byKey(OperationType.READ, NAME);
         List<Operation> kept =
                 byKey.values().stream().flatMap(List::stream).filter(writes::isKept).toList();
-        findings.requireAny(kept, "acknowledged append");
+        findings.requireEvidence(kept, "acknowledged append");
         writes.finalRead(findings)
                 .map(last -> last.map("values"))
                 .ifPresent(values ->
@@ -37,7 +37,7 @@ public final class AppendChecker {
                             for (Operation read : reads.getOrDefault(key, List.of())) {
                                 if (!isPrefix(
                                         elements(read.text("value")), list, appends, writes)) {
-                                    findings.violation(
+                                    findings.addViolation(
                                             read
                                                     + " of "
                                                     + key
@@ -47,7 +47,7 @@ public final class AppendChecker {
                                 }
                             }
                         }));
-        return findings.result(NAME, kept.size() + " appends to " + byKey.size() + " lists");
+        return findings.toResult(NAME, kept.size() + " appends to " + byKey.size() + " lists");
     }
 
     private static void checkList(
@@ -57,11 +57,11 @@ public final class AppendChecker {
             ResourceWrites writes,
             CheckResult.Findings findings) {
         if (Set.copyOf(list).size() < list.size()) {
-            findings.violation("List " + key + " has an element twice: " + list + ".");
+            findings.addViolation("List " + key + " has an element twice: " + list + ".");
         }
         appends.forEach((element, append) -> {
             if (writes.isKept(append) && !list.contains(element)) {
-                findings.violation(
+                findings.addViolation(
                         "List " + key + " has lost element " + element + " of " + append + ".");
             }
         });
@@ -69,7 +69,7 @@ public final class AppendChecker {
         for (String element : list) {
             Operation append = appends.get(element);
             if (append == null || append.outcome() == Outcome.FAILED) {
-                findings.violation(
+                findings.addViolation(
                         "List "
                                 + key
                                 + " has element "
@@ -78,7 +78,7 @@ public final class AppendChecker {
                 continue;
             }
             if (append.isOk() && append.end() < latestStart) {
-                findings.violation(
+                findings.addViolation(
                         "In list "
                                 + key
                                 + ", "

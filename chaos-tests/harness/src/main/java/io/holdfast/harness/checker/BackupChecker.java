@@ -18,12 +18,13 @@ public final class BackupChecker {
         CheckResult.Findings findings = new CheckResult.Findings();
         BackupSet set = new BackupSet(history);
         Set<String> proven = new HashSet<>();
-        for (Operation restore : Operation.all(history, OperationType.RESTORE)) {
+        for (Operation restore : Operation.ofType(history, OperationType.RESTORE)) {
             String piece = restore.text("piece");
-            Operation backup = set.backups().get(piece);
+            Operation backup = set.backupsByPiece().get(piece);
             if (restore.isOk()) {
                 if (backup == null || !backup.text("content").equals(restore.text("content"))) {
-                    findings.violation(restore + " gave other bytes than " + backup + " had read.");
+                    findings.addViolation(
+                            restore + " gave other bytes than " + backup + " had read.");
                 } else if (restore.flag("required")) {
                     proven.add(piece);
                 }
@@ -31,33 +32,33 @@ public final class BackupChecker {
                 String problem =
                         backup + " does not restore: " + restore + ": " + restore.text("error");
                 if (restore.outcome() == Outcome.FAILED) {
-                    findings.violation(problem);
+                    findings.addViolation(problem);
                 } else {
-                    findings.doubt(problem);
+                    findings.addDoubt(problem);
                 }
             }
         }
-        set.backups()
+        set.backupsByPiece()
                 .forEach((piece, backup) -> {
                     if (!set.mayBeExpiredAt(piece, Long.MAX_VALUE)) {
                         if (!set.isProtectedAt(piece, Long.MAX_VALUE)) {
-                            findings.violation(backup + " never became DR_PROTECTED.");
+                            findings.addViolation(backup + " never became DR_PROTECTED.");
                         } else if (!proven.contains(piece)) {
-                            findings.doubt(backup + " has no final restore.");
+                            findings.addDoubt(backup + " has no final restore.");
                         }
                     }
                 });
-        List<Operation> verifications = Operation.ok(history, OperationType.VERIFY);
+        List<Operation> verifications = Operation.successful(history, OperationType.VERIFY);
         verifications.forEach(verify ->
                 verify.list("problems")
-                        .forEach(problem -> findings.violation(verify + ": " + problem)));
-        findings.requireAny(verifications, "verification of the stores");
-        findings.requireAny(List.copyOf(proven), "final restore");
-        return findings.result(
+                        .forEach(problem -> findings.addViolation(verify + ": " + problem)));
+        findings.requireEvidence(verifications, "verification of the stores");
+        findings.requireEvidence(List.copyOf(proven), "final restore");
+        return findings.toResult(
                 "backups",
                 "%d backups, %d restores compared"
                         .formatted(
-                                set.backups().size(),
-                                Operation.ok(history, OperationType.RESTORE).size()));
+                                set.backupsByPiece().size(),
+                                Operation.successful(history, OperationType.RESTORE).size()));
     }
 }

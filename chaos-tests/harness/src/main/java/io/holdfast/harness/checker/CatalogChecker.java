@@ -16,7 +16,7 @@ public final class CatalogChecker {
     public static CheckResult check(List<Operation> history) {
         CheckResult.Findings findings = new CheckResult.Findings();
         BackupSet set = new BackupSet(history);
-        List<Operation> reads = Operation.ok(history, OperationType.READ_CATALOG);
+        List<Operation> reads = Operation.successful(history, OperationType.READ_CATALOG);
         Map<String, Map<String, String>> last = new TreeMap<>();
         Map<String, Long> completeAt = new TreeMap<>();
         for (Operation read : reads) {
@@ -25,7 +25,7 @@ public final class CatalogChecker {
             // A wiped node refills its catalog from the other site. It may lack rows until a read
             // has found it complete, also with backups whose protection no client has seen yet.
             boolean refilling = completeAt.getOrDefault(read.node(), 0L) < wiped;
-            if (set.backups().entrySet().stream()
+            if (set.backupsByPiece().entrySet().stream()
                     .filter(backup ->
                             backup.getValue().start() < wiped
                                     || set.isProtectedAt(backup.getKey(), read.start()))
@@ -34,11 +34,11 @@ public final class CatalogChecker {
                             sizes.containsKey(piece) || set.mayBeExpiredAt(piece, read.end()))) {
                 completeAt.put(read.node(), read.start());
             }
-            set.backups()
+            set.backupsByPiece()
                     .forEach((piece, backup) -> {
                         String size = sizes.get(piece);
                         if (size != null && !size.equals(backup.text("bytes"))) {
-                            findings.violation(
+                            findings.addViolation(
                                     read
                                             + " has "
                                             + size
@@ -52,7 +52,7 @@ public final class CatalogChecker {
                                 read.flag("last")
                                         || (!refilling && set.isProtectedAt(piece, read.start()));
                         if (size == null && due && !set.mayBeExpiredAt(piece, read.end())) {
-                            findings.violation(
+                            findings.addViolation(
                                     read
                                             + " of site "
                                             + read.text("site")
@@ -77,18 +77,18 @@ public final class CatalogChecker {
                                                         .sum()))
                         .toList();
         if (last.size() < 2) {
-            findings.doubt("The history has no final read of both catalogs.");
+            findings.addDoubt("The history has no final read of both catalogs.");
         } else if (last.values().stream().distinct().count() > 1) {
-            findings.violation(
+            findings.addViolation(
                     "The catalogs end with different rows: " + String.join(", ", sums) + ".");
         }
-        findings.requireAny(List.copyOf(set.backups().keySet()), "acknowledged backup");
-        return findings.result("catalog", reads.size() + " reads; " + String.join(", ", sums));
+        findings.requireEvidence(List.copyOf(set.backupsByPiece().keySet()), "acknowledged backup");
+        return findings.toResult("catalog", reads.size() + " reads; " + String.join(", ", sums));
     }
 
     /** Returns when the last wipe of the read's node ended; 0 if there was none. */
     private static long wipedAt(List<Operation> history, Operation read) {
-        return Operation.all(history, OperationType.FAULT).stream()
+        return Operation.ofType(history, OperationType.FAULT).stream()
                 .filter(op ->
                         op.text("fault").equals("wipe")
                                 && op.list("machines").contains(read.node())

@@ -19,22 +19,22 @@ public record CheckResult(String name, Verdict verdict, String summary, List<Str
         private final List<String> violations = new ArrayList<>();
         private final List<String> doubts = new ArrayList<>();
 
-        void violation(String message) {
+        void addViolation(String message) {
             violations.add(message);
         }
 
-        void doubt(String message) {
+        void addDoubt(String message) {
             doubts.add(message);
         }
 
         /** A guarantee that was never exercised is unknown, not valid. */
-        void requireAny(List<?> evidence, String what) {
+        void requireEvidence(List<?> evidence, String description) {
             if (evidence.isEmpty()) {
-                doubt("The history has no " + what + ".");
+                addDoubt("The history has no " + description + ".");
             }
         }
 
-        CheckResult result(String name, String summary) {
+        CheckResult toResult(String name, String summary) {
             if (!violations.isEmpty()) {
                 return new CheckResult(name, Verdict.INVALID, summary, violations);
             }

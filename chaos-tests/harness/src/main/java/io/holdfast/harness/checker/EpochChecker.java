@@ -16,25 +16,25 @@ import java.util.stream.Collectors;
  * site continues until it learns of the failover, but acknowledges nothing as PROTECTED.
  */
 public final class EpochChecker {
-    private static final long STEP_DOWN_MICROS = 10_000_000;
+    private static final long MAX_STEP_DOWN_MICROS = 10_000_000;
 
     private EpochChecker() {}
 
     public static CheckResult check(List<Operation> history) {
         CheckResult.Findings findings = new CheckResult.Findings();
-        List<Operation> healths = Operation.ok(history, OperationType.HEALTH);
+        List<Operation> healths = Operation.successful(history, OperationType.HEALTH);
         List<Operation> active =
                 healths.stream()
-                        .filter(op -> isActive(op) && ownsItsEpoch(op) && op.flag("writable"))
+                        .filter(op -> isActive(op) && isEpochOfOwnSite(op) && op.flag("writable"))
                         .toList();
-        List<Operation> writes = Operation.ok(history, OperationType.WRITE);
-        findings.requireAny(writes, "acknowledged write");
+        List<Operation> writes = Operation.successful(history, OperationType.WRITE);
+        findings.requireEvidence(writes, "acknowledged write");
 
         Map<String, Operation> newest = new HashMap<>();
         for (Operation health : healths) {
             Operation before = newest.put(health.node(), health);
             if (before != null && epoch(health).compareTo(epoch(before)) < 0) {
-                findings.violation(
+                findings.addViolation(
                         health
                                 + " is in epoch "
                                 + epoch(health)
@@ -49,12 +49,12 @@ public final class EpochChecker {
         checkSteppingDown(healths, findings);
 
         Set<String> forced =
-                Operation.all(history, OperationType.FAILOVER).stream()
+                Operation.ofType(history, OperationType.FAILOVER).stream()
                         .filter(op -> op.flag("alive"))
                         .map(op -> op.text("fromEpoch"))
                         .collect(Collectors.toSet());
         for (List<Operation> acts :
-                List.of(active, writes, Operation.ok(history, OperationType.BACKUP))) {
+                List.of(active, writes, Operation.successful(history, OperationType.BACKUP))) {
             for (Operation act : acts) {
                 boolean stale =
                         activeSince.tailMap(epoch(act), false).values().stream()
@@ -62,7 +62,7 @@ public final class EpochChecker {
                 if (stale
                         && (!forced.contains(act.text("epoch"))
                                 || act.text("level").equals("PROTECTED"))) {
-                    findings.violation(
+                    findings.addViolation(
                             act
                                     + " is of epoch "
                                     + epoch(act)
@@ -76,16 +76,16 @@ public final class EpochChecker {
         for (Operation write : writes) {
             if (!lineages.computeIfAbsent(write.text("epoch"), _ -> write.text("lineage"))
                     .equals(write.text("lineage"))) {
-                findings.violation(write + " is in a second log of epoch " + epoch(write) + ".");
+                findings.addViolation(write + " is in a second log of epoch " + epoch(write) + ".");
             }
             Operation other =
                     entries.put(write.text("lineage") + " " + write.number("index"), write);
             if (other != null) {
-                findings.violation(
+                findings.addViolation(
                         write + " and " + other + " were acknowledged as the same log entry.");
             }
         }
-        return findings.result(
+        return findings.toResult(
                 "epochs", healths.size() + " observations in " + activeSince.size() + " epochs");
     }
 
@@ -96,11 +96,11 @@ public final class EpochChecker {
     private static void checkSteppingDown(List<Operation> healths, CheckResult.Findings findings) {
         Map<String, Long> since = new HashMap<>();
         for (Operation health : healths) {
-            if (!isActive(health) || ownsItsEpoch(health)) {
+            if (!isActive(health) || isEpochOfOwnSite(health)) {
                 since.remove(health.node());
             } else if (health.start() - since.computeIfAbsent(health.node(), _ -> health.end())
-                    > STEP_DOWN_MICROS) {
-                findings.violation(
+                    > MAX_STEP_DOWN_MICROS) {
+                findings.addViolation(
                         health
                                 + " still shows site "
                                 + health.text("site")
@@ -115,7 +115,7 @@ public final class EpochChecker {
         return health.text("role").equals("ACTIVE");
     }
 
-    private static boolean ownsItsEpoch(Operation health) {
+    private static boolean isEpochOfOwnSite(Operation health) {
         return epoch(health).site().word().equals(health.text("site"));
     }
 

@@ -10,10 +10,10 @@ public final class FencingChecker {
 
     public static CheckResult check(List<Operation> history) {
         CheckResult.Findings findings = new CheckResult.Findings();
-        List<Operation> answered = Operation.ok(history, OperationType.STALE_ORDER);
+        List<Operation> answered = Operation.successful(history, OperationType.STALE_ORDER);
         for (Operation order : answered) {
             if (order.flag("accepted")) {
-                findings.violation(
+                findings.addViolation(
                         "%s: %s of epoch %s passed, although the node obeys %s."
                                 .formatted(
                                         order,
@@ -22,16 +22,16 @@ public final class FencingChecker {
                                         order.text("obeyed")));
             }
         }
-        Operation.all(history, OperationType.STALE_ORDER).stream()
+        Operation.ofType(history, OperationType.STALE_ORDER).stream()
                 .map(order -> order.text("call"))
                 .distinct()
                 .forEach(call ->
-                        findings.requireAny(
+                        findings.requireEvidence(
                                 answered.stream()
                                         .filter(order -> order.text("call").equals(call))
                                         .toList(),
                                 "answer to a stale " + call));
-        findings.requireAny(answered, "stale order");
-        return findings.result("fencing", answered.size() + " stale orders answered");
+        findings.requireEvidence(answered, "stale order");
+        return findings.toResult("fencing", answered.size() + " stale orders answered");
     }
 }

@@ -27,12 +27,12 @@ public final class ForkChecker {
         CheckResult.Findings findings = new CheckResult.Findings();
         ResourceWrites writes = new ResourceWrites(history);
         Map<String, List<Operation>> byKey = writes.byKey(OperationType.WRITE, "");
-        List<Operation> acknowledged = Operation.ok(history, OperationType.WRITE);
-        List<Operation> reports = Operation.ok(history, OperationType.RECONCILE);
-        findings.requireAny(acknowledged, "acknowledged write");
+        List<Operation> acknowledged = Operation.successful(history, OperationType.WRITE);
+        List<Operation> reports = Operation.successful(history, OperationType.RECONCILE);
+        findings.requireEvidence(acknowledged, "acknowledged write");
         for (Operation write : acknowledged) {
             if (writes.isBeyondFork(write) && !writes.isDropped(write)) {
-                findings.violation(
+                findings.addViolation(
                         write + " was acknowledged as PROTECTED, and a failover left it behind.");
             }
         }
@@ -55,8 +55,8 @@ public final class ForkChecker {
                                     ops.stream().filter(writes::isKept).max(LOG_ORDER);
                             String value = values.getOrDefault(key, "");
                             if (!value.equals(valueOf(newest))
-                                    && !unknownValues(ops).contains(value)) {
-                                findings.violation(
+                                    && !valuesOfUnknownWrites(ops).contains(value)) {
+                                findings.addViolation(
                                         "Resource "
                                                 + key
                                                 + " ends as '"
@@ -68,7 +68,7 @@ public final class ForkChecker {
                                                 + ".");
                             }
                         }));
-        return findings.result(
+        return findings.toResult(
                 "fork",
                 "%d writes, %d dropped at %d forks"
                         .formatted(
@@ -93,11 +93,11 @@ public final class ForkChecker {
         Set<String> possible =
                 Stream.concat(
                                 newest.stream().map(write -> write.text("value")),
-                                unknownValues(ops).stream())
+                                valuesOfUnknownWrites(ops).stream())
                         .collect(Collectors.toSet());
         if (reported.isPresent()) {
             if (!possible.contains(reported.get())) {
-                findings.violation(
+                findings.addViolation(
                         report
                                 + " shows "
                                 + key
@@ -107,7 +107,7 @@ public final class ForkChecker {
             }
         } else if (newest.isPresent()
                 && !(possible.contains("") && mayBeAbsentAtFork(ops, newest.get(), writes))) {
-            findings.violation(
+            findings.addViolation(
                     report + " lacks " + key + ", although " + newest.get() + " was dropped.");
         }
     }
@@ -120,10 +120,10 @@ public final class ForkChecker {
                         .filter(write ->
                                 writes.isKept(write) && LOG_ORDER.compare(write, dropped) < 0)
                         .max(LOG_ORDER);
-        return valueOf(base).isEmpty() || unknownValues(ops).contains("");
+        return valueOf(base).isEmpty() || valuesOfUnknownWrites(ops).contains("");
     }
 
-    private static Set<String> unknownValues(List<Operation> ops) {
+    private static Set<String> valuesOfUnknownWrites(List<Operation> ops) {
         return ops.stream()
                 .filter(write -> write.outcome() == Outcome.UNKNOWN)
                 .map(write -> write.text("value"))

@@ -13,7 +13,7 @@ import java.util.Set;
  */
 public final class GcChecker {
     /** The frame count assumed for a mark whose real count is unknown. */
-    private static final long ANY = Integer.MAX_VALUE;
+    private static final long UNKNOWN_COUNT = Integer.MAX_VALUE;
 
     private GcChecker() {}
 
@@ -27,14 +27,14 @@ public final class GcChecker {
         CheckResult.Findings findings = new CheckResult.Findings();
         Map<String, Fossils> stores = new HashMap<>();
         long deleted = 0;
-        for (Operation run : Operation.ok(history, OperationType.GC_RUN)) {
+        for (Operation run : Operation.successful(history, OperationType.GC_RUN)) {
             Fossils fossils =
                     stores.computeIfAbsent(
                             run.text("store") + " " + run.text("epoch"), _ -> new Fossils());
             long frames = run.number("frames");
             if (run.text("work").equals("SWEEP")) {
                 if (frames > fossils.markedTwice) {
-                    findings.violation(
+                    findings.addViolation(
                             "%s deleted %d frames of store %s, but only %d had been marked twice."
                                     .formatted(
                                             run, frames, run.text("store"), fossils.markedTwice));
@@ -43,12 +43,12 @@ public final class GcChecker {
                 deleted += frames;
             } else if (!Set.of("WAITS", "REFUSED").contains(run.text("result"))) {
                 fossils.markedTwice += fossils.markedOnce;
-                fossils.markedOnce = run.text("result").equals("DONE") ? frames : ANY;
+                fossils.markedOnce = run.text("result").equals("DONE") ? frames : UNKNOWN_COUNT;
             }
         }
         if (deleted == 0) {
-            findings.doubt("No sweep deleted anything.");
+            findings.addDoubt("No sweep deleted anything.");
         }
-        return findings.result("gc", deleted + " frames deleted");
+        return findings.toResult("gc", deleted + " frames deleted");
     }
 }

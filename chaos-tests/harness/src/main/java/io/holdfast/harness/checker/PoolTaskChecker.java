@@ -16,19 +16,19 @@ public final class PoolTaskChecker {
         CheckResult.Findings findings = new CheckResult.Findings();
         Map<String, Integer> hits = new TreeMap<>();
         planned.forEach(fault -> hits.put(fault, 0));
-        for (Operation task : Operation.all(history, OperationType.POOL_TASK)) {
+        for (Operation task : Operation.ofType(history, OperationType.POOL_TASK)) {
             String fault = task.text("fault") + ":" + task.text("task");
             hits.merge(fault, task.flag("hit") ? 1 : 0, Integer::sum);
             if (!task.isOk()) {
-                findings.violation(task + ", after " + fault + ": " + task.text("error"));
+                findings.addViolation(task + ", after " + fault + ": " + task.text("error"));
             }
         }
         hits.forEach((fault, count) -> {
             if (count == 0) {
-                findings.doubt(fault + " has hit no running task.");
+                findings.addDoubt(fault + " has hit no running task.");
             }
         });
-        return findings.result(
+        return findings.toResult(
                 "pool-tasks",
                 hits.entrySet().stream()
                         .map(one -> one.getKey() + " " + one.getValue())

@@ -8,7 +8,7 @@ import java.util.function.Function;
 
 /** Checks that the cluster acknowledges a write and completes a restore within the first fault-free minute after each fault. */
 public final class RecoveryChecker {
-    private static final long LIMIT_MICROS = 60_000_000;
+    private static final long MAX_RECOVERY_MICROS = 60_000_000;
 
     private RecoveryChecker() {}
 
@@ -17,37 +17,38 @@ public final class RecoveryChecker {
         List<RecoveryTimes> times = RecoveryTimes.of(history);
         for (RecoveryTimes one : times) {
             double limit = (deadline(one.fault(), history) - one.fault().number("injected")) / 1e6;
-            if (one.write().orElse(Double.MAX_VALUE) > limit
-                    || one.restore().orElse(Double.MAX_VALUE) > limit) {
-                findings.violation(
+            if (one.writeRto().orElse(Double.MAX_VALUE) > limit
+                    || one.restoreRto().orElse(Double.MAX_VALUE) > limit) {
+                findings.addViolation(
                         "No write, or no restore, succeeded within a minute of the end of "
                                 + one.fault()
                                 + ".");
             }
         }
-        findings.requireAny(Operation.ok(history, OperationType.WRITE), "acknowledged write");
-        return findings.result(
+        findings.requireEvidence(
+                Operation.successful(history, OperationType.WRITE), "acknowledged write");
+        return findings.toResult(
                 "recovery",
                 "longest RTO %.1f s for a write, %.1f s for a restore; longest RPO %.1f s"
                         .formatted(
-                                longest(times, RecoveryTimes::write),
-                                longest(times, RecoveryTimes::restore),
-                                longest(times, one -> OptionalDouble.of(one.rpo()))));
+                                maxSeconds(times, RecoveryTimes::writeRto),
+                                maxSeconds(times, RecoveryTimes::restoreRto),
+                                maxSeconds(times, one -> OptionalDouble.of(one.rpo()))));
     }
 
     /** Returns the end of the first fault-free minute after this fault. */
     private static long deadline(Operation fault, List<Operation> history) {
-        long deadline = fault.end() + LIMIT_MICROS;
-        for (Operation other : Operation.all(history, OperationType.FAULT)) {
+        long deadline = fault.end() + MAX_RECOVERY_MICROS;
+        for (Operation other : Operation.ofType(history, OperationType.FAULT)) {
             if (other.start() < deadline) {
-                deadline = Math.max(deadline, other.end() + LIMIT_MICROS);
+                deadline = Math.max(deadline, other.end() + MAX_RECOVERY_MICROS);
             }
         }
         return deadline;
     }
 
-    private static double longest(
-            List<RecoveryTimes> times, Function<RecoveryTimes, OptionalDouble> figure) {
-        return times.stream().flatMapToDouble(one -> figure.apply(one).stream()).max().orElse(0);
+    private static double maxSeconds(
+            List<RecoveryTimes> times, Function<RecoveryTimes, OptionalDouble> metric) {
+        return times.stream().flatMapToDouble(one -> metric.apply(one).stream()).max().orElse(0);
     }
 }

@@ -8,22 +8,22 @@ import java.util.OptionalDouble;
 /**
  * The RTO and RPO of one fault, in seconds.
  *
- * @param write from the fault to the acknowledgement of the first write that was sent after it; empty if there is none
- * @param restore the same for a restore
- * @param backup the same for a backup
+ * @param writeRto from the fault to the acknowledgement of the first write that was sent after it; empty if there is none
+ * @param restoreRto the same for a restore
+ * @param backupRto the same for a backup
  * @param rpo the longest time for which writes were acknowledged at one site only, until the next fault: what the loss of that
  *     site would have cost
  */
 public record RecoveryTimes(
         Operation fault,
-        OptionalDouble write,
-        OptionalDouble restore,
-        OptionalDouble backup,
+        OptionalDouble writeRto,
+        OptionalDouble restoreRto,
+        OptionalDouble backupRto,
         double rpo) {
     /** Returns the recovery times of each fault in the history. */
     public static List<RecoveryTimes> of(List<Operation> history) {
-        List<Operation> faults = Operation.ok(history, OperationType.FAULT);
-        List<Operation> writes = Operation.ok(history, OperationType.WRITE);
+        List<Operation> faults = Operation.successful(history, OperationType.FAULT);
+        List<Operation> writes = Operation.successful(history, OperationType.WRITE);
         return faults.stream()
                 .map(fault -> {
                     long next =
@@ -34,10 +34,12 @@ public record RecoveryTimes(
                                     .orElse(Long.MAX_VALUE);
                     return new RecoveryTimes(
                             fault,
-                            first(writes, fault),
-                            first(Operation.ok(history, OperationType.RESTORE), fault),
-                            first(Operation.ok(history, OperationType.BACKUP), fault),
-                            exposure(
+                            secondsToFirstSuccess(writes, fault),
+                            secondsToFirstSuccess(
+                                    Operation.successful(history, OperationType.RESTORE), fault),
+                            secondsToFirstSuccess(
+                                    Operation.successful(history, OperationType.BACKUP), fault),
+                            longestUnprotectedSeconds(
                                     writes.stream()
                                             .filter(op ->
                                                     op.end() >= fault.start() && op.start() < next)
@@ -46,7 +48,7 @@ public record RecoveryTimes(
                 .toList();
     }
 
-    private static OptionalDouble first(List<Operation> ops, Operation fault) {
+    private static OptionalDouble secondsToFirstSuccess(List<Operation> ops, Operation fault) {
         long injected = fault.number("injected");
         return ops.stream()
                 .filter(op -> op.start() >= injected)
@@ -54,7 +56,7 @@ public record RecoveryTimes(
                 .min();
     }
 
-    private static double exposure(List<Operation> writes) {
+    private static double longestUnprotectedSeconds(List<Operation> writes) {
         long longest = 0;
         long since = Long.MAX_VALUE;
         for (Operation write : writes) {

@@ -27,7 +27,7 @@ public final class RegisterChecker {
         Map<String, List<Operation>> byKey = writes.byKey(OperationType.WRITE, NAME);
         List<Operation> kept =
                 byKey.values().stream().flatMap(List::stream).filter(writes::isKept).toList();
-        findings.requireAny(kept, "acknowledged write");
+        findings.requireEvidence(kept, "acknowledged write");
         writes.finalRead(findings)
                 .ifPresent(last -> {
                     Map<String, String> values = last.map("values");
@@ -40,7 +40,7 @@ public final class RegisterChecker {
                         List<Call<Register>> calls = new ArrayList<>();
                         ops.stream()
                                 .filter(op -> writes.isKept(op) || op.outcome() == Outcome.UNKNOWN)
-                                .forEach(op -> calls.add(call(op)));
+                                .forEach(op -> calls.add(toCall(op)));
                         calls.add(
                                 new Call<>(
                                         last.start(),
@@ -49,12 +49,12 @@ public final class RegisterChecker {
                         switch (Linearizability.check(new Register(0, ""), calls, SEARCH_LIMIT)) {
                             case VALID -> {}
                             case UNKNOWN ->
-                                    findings.doubt(
+                                    findings.addDoubt(
                                             "Register "
                                                     + key
                                                     + " has too many unknown writes to decide.");
                             case INVALID ->
-                                    findings.violation(
+                                    findings.addViolation(
                                             "Register "
                                                     + key
                                                     + " is not linearizable. It ends at version "
@@ -71,8 +71,8 @@ public final class RegisterChecker {
                         if (read.isOk()
                                 && read.number("version") > 0
                                 && byKey.getOrDefault(key, List.of()).stream()
-                                        .noneMatch(write -> explains(write, read))) {
-                            findings.violation(
+                                        .noneMatch(write -> couldProduce(write, read))) {
+                            findings.addViolation(
                                     read
                                             + " of "
                                             + key
@@ -80,10 +80,10 @@ public final class RegisterChecker {
                         }
                     }
                 });
-        return findings.result(NAME, kept.size() + " writes on " + byKey.size() + " registers");
+        return findings.toResult(NAME, kept.size() + " writes on " + byKey.size() + " registers");
     }
 
-    private static Call<Register> call(Operation write) {
+    private static Call<Register> toCall(Operation write) {
         long expected = write.number("expected");
         return new Call<>(
                 write.start(),
@@ -98,7 +98,7 @@ public final class RegisterChecker {
                 });
     }
 
-    private static boolean explains(Operation write, Operation read) {
+    private static boolean couldProduce(Operation write, Operation read) {
         return write.text("value").equals(read.text("value"))
                 && write.start() <= read.end()
                 && (write.outcome() == Outcome.UNKNOWN

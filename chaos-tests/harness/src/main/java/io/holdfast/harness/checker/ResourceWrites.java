@@ -16,33 +16,33 @@ import java.util.stream.Collectors;
  */
 final class ResourceWrites {
     private final List<Operation> history;
-    private final Map<String, Long> forkIndexes = new HashMap<>();
+    private final Map<String, Long> forkIndexByLineage = new HashMap<>();
 
     ResourceWrites(List<Operation> history) {
         this.history = history;
-        for (Operation report : Operation.ok(history, OperationType.RECONCILE)) {
-            forkIndexes.put(report.text("lineage"), report.number("forkIndex"));
+        for (Operation report : Operation.successful(history, OperationType.RECONCILE)) {
+            forkIndexByLineage.put(report.text("lineage"), report.number("forkIndex"));
         }
     }
 
     /** Groups the operations of a type by key, for the clients whose names have the prefix. */
-    Map<String, List<Operation>> byKey(OperationType type, String clients) {
-        return Operation.all(history, type).stream()
-                .filter(op -> op.client().startsWith(clients))
+    Map<String, List<Operation>> byKey(OperationType type, String clientPrefix) {
+        return Operation.ofType(history, type).stream()
+                .filter(op -> op.client().startsWith(clientPrefix))
                 .collect(
                         Collectors.groupingBy(
                                 op -> op.text("key"), TreeMap::new, Collectors.toList()));
     }
 
     boolean hasForks() {
-        return !forkIndexes.isEmpty();
+        return !forkIndexByLineage.isEmpty();
     }
 
     /** Whether the write was acknowledged beyond a fork, PROTECTED or not. */
     boolean isBeyondFork(Operation write) {
         return write.isOk()
                 && write.number("index")
-                        > forkIndexes.getOrDefault(write.text("lineage"), Long.MAX_VALUE);
+                        > forkIndexByLineage.getOrDefault(write.text("lineage"), Long.MAX_VALUE);
     }
 
     /** Whether the write was acknowledged as UNPROTECTED and legitimately dropped by a failover. */
@@ -62,15 +62,15 @@ final class ResourceWrites {
 
     /** Returns the final read. If it or a fork's reconcile report is missing, records a doubt and returns empty. */
     Optional<Operation> finalRead(CheckResult.Findings findings) {
-        for (Operation failover : Operation.all(history, OperationType.FAILOVER)) {
+        for (Operation failover : Operation.ofType(history, OperationType.FAILOVER)) {
             String from = failover.text("fromLineage");
-            if (!from.equals(failover.text("lineage")) && !forkIndexes.containsKey(from)) {
-                findings.doubt("No reconcile report says what " + failover + " dropped.");
+            if (!from.equals(failover.text("lineage")) && !forkIndexByLineage.containsKey(from)) {
+                findings.addDoubt("No reconcile report says what " + failover + " dropped.");
                 return Optional.empty();
             }
         }
-        List<Operation> reads = Operation.ok(history, OperationType.FINAL_READ);
-        findings.requireAny(reads, "final read");
+        List<Operation> reads = Operation.successful(history, OperationType.FINAL_READ);
+        findings.requireEvidence(reads, "final read");
         return reads.stream().findFirst();
     }
 }

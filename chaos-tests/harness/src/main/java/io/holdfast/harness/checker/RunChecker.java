@@ -8,20 +8,20 @@ import java.util.List;
 /** The checks of every run, whatever its workloads. */
 public final class RunChecker {
     /** How long after its fault was healed a process may still exit. */
-    private static final long EXIT_MICROS = 60_000_000;
+    private static final long EXIT_GRACE_MICROS = 60_000_000;
 
     private RunChecker() {}
 
     /** Checks that each fault had a visible effect; a run of harmless faults proves nothing. */
-    public static CheckResult faults(List<Operation> history) {
+    public static CheckResult checkFaults(List<Operation> history) {
         CheckResult.Findings findings = new CheckResult.Findings();
-        List<Operation> faults = Operation.all(history, OperationType.FAULT);
+        List<Operation> faults = Operation.ofType(history, OperationType.FAULT);
         for (Operation fault : faults) {
             if (!fault.isOk()) {
-                findings.doubt(fault + ", " + fault.text("fault") + ": " + fault.text("error"));
+                findings.addDoubt(fault + ", " + fault.text("fault") + ": " + fault.text("error"));
             }
         }
-        return findings.result(
+        return findings.toResult(
                 "faults",
                 faults.stream().filter(Operation::isOk).count()
                         + " of "
@@ -30,24 +30,24 @@ public final class RunChecker {
     }
 
     /** Checks that the cluster recovers from every fault, and that a process exits only where that is its documented reaction. */
-    public static CheckResult liveness(List<Operation> history) {
+    public static CheckResult checkLiveness(List<Operation> history) {
         CheckResult.Findings findings = new CheckResult.Findings();
-        List<Operation> recoveries = Operation.all(history, OperationType.RECOVER);
+        List<Operation> recoveries = Operation.ofType(history, OperationType.RECOVER);
         for (OperationType type :
                 List.of(
                         OperationType.RECOVER,
                         OperationType.FAILOVER,
                         OperationType.SWITCHOVER,
                         OperationType.RECONCILE)) {
-            Operation.all(history, type).stream()
+            Operation.ofType(history, type).stream()
                     .filter(op -> op.outcome() != Outcome.OK)
-                    .forEach(op -> findings.violation(op + ": " + op.text("error")));
+                    .forEach(op -> findings.addViolation(op + ": " + op.text("error")));
         }
-        List<Operation> exits = Operation.all(history, OperationType.EXIT);
+        List<Operation> exits = Operation.ofType(history, OperationType.EXIT);
         for (Operation exit : exits) {
-            if (Operation.all(history, OperationType.FAULT).stream()
-                    .noneMatch(fault -> explains(fault, exit))) {
-                findings.violation(
+            if (Operation.ofType(history, OperationType.FAULT).stream()
+                    .noneMatch(fault -> explainsExit(fault, exit))) {
+                findings.addViolation(
                         exit
                                 + " with code "
                                 + exit.number("code")
@@ -56,15 +56,15 @@ public final class RunChecker {
                                 + ".");
             }
         }
-        findings.requireAny(recoveries, "recovery");
-        return findings.result(
+        findings.requireEvidence(recoveries, "recovery");
+        return findings.toResult(
                 "liveness", recoveries.size() + " recoveries, " + exits.size() + " exits");
     }
 
-    private static boolean explains(Operation fault, Operation exit) {
+    private static boolean explainsExit(Operation fault, Operation exit) {
         return fault.flag("mayExit")
                 && fault.list("machines").contains(exit.node())
                 && exit.start() > fault.start()
-                && exit.start() < fault.end() + EXIT_MICROS;
+                && exit.start() < fault.end() + EXIT_GRACE_MICROS;
     }
 }

@@ -9,7 +9,7 @@ import java.time.Duration;
 
 /** Repeats a call until the cluster lets it succeed. */
 public final class Await {
-    private static final Duration INTERVAL = Duration.ofMillis(200);
+    private static final Duration RETRY_INTERVAL = Duration.ofMillis(200);
 
     private Await() {}
 
@@ -23,26 +23,26 @@ public final class Await {
      *
      * @throws OperationFailed with the last error, after the timeout
      */
-    public static <T> T result(Duration patience, Attempt<T> attempt)
+    public static <T> T untilSuccess(Duration timeout, Attempt<T> attempt)
             throws OperationFailed, IOException, InterruptedException {
-        long end = System.nanoTime() + patience.toNanos();
+        long end = System.nanoTime() + timeout.toNanos();
         while (true) {
             try {
                 return attempt.get();
             } catch (OperationFailed | CliDriver.CommandFailed | ApiException | RemoteException e) {
                 if (System.nanoTime() > end) {
-                    throw OperationFailed.perhaps(
-                            "after " + patience.toSeconds() + " s: " + e.getMessage());
+                    throw OperationFailed.indeterminate(
+                            "after " + timeout.toSeconds() + " s: " + e.getMessage());
                 }
             }
-            Thread.sleep(INTERVAL);
+            Thread.sleep(RETRY_INTERVAL);
         }
     }
 
     /** Fails the current attempt with this message unless the condition holds. */
-    public static void require(boolean condition, String otherwise) throws OperationFailed {
+    public static void require(boolean condition, String message) throws OperationFailed {
         if (!condition) {
-            throw OperationFailed.certainly(otherwise);
+            throw OperationFailed.definite(message);
         }
     }
 }

@@ -30,9 +30,9 @@ import java.util.stream.Stream;
 
 /** Backs up, restores, expires and verifies at the active site, and records each of these. Thread-safe. */
 public final class BackupClient {
-    private static final Duration JOB = Duration.ofSeconds(20);
-    private static final Duration CALL = Duration.ofSeconds(8);
-    private static final Duration PROTECTION = Duration.ofSeconds(60);
+    private static final Duration JOB_TIMEOUT = Duration.ofSeconds(20);
+    private static final Duration CALL_TIMEOUT = Duration.ofSeconds(8);
+    private static final Duration PROTECTION_TIMEOUT = Duration.ofSeconds(60);
 
     /** A first job can fail on a connection that a fault has broken. */
     private static final int REQUIRED_RESTORE_ATTEMPTS = 4;
@@ -40,23 +40,23 @@ public final class BackupClient {
     private final ClusterUnderTest cluster;
     private final History history;
     private final NodeMonitor monitor;
-    private final Path files;
-    private final Set<String> live = ConcurrentHashMap.newKeySet();
+    private final Path workFolder;
+    private final Set<String> liveBackups = ConcurrentHashMap.newKeySet();
 
-    private final Map<String, String> machines = new ConcurrentHashMap<>();
+    private final Map<String, String> machineByPiece = new ConcurrentHashMap<>();
 
-    private final Set<String> shownProtected = ConcurrentHashMap.newKeySet();
+    private final Set<String> protectedBackups = ConcurrentHashMap.newKeySet();
 
-    BackupClient(ClusterUnderTest cluster, History history, NodeMonitor monitor, Path files) {
+    BackupClient(ClusterUnderTest cluster, History history, NodeMonitor monitor, Path workFolder) {
         this.cluster = cluster;
         this.history = history;
         this.monitor = monitor;
-        this.files = files;
+        this.workFolder = workFolder;
     }
 
     /** Creates an empty folder on the client. */
     public Path newFolder() throws IOException {
-        return Files.createTempDirectory(files, "folder");
+        return Files.createTempDirectory(workFolder, "folder");
     }
 
     /** Backs up a folder without subfolders. After an unknown outcome, a job may still read it. */
@@ -69,7 +69,7 @@ public final class BackupClient {
             throws OperationFailed, IOException, InterruptedException {
         String node = monitor.activeNode();
         long bytes = 0;
-        for (Path file : list(source)) {
+        for (Path file : listFiles(source)) {
             bytes += Files.size(file);
         }
         Operation op =
@@ -77,9 +77,9 @@ public final class BackupClient {
                                 client,
                                 OperationType.BACKUP,
                                 node,
-                                Map.of("content", hash(source), "bytes", bytes))
+                                Map.of("content", hashFolder(source), "bytes", bytes))
                         .perform(
-                                JOB,
+                                JOB_TIMEOUT,
                                 () -> {
                                     JobView job =
                                             awaitEnd(
@@ -93,7 +93,7 @@ public final class BackupClient {
                                     if (job.state() != JobView.State.COMPLETE) {
                                         // A checkpointed job is continued, and one that a failover
                                         // cancelled may complete at the old site.
-                                        throw OperationFailed.perhaps(
+                                        throw OperationFailed.indeterminate(
                                                 job.state() + ": " + job.message());
                                     }
                                     return Map.of(
@@ -103,14 +103,14 @@ public final class BackupClient {
                                             job.epoch());
                                 });
         if (op.isOk()) {
-            machines.put(op.text("piece"), machine);
-            live.add(op.text("piece"));
+            machineByPiece.put(op.text("piece"), machine);
+            liveBackups.add(op.text("piece"));
         }
         return op;
     }
 
     /** Backs up one new file of random bytes, and returns the piece once it is DR_PROTECTED. */
-    public String protectedBackup(String client, long bytes, long seed)
+    public String createProtectedBackup(String client, long bytes, long seed)
             throws OperationFailed, IOException, InterruptedException {
         Path source = newFolder();
         TreeMutator.writeRandom(source.resolve("file"), bytes, seed);
@@ -123,8 +123,8 @@ public final class BackupClient {
     public void requireSurvivorServed(String client)
             throws OperationFailed, IOException, InterruptedException {
         Path source = newFolder();
-        TreeMutator.writeRandom(source.resolve("file"), 100_000, live.size());
-        String piece = requireBackup(client, ClusterUnderTest.SURVIVOR, source);
+        TreeMutator.writeRandom(source.resolve("file"), 100_000, liveBackups.size());
+        String piece = requireBackup(client, ClusterUnderTest.SURVIVOR_CLIENT, source);
         Await.require(
                 requireRestores(client, List.of(piece)), "the surviving client was not restored");
         Await.require(
@@ -133,8 +133,8 @@ public final class BackupClient {
 
     private String requireBackup(String client, String machine, Path source)
             throws OperationFailed, IOException, InterruptedException {
-        return Await.result(
-                SiteOperator.PATIENCE,
+        return Await.untilSuccess(
+                SiteOperator.RECOVERY_TIMEOUT,
                 () -> {
                     Operation backup = backUp(client, machine, source);
                     Await.require(backup.isOk(), backup.text("error"));
@@ -148,48 +148,49 @@ public final class BackupClient {
         Operation list =
                 history.invoke(client, OperationType.LIST_PROTECTED, node, Map.of())
                         .perform(
-                                CALL,
+                                CALL_TIMEOUT,
                                 () ->
                                         Map.of(
                                                 "pieces",
-                                                pieces(node).stream()
+                                                listPieces(node).stream()
                                                         .filter(piece ->
                                                                 piece.protection()
                                                                         == Protection.DR_PROTECTED)
                                                         .map(piece -> piece.piece().toString())
                                                         .filter(piece ->
-                                                                live.contains(piece)
-                                                                        && !shownProtected.contains(
-                                                                                piece))
+                                                                liveBackups.contains(piece)
+                                                                        && !protectedBackups
+                                                                                .contains(piece))
                                                         .toList()));
-        shownProtected.addAll(list.list("pieces"));
+        protectedBackups.addAll(list.list("pieces"));
     }
 
-    private List<PieceView> pieces(String node) {
+    private List<PieceView> listPieces(String node) {
         return cluster.api(node).pieces(new Requests.PieceFilter(null, Requests.PieceFilter.MOST));
     }
 
     /** Waits until these backups are shown as DR_PROTECTED. */
     public void awaitProtected(String client, Set<String> pieces)
             throws OperationFailed, IOException, InterruptedException {
-        Await.result(
-                PROTECTION,
+        Await.untilSuccess(
+                PROTECTION_TIMEOUT,
                 () -> {
                     listProtected(client);
                     Await.require(
-                            shownProtected.containsAll(pieces), "not all backups are DR_PROTECTED");
+                            protectedBackups.containsAll(pieces),
+                            "not all backups are DR_PROTECTED");
                     return true;
                 });
     }
 
     /** The acknowledged backups that no client has begun to expire. */
-    public Set<String> live() {
-        return Set.copyOf(live);
+    public Set<String> liveBackups() {
+        return Set.copyOf(liveBackups);
     }
 
     /** Whether a backup has been shown as DR_PROTECTED. */
     public boolean isProtected(String piece) {
-        return shownProtected.contains(piece);
+        return protectedBackups.contains(piece);
     }
 
     /** Attempts a restore, which is allowed to fail under a fault. */
@@ -197,7 +198,7 @@ public final class BackupClient {
             throws OperationFailed, InterruptedException {
         String node = monitor.activeNode();
         return history.invoke(client, OperationType.RESTORE, node, Map.of("piece", piece))
-                .perform(JOB, () -> restoreAt(node, piece));
+                .perform(JOB_TIMEOUT, () -> restoreAt(node, piece));
     }
 
     /** Restores backups that must be restorable now, and returns false at the first that is not. */
@@ -210,26 +211,26 @@ public final class BackupClient {
                                     "",
                                     Map.of("piece", piece, "required", true))
                             .perform(
-                                    SiteOperator.TIMEOUT,
+                                    SiteOperator.OPERATION_TIMEOUT,
                                     () -> {
                                         for (int attempt = 1; ; attempt++) {
                                             try {
                                                 return restoreAt(
-                                                        Await.result(
-                                                                SiteOperator.PATIENCE,
+                                                        Await.untilSuccess(
+                                                                SiteOperator.RECOVERY_TIMEOUT,
                                                                 monitor::activeNode),
                                                         piece);
                                             } catch (OperationFailed | ApiException e) {
                                                 if (attempt == REQUIRED_RESTORE_ATTEMPTS
-                                                        || !live.contains(piece)) {
-                                                    throw OperationFailed.certainly(
+                                                        || !liveBackups.contains(piece)) {
+                                                    throw OperationFailed.definite(
                                                             String.valueOf(e.getMessage()));
                                                 }
                                                 Thread.sleep(Duration.ofSeconds(2L * attempt));
                                             }
                                         }
                                     });
-            if (!op.isOk() && live.contains(piece)) {
+            if (!op.isOk() && liveBackups.contains(piece)) {
                 return false;
             }
         }
@@ -238,14 +239,14 @@ public final class BackupClient {
 
     private Map<String, Object> restoreAt(String node, String piece)
             throws OperationFailed, IOException, InterruptedException {
-        Path target = files.resolve("restored-" + UUID.randomUUID());
+        Path target = workFolder.resolve("restored-" + UUID.randomUUID());
         JobView job =
                 awaitEnd(
                         cluster.api(node)
                                 .startRestore(
                                         new Requests.Restore(
                                                 UUID.fromString(piece),
-                                                Objects.requireNonNull(machines.get(piece)),
+                                                Objects.requireNonNull(machineByPiece.get(piece)),
                                                 target.toString(),
                                                 null,
                                                 List.of(),
@@ -258,15 +259,15 @@ public final class BackupClient {
         if (!Files.isDirectory(target)) {
             return Map.of("content", "nothing");
         }
-        String content = hash(target);
+        String content = hashFolder(target);
         MoreFiles.deleteRecursively(target);
         return Map.of("content", content);
     }
 
     private JobView awaitEnd(JobView started)
             throws OperationFailed, IOException, InterruptedException {
-        return Await.result(
-                SiteOperator.PATIENCE,
+        return Await.untilSuccess(
+                SiteOperator.RECOVERY_TIMEOUT,
                 () -> {
                     JobView job = cluster.api(monitor.activeNode()).job(started.id());
                     Await.require(
@@ -280,10 +281,10 @@ public final class BackupClient {
         String node = monitor.activeNode();
         History.Pending pending =
                 history.invoke(client, OperationType.EXPIRE, node, Map.of("piece", piece));
-        live.remove(piece);
+        liveBackups.remove(piece);
         Operation op =
                 pending.perform(
-                        CALL,
+                        CALL_TIMEOUT,
                         () ->
                                 Map.of(
                                         "level",
@@ -296,19 +297,19 @@ public final class BackupClient {
                                                 .level()
                                                 .name()));
         if (op.outcome() == Outcome.FAILED) {
-            live.add(piece);
+            liveBackups.add(piece);
         }
         return op;
     }
 
     /** Expires all backups without recording it in the history, so that the next run starts with none. */
     public void expireAll() throws OperationFailed, IOException, InterruptedException {
-        Await.result(
-                SiteOperator.PATIENCE,
+        Await.untilSuccess(
+                SiteOperator.RECOVERY_TIMEOUT,
                 () -> {
                     String node = monitor.activeNode();
                     List<UUID> pieces =
-                            pieces(node).stream()
+                            listPieces(node).stream()
                                     .filter(piece -> !piece.keptAt().isEmpty() && !piece.ending())
                                     .map(PieceView::piece)
                                     .limit(Requests.MAX_EXPIRING)
@@ -318,7 +319,7 @@ public final class BackupClient {
                             : cluster.api(node)
                                     .expire(new Requests.Expire(pieces, null, "chaos drill"));
                 });
-        ClusterMachines.run("rm", "-rf", files.toString());
+        ClusterMachines.run("rm", "-rf", workFolder.toString());
     }
 
     /** Verifies all stores completely, without recording it in the history. */
@@ -330,8 +331,8 @@ public final class BackupClient {
     /** Starts or resumes the given verification, and waits for its end. */
     public VerificationView verify(Requests.Verify request)
             throws OperationFailed, IOException, InterruptedException {
-        return Await.result(
-                SiteOperator.PATIENCE,
+        return Await.untilSuccess(
+                SiteOperator.RECOVERY_TIMEOUT,
                 () -> {
                     VerificationView view = cluster.api(monitor.activeNode()).verify(request);
                     Await.require(
@@ -342,16 +343,16 @@ public final class BackupClient {
                 });
     }
 
-    private static List<Path> list(Path folder) throws IOException {
+    private static List<Path> listFiles(Path folder) throws IOException {
         try (Stream<Path> entries = Files.list(folder)) {
             return entries.sorted().toList();
         }
     }
 
     /** Hashes the names and contents of a folder's files. */
-    private static String hash(Path folder) throws IOException {
+    private static String hashFolder(Path folder) throws IOException {
         Hasher hasher = Hashing.sha256().newHasher();
-        for (Path file : list(folder)) {
+        for (Path file : listFiles(folder)) {
             hasher.putString(
                             file.getFileName() + "/" + Files.size(file) + "/",
                             StandardCharsets.UTF_8)

@@ -26,10 +26,10 @@ public final class ClusterMachines implements AutoCloseable {
     public static final int DISK_MEGABYTES = 2048;
 
     /** These servers are killed before the optimizing compiler pays off. Containers keep the shipped options. */
-    private static final String SHORT_LIVED = "-XX:TieredStopAtLevel=1";
+    private static final String QUICK_JIT_OPTION = "-XX:TieredStopAtLevel=1";
 
     /** Makes the servers collect garbage within seconds instead of days. */
-    private static final String COLLECTION =
+    private static final String FAST_GC_CONFIG =
             """
             collection:
               graceSeconds: 3
@@ -62,7 +62,7 @@ public final class ClusterMachines implements AutoCloseable {
                 switch (spec.backend()) {
                     case NAMESPACES -> {
                         AotTraining.prepare(System.err::println);
-                        yield NamespaceBackend.createHere(folder, () -> {});
+                        yield NamespaceBackend.createInOwnNamespace(folder, () -> {});
                     }
                     case CONTAINERS -> new ContainerBackend(folder, clientFiles());
                 };
@@ -72,8 +72,8 @@ public final class ClusterMachines implements AutoCloseable {
     void addServer(String node, Site site, List<String> addresses)
             throws IOException, FaultUnavailable, InterruptedException {
         Path config = programs.serverConfig(node);
-        Files.writeString(config, COLLECTION, StandardOpenOption.APPEND);
-        Path data = Files.createDirectories(programs.data(node));
+        Files.writeString(config, FAST_GC_CONFIG, StandardOpenOption.APPEND);
+        Path data = Files.createDirectories(programs.dataFolder(node));
         Path initial = Files.move(data, folder.resolve(node + ".initial"));
         PowerLossDisk disk =
                 PowerLossDisk.mount(
@@ -84,7 +84,7 @@ public final class ClusterMachines implements AutoCloseable {
         hosts.put(node, new Host(site, addresses, Optional.of(disk)));
         run("cp", "-a", initial + "/.", data.toString());
         run("sync", "-f", data.toString());
-        List<String> program = new ArrayList<>(programs.server(node, SHORT_LIVED));
+        List<String> program = new ArrayList<>(programs.server(node, QUICK_JIT_OPTION));
         if (bugJar.isPresent()) {
             // The jar goes into the node's folder, which a container also sees. An AOT cache cannot
             // be used with a Java agent.
@@ -98,8 +98,8 @@ public final class ClusterMachines implements AutoCloseable {
         // threads would starve the single thread of a starting server.
         program.addFirst("setsid");
         backend.add(new ClusterBackend.Machine(node, addresses, data, program));
-        if (spec.clocks()) {
-            backend.ownClock(node);
+        if (spec.settableClocks()) {
+            backend.enableClockShift(node);
         }
         backend.start(List.of(node));
     }
@@ -135,29 +135,29 @@ public final class ClusterMachines implements AutoCloseable {
 
     /** Servers and agents. */
     public List<String> all() {
-        return where(_ -> true);
+        return namesMatching(_ -> true);
     }
 
     /** The servers and the agent of a site. */
     public List<String> all(Site site) {
-        return where(host -> host.site() == site);
+        return namesMatching(host -> host.site() == site);
     }
 
     public List<String> servers() {
-        return where(host -> host.disk().isPresent());
+        return namesMatching(host -> host.disk().isPresent());
     }
 
     /** Returns a site's servers, starting with the one that has the catalog. */
     public List<String> servers(Site site) {
-        return where(host -> host.site() == site && host.disk().isPresent());
+        return namesMatching(host -> host.site() == site && host.disk().isPresent());
     }
 
     public List<String> agents() {
-        return where(host -> host.disk().isEmpty());
+        return namesMatching(host -> host.disk().isEmpty());
     }
 
-    private List<String> where(Predicate<Host> test) {
-        return hosts.keySet().stream().filter(name -> test.test(host(name))).toList();
+    private List<String> namesMatching(Predicate<Host> filter) {
+        return hosts.keySet().stream().filter(name -> filter.test(host(name))).toList();
     }
 
     private Host host(String machine) {
@@ -179,15 +179,15 @@ public final class ClusterMachines implements AutoCloseable {
     /** Runs a command within a machine's network, and returns its output. */
     public String runOn(String machine, String... command)
             throws IOException, InterruptedException {
-        return output(backend.beside(machine, List.of(command)), command);
+        return awaitOutput(backend.startOnMachine(machine, List.of(command)), command);
     }
 
     /** Runs a command on the host, and returns its output. */
     public static String run(String... command) throws IOException, InterruptedException {
-        return output(new ProcessBuilder(command).redirectErrorStream(true).start(), command);
+        return awaitOutput(new ProcessBuilder(command).redirectErrorStream(true).start(), command);
     }
 
-    private static String output(Process process, String... command)
+    private static String awaitOutput(Process process, String... command)
             throws IOException, InterruptedException {
         String output =
                 new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8).strip();

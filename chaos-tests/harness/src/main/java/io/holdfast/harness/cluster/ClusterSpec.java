@@ -6,10 +6,10 @@ import java.util.Optional;
 /**
  * What a cluster is made of. Runs with equal specs can share one.
  *
- * @param clocks whether the servers' clocks can be set, which slows them down
+ * @param settableClocks whether the servers' clocks can be set, which slows them down
  */
 public record ClusterSpec(
-        Layout layout, Backend backend, boolean clocks, Optional<PlantedBug> bug) {
+        Layout layout, Backend backend, boolean settableClocks, Optional<PlantedBug> bug) {
     /** Where the machines run. */
     public enum Backend {
         /** Plain processes of this build, each in a network namespace. */

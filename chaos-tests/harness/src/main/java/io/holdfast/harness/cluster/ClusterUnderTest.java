@@ -29,16 +29,16 @@ public final class ClusterUnderTest implements AutoCloseable {
     public static final String CLIENT = "crit";
 
     /** A client at the local site without a stand-in. */
-    static final String SURVIVOR = "survivor";
+    static final String SURVIVOR_CLIENT = "survivor";
 
     private static final int REST_PORT = 8443;
-    private static final Duration START = Duration.ofMinutes(4);
+    private static final Duration START_TIMEOUT = Duration.ofMinutes(4);
 
     private final ClusterSpec spec;
     private final ClusterLayout profile;
     private final ClusterMachines machines;
     private final CliDriver cli;
-    private final TlsMaterial operator;
+    private final TlsMaterial operatorTls;
     private final HttpClient http;
 
     private ClusterUnderTest(ClusterSpec spec, ClusterMachines machines, Path passphrase)
@@ -46,10 +46,10 @@ public final class ClusterUnderTest implements AutoCloseable {
         this.spec = spec;
         this.profile = spec.layout().profile();
         this.machines = machines;
-        this.cli = new CliDriver(new InProcessCli(), _ -> {}, machines.programs().cluster());
-        cli.init(profile.name(), passphrase, profile.hosts());
-        this.operator = TlsMaterial.load(OperatorContext.read(cli.context()).identity());
-        this.http = TlsIdentity.pool(operator);
+        this.cli = new CliDriver(new InProcessCli(), _ -> {}, machines.programs().clusterFolder());
+        cli.init(profile.name(), passphrase, profile.hostOptions());
+        this.operatorTls = TlsMaterial.load(OperatorContext.read(cli.contextFile()).identity());
+        this.http = TlsIdentity.newHttpClient(operatorTls);
     }
 
     /**
@@ -89,8 +89,8 @@ public final class ClusterUnderTest implements AutoCloseable {
                             : profile.dr().contains(node) ? Site.DR : Site.WITNESS;
             machines.addServer(node, site, profile.addresses(node));
         }
-        Await.result(
-                START,
+        Await.untilSuccess(
+                START_TIMEOUT,
                 () -> {
                     Await.require(api("l1").health().writable(), "l1 is not writable");
                     return true;
@@ -111,8 +111,8 @@ public final class ClusterUnderTest implements AutoCloseable {
                 "--critical");
         machines.addAgent(CLIENT + "-local", Site.LOCAL, "10.10.11.22");
         machines.addAgent(CLIENT + "-dr", Site.DR, "10.50.4.22");
-        cli.addClient(SURVIVOR, source, "--address", "10.10.11.23:3456");
-        machines.addAgent(SURVIVOR + "-local", Site.LOCAL, "10.10.11.23");
+        cli.addClient(SURVIVOR_CLIENT, source, "--address", "10.10.11.23:3456");
+        machines.addAgent(SURVIVOR_CLIENT + "-local", Site.LOCAL, "10.10.11.23");
     }
 
     private void addPool(Path passphrase)
@@ -124,8 +124,8 @@ public final class ClusterUnderTest implements AutoCloseable {
         List<String> members = new ArrayList<>(List.of("l1"));
         for (String node : spec.layout().storageNodes()) {
             String host = "10.10.11." + (50 + members.size());
-            Await.result(
-                    START,
+            Await.untilSuccess(
+                    START_TIMEOUT,
                     () -> {
                         Await.require(
                                 cli.status().replication().equals("SYNC"),
@@ -138,8 +138,8 @@ public final class ClusterUnderTest implements AutoCloseable {
         }
         if (members.size() > 1) {
             cli.setStorages(members);
-            Await.result(
-                    START,
+            Await.untilSuccess(
+                    START_TIMEOUT,
                     () -> {
                         Await.require(
                                 cli.pools().stream()
@@ -163,8 +163,8 @@ public final class ClusterUnderTest implements AutoCloseable {
         return cli;
     }
 
-    public TlsMaterial operator() {
-        return operator;
+    public TlsMaterial operatorTls() {
+        return operatorTls;
     }
 
     /** Returns the nodes that an operator's context lists: all but the witness and storage-only nodes. */
@@ -174,7 +174,7 @@ public final class ClusterUnderTest implements AutoCloseable {
 
     /** One node's REST API. */
     public NodeApi api(String node) {
-        return RestClient.of(http, new TlsIdentity(operator), endpoint(node, REST_PORT)).api();
+        return RestClient.of(http, new TlsIdentity(operatorTls), endpoint(node, REST_PORT)).api();
     }
 
     public Endpoint endpoint(String node, int port) {
@@ -189,7 +189,9 @@ public final class ClusterUnderTest implements AutoCloseable {
     private static void copyLogs(ClusterMachines machines, Path target)
             throws IOException, InterruptedException {
         machines.all()
-                .forEach(machines.backend()::log); // a container's log is written only on request
+                .forEach(
+                        machines.backend()
+                                ::logFile); // a container's log is written only on request
         ClusterMachines.run("cp", "-rT", machines.logs().toString(), target.toString());
     }
 

@@ -38,15 +38,15 @@ import org.testcontainers.containers.startupcheck.StartupCheckStrategy;
  * agents can run. Needs {@code ops/packaging/with-images}.
  */
 public final class ContainerBackend implements ClusterBackend {
-    private static final int NODE_USER = 6543;
+    private static final int NODE_UID = 6543;
 
     private final DockerClient docker = DockerClientFactory.lazyClient();
-    private final Path work;
+    private final Path workFolder;
     private final Path clientFiles;
     private final ContainerNetwork router;
     private final Map<String, Network> networks = new HashMap<>();
     private final Map<String, Host> hosts = new HashMap<>();
-    private final List<Process> guests = new ArrayList<>();
+    private final List<Process> helperProcesses = new ArrayList<>();
 
     private static final class Shipped extends GenericContainer<Shipped> {
         Shipped(String program) {
@@ -57,17 +57,17 @@ public final class ContainerBackend implements ClusterBackend {
 
     private static final class Host {
         final Machine machine;
-        final Shipped holder;
+        final Shipped networkHolder;
         final FaultInjectingDisk disk;
-        final List<ProgramExit> endings = new ArrayList<>();
+        final List<ProgramExit> exits = new ArrayList<>();
         @Nullable Shipped program;
         @Nullable ClockShift clock;
-        int starts;
-        boolean wanted;
+        int startCount;
+        boolean shouldRun;
 
-        Host(Machine machine, Shipped holder) {
+        Host(Machine machine, Shipped networkHolder) {
             this.machine = machine;
-            this.holder = holder;
+            this.networkHolder = networkHolder;
             this.disk = new FaultInjectingDisk(machine.disk());
         }
     }
@@ -78,22 +78,22 @@ public final class ContainerBackend implements ClusterBackend {
      * @param workFolder the folder for logs
      * @param clientFiles mounted into agents, besides their own folder; a server sees only its own
      */
-    public ContainerBackend(Path work, Path clientFiles) throws IOException {
+    public ContainerBackend(Path workFolder, Path clientFiles) throws IOException {
         String engine = System.getenv("HOLDFAST_ENGINE_PID");
         if (engine == null) {
             throw new IOException("There is no engine: run this by ops/packaging/with-images");
         }
-        this.work = work;
+        this.workFolder = workFolder;
         this.clientFiles = clientFiles;
         this.router = new ContainerNetwork(Long.parseLong(engine));
-        Files.createDirectories(work.resolve("logs"));
+        Files.createDirectories(workFolder.resolve("logs"));
     }
 
     private synchronized Host host(String machine) {
         return Objects.requireNonNull(hosts.get(machine), machine);
     }
 
-    private synchronized String id(String machine) {
+    private synchronized String containerId(String machine) {
         return Objects.requireNonNull(host(machine).program, machine).getContainerId();
     }
 
@@ -101,17 +101,18 @@ public final class ContainerBackend implements ClusterBackend {
     public synchronized void add(Machine machine) throws IOException {
         String address = machine.addresses().getFirst();
         String subnet = address.replaceFirst("[0-9]+\\.[0-9]+$", "0.0/16");
-        Shipped holder =
+        Shipped networkHolder =
                 new Shipped("agent")
                         .withNetwork(networks.computeIfAbsent(subnet, ContainerBackend::network))
                         .withCommand("infinity")
                         .withCreateContainerCmdModifier(
                                 c -> c.withEntrypoint("sleep").withIpv4Address(address));
-        holder.start();
-        hosts.put(machine.name(), new Host(machine, holder));
+        networkHolder.start();
+        hosts.put(machine.name(), new Host(machine, networkHolder));
         router.attach(
                 machine.name(),
-                Objects.requireNonNull(holder.getCurrentContainerInfo().getState().getPidLong()),
+                Objects.requireNonNull(
+                        networkHolder.getCurrentContainerInfo().getState().getPidLong()),
                 machine.addresses());
     }
 
@@ -133,9 +134,10 @@ public final class ContainerBackend implements ClusterBackend {
             throw new IllegalStateException(machine + " runs already");
         }
         Host host = host(machine);
-        discard(host);
+        removeContainer(host);
         host.program =
-                container(program).withNetworkMode("container:" + host.holder.getContainerId());
+                container(program)
+                        .withNetworkMode("container:" + host.networkHolder.getContainerId());
         if (host.clock != null) {
             String library = host.clock.library().toString();
             String folder = clockFolder(machine).toString();
@@ -145,9 +147,9 @@ public final class ContainerBackend implements ClusterBackend {
                     .withFileSystemBind(folder, folder, BindMode.READ_ONLY);
         }
         host.program.start();
-        host.wanted = true;
-        int start = ++host.starts;
-        String id = id(machine);
+        host.shouldRun = true;
+        int start = ++host.startCount;
+        String id = containerId(machine);
         Thread.ofPlatform()
                 .daemon()
                 .name("supervisor of " + machine)
@@ -160,7 +162,7 @@ public final class ContainerBackend implements ClusterBackend {
             throw new IllegalArgumentException("neither a server nor an agent: " + program);
         }
         boolean server = program.get(config - 1).equals("server");
-        Path seen = Objects.requireNonNull(Path.of(program.get(config + 1)).getParent());
+        Path configFolder = Objects.requireNonNull(Path.of(program.get(config + 1)).getParent());
         // With AOTMode=on, the JVM fails to start unless the image's cache is usable. No cache
         // works with a Java agent.
         String options =
@@ -175,12 +177,15 @@ public final class ContainerBackend implements ClusterBackend {
                                 program.subList(server ? config - 1 : config, program.size())
                                         .toArray(String[]::new))
                         .withEnv("HOLDFAST_JAVA_OPTS", options)
-                        .withFileSystemBind(seen.toString(), seen.toString(), BindMode.READ_WRITE)
+                        .withFileSystemBind(
+                                configFolder.toString(),
+                                configFolder.toString(),
+                                BindMode.READ_WRITE)
                         .withTmpFs(Map.of("/tmp", "noexec,mode=1777"));
         if (server) {
-            try (Stream<Path> files = Files.walk(seen)) {
+            try (Stream<Path> files = Files.walk(configFolder)) {
                 for (Path file : files.toList()) {
-                    Files.setAttribute(file, "unix:uid", NODE_USER);
+                    Files.setAttribute(file, "unix:uid", NODE_UID);
                 }
             }
             container.withCreateContainerCmdModifier(c ->
@@ -195,29 +200,28 @@ public final class ContainerBackend implements ClusterBackend {
                 new StartupCheckStrategy() {
                     @Override
                     public StartupStatus checkStartupState(DockerClient client, String id) {
-                        return StartupStatus
-                                .SUCCESSFUL; // the supervisor detects an early exit
+                        return StartupStatus.SUCCESSFUL; // the supervisor detects an early exit
                     }
                 });
     }
 
-    private int awaitEnd(String id) {
+    private int awaitExit(String id) {
         return docker.waitContainerCmd(id).start().awaitStatusCode();
     }
 
     private void supervise(Host host, List<String> program, String id, int start) {
         String machine = host.machine.name();
         try {
-            int exit = awaitEnd(id);
+            int exit = awaitExit(id);
             synchronized (this) {
-                if (!host.wanted || host.starts != start) {
+                if (!host.shouldRun || host.startCount != start) {
                     return;
                 }
-                host.endings.add(new ProgramExit(exit, log(machine).orElseThrow()));
+                host.exits.add(new ProgramExit(exit, logFile(machine).orElseThrow()));
             }
             Thread.sleep(Duration.ofSeconds(1));
             synchronized (this) {
-                if (host.wanted && host.starts == start) {
+                if (host.shouldRun && host.startCount == start) {
                     startInstead(machine, program);
                 }
             }
@@ -227,10 +231,10 @@ public final class ContainerBackend implements ClusterBackend {
     }
 
     /** Removes a program's container, after saving its log. */
-    private void discard(Host host) {
-        host.wanted = false;
+    private void removeContainer(Host host) {
+        host.shouldRun = false;
         if (host.program != null) {
-            log(host.machine.name());
+            logFile(host.machine.name());
             host.program.stop();
             host.program = null;
         }
@@ -238,8 +242,8 @@ public final class ContainerBackend implements ClusterBackend {
 
     @Override
     public synchronized void kill(Collection<String> machines) {
-        machines.forEach(machine -> host(machine).wanted = false);
-        List<String> ids = machines.stream().filter(this::isAlive).map(this::id).toList();
+        machines.forEach(machine -> host(machine).shouldRun = false);
+        List<String> ids = machines.stream().filter(this::isAlive).map(this::containerId).toList();
         for (String id : ids) {
             try {
                 docker.killContainerCmd(id).exec();
@@ -247,17 +251,17 @@ public final class ContainerBackend implements ClusterBackend {
                 // The container has already stopped.
             }
         }
-        ids.forEach(this::awaitEnd);
+        ids.forEach(this::awaitExit);
     }
 
     @Override
     public void pause(Collection<String> machines) {
-        machines.forEach(m -> docker.killContainerCmd(id(m)).withSignal("STOP").exec());
+        machines.forEach(m -> docker.killContainerCmd(containerId(m)).withSignal("STOP").exec());
     }
 
     @Override
     public void resume(Collection<String> machines) {
-        machines.forEach(m -> docker.killContainerCmd(id(m)).withSignal("CONT").exec());
+        machines.forEach(m -> docker.killContainerCmd(containerId(m)).withSignal("CONT").exec());
     }
 
     @Override
@@ -278,42 +282,42 @@ public final class ContainerBackend implements ClusterBackend {
 
     @Override
     public void limitDisk(String machine, long bytes) throws IOException, FaultUnavailable {
-        host(machine).disk.limit(bytes);
+        host(machine).disk.limitSize(bytes);
     }
 
     @Override
-    public void fill(String machine, long leave) throws IOException {
-        host(machine).disk.limited().fill(leave);
+    public void fillDisk(String machine, long freeBytes) throws IOException {
+        host(machine).disk.limitedDisk().fill(freeBytes);
     }
 
     @Override
-    public void free(String machine) throws IOException {
-        host(machine).disk.limited().free();
+    public void freeDisk(String machine) throws IOException {
+        host(machine).disk.limitedDisk().free();
     }
 
     @Override
-    public void wipe(String machine) throws IOException {
+    public void wipeDisk(String machine) throws IOException {
         host(machine).disk.wipe();
     }
 
     @Override
-    public synchronized void ownClock(String machine) throws IOException, FaultUnavailable {
+    public synchronized void enableClockShift(String machine) throws IOException, FaultUnavailable {
         Path folder = Files.createDirectories(clockFolder(machine));
-        host(machine).clock = ClockShift.at(folder.resolve("offset"));
+        host(machine).clock = ClockShift.create(folder.resolve("offset"));
     }
 
     /** A folder, because a bind mount of the file would not follow its replacement. */
     private Path clockFolder(String machine) {
-        return work.resolve(machine + ".clock");
+        return workFolder.resolve(machine + ".clock");
     }
 
     @Override
-    public synchronized void clock(String machine, Duration ahead) throws IOException {
+    public synchronized void shiftClock(String machine, Duration offset) throws IOException {
         ClockShift clock = host(machine).clock;
         if (clock == null) {
             throw new IllegalStateException(machine + " has no clock of its own");
         }
-        clock.set(ahead);
+        clock.setOffset(offset);
     }
 
     @Override
@@ -323,28 +327,28 @@ public final class ContainerBackend implements ClusterBackend {
     }
 
     @Override
-    public synchronized List<ProgramExit> endings(String machine) {
-        return List.copyOf(host(machine).endings);
+    public synchronized List<ProgramExit> exits(String machine) {
+        return List.copyOf(host(machine).exits);
     }
 
     @Override
-    public Process atDesk(List<String> command) throws IOException {
-        return guest(router.atDesk(command));
+    public Process startOnOperatorHost(List<String> command) throws IOException {
+        return startHelper(router.commandAtHub(command));
     }
 
     @Override
-    public Process beside(String machine, List<String> command) throws IOException {
-        return guest(router.on(machine, command));
+    public Process startOnMachine(String machine, List<String> command) throws IOException {
+        return startHelper(router.commandOn(machine, command));
     }
 
-    private synchronized Process guest(List<String> command) throws IOException {
-        var log = ProcessBuilder.Redirect.appendTo(work.resolve("logs/guests.log").toFile());
-        guests.add(new ProcessBuilder(command).redirectError(log).start());
-        return guests.getLast();
+    private synchronized Process startHelper(List<String> command) throws IOException {
+        var log = ProcessBuilder.Redirect.appendTo(workFolder.resolve("logs/guests.log").toFile());
+        helperProcesses.add(new ProcessBuilder(command).redirectError(log).start());
+        return helperProcesses.getLast();
     }
 
     @Override
-    public synchronized List<String> tail(String machine, int lines) {
+    public synchronized List<String> logTail(String machine, int lines) {
         Shipped program = hosts.containsKey(machine) ? host(machine).program : null;
         List<String> all = program == null ? List.of() : program.getLogs().lines().toList();
         return all.subList(Math.max(0, all.size() - lines), all.size());
@@ -352,9 +356,9 @@ public final class ContainerBackend implements ClusterBackend {
 
     /** {@inheritDoc} The file is a snapshot of the container's log. */
     @Override
-    public synchronized Optional<Path> log(String machine) {
+    public synchronized Optional<Path> logFile(String machine) {
         Host host = host(machine);
-        Path file = work.resolve("logs/" + machine + "-" + host.starts + ".log");
+        Path file = workFolder.resolve("logs/" + machine + "-" + host.startCount + ".log");
         try {
             return host.program == null
                     ? Optional.empty()
@@ -366,11 +370,11 @@ public final class ContainerBackend implements ClusterBackend {
 
     @Override
     public synchronized void close() throws IOException {
-        guests.forEach(Process::destroyForcibly);
-        hosts.values().forEach(this::discard);
+        helperProcesses.forEach(Process::destroyForcibly);
+        hosts.values().forEach(this::removeContainer);
         router.close();
         for (Host host : hosts.values()) {
-            host.holder.stop();
+            host.networkHolder.stop();
             host.disk.close();
         }
         networks.values().forEach(Network::close);

@@ -18,45 +18,48 @@ import java.util.concurrent.ConcurrentHashMap;
 /** Records each node's health and each process's exits, and so knows which node is active. Thread-safe. */
 public final class NodeMonitor {
     /** The pause between two polls of a machine. */
-    public static final Duration INTERVAL = Duration.ofMillis(300);
+    public static final Duration POLL_INTERVAL = Duration.ofMillis(300);
 
     private static final Duration TIMEOUT = Duration.ofSeconds(2);
 
     private final ClusterUnderTest cluster;
     private final History history;
-    private final Map<String, Operation> newest = new ConcurrentHashMap<>();
-    private final Map<String, Integer> exits = new ConcurrentHashMap<>();
+    private final Map<String, Operation> latestHealthByNode = new ConcurrentHashMap<>();
+    private final Map<String, Integer> recordedExitCounts = new ConcurrentHashMap<>();
 
     NodeMonitor(ClusterUnderTest cluster, History history) {
         this.cluster = cluster;
         this.history = history;
-        cluster.machines().all().forEach(machine -> exits.put(machine, endings(machine).size()));
+        cluster.machines()
+                .all()
+                .forEach(machine -> recordedExitCounts.put(machine, exitsOf(machine).size()));
     }
 
-    private List<ProgramExit> endings(String machine) {
-        return cluster.machines().backend().endings(machine);
+    private List<ProgramExit> exitsOf(String machine) {
+        return cluster.machines().backend().exits(machine);
     }
 
     /** Polls a machine once. Each machine is polled by one thread. */
     public void poll(String machine) throws InterruptedException {
-        List<ProgramExit> all = endings(machine);
-        for (ProgramExit exit : all.subList(exits.getOrDefault(machine, 0), all.size())) {
+        List<ProgramExit> all = exitsOf(machine);
+        for (ProgramExit exit :
+                all.subList(recordedExitCounts.getOrDefault(machine, 0), all.size())) {
             history.invoke("monitor", OperationType.EXIT, machine, Map.of())
                     .complete(
                             Outcome.OK,
                             Map.of(
                                     "code",
-                                    exit.exit(),
+                                    exit.exitCode(),
                                     "log",
                                     exit.log().getFileName().toString()));
         }
-        exits.put(machine, all.size());
+        recordedExitCounts.put(machine, all.size());
         if (cluster.machines().servers().contains(machine)) {
-            newest.put(machine, ask(machine));
+            latestHealthByNode.put(machine, queryHealth(machine));
         }
     }
 
-    private Operation ask(String node) throws InterruptedException {
+    private Operation queryHealth(String node) throws InterruptedException {
         return history.invoke("monitor", OperationType.HEALTH, node, Map.of())
                 .perform(
                         TIMEOUT,
@@ -76,7 +79,7 @@ public final class NodeMonitor {
 
     /** A node's answer to its last poll, if it gave one. */
     public Optional<Operation> health(String node) {
-        return Optional.ofNullable(newest.get(node)).filter(Operation::isOk);
+        return Optional.ofNullable(latestHealthByNode.get(node)).filter(Operation::isOk);
     }
 
     /**
@@ -90,6 +93,6 @@ public final class NodeMonitor {
                 .filter(health -> health.text("role").equals("ACTIVE") && health.flag("writable"))
                 .max(Comparator.comparing(health -> Epoch.parse(health.text("epoch"))))
                 .map(Operation::node)
-                .orElseThrow(() -> OperationFailed.certainly("no node is active"));
+                .orElseThrow(() -> OperationFailed.definite("no node is active"));
     }
 }

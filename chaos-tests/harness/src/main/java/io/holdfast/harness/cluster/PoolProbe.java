@@ -44,18 +44,18 @@ public final class PoolProbe implements AutoCloseable {
     }
 
     /** Returns a member's view of the grid, and the tasks that run on that member. */
-    public GridStanding grid(String member) throws OperationFailed {
+    public GridStanding gridStatus(String member) throws OperationFailed {
         try {
             return PoolGrpc.newBlockingStub(channel(member))
                     .withDeadlineAfter(DEADLINE_SECONDS, TimeUnit.SECONDS)
                     .standing(StandingRequest.newBuilder().setContext(contexts.get()).build())
                     .getGrid();
         } catch (StatusRuntimeException e) {
-            throw OperationFailed.certainly(member + " does not answer: " + e.getMessage());
+            throw OperationFailed.definite(member + " does not answer: " + e.getMessage());
         }
     }
 
-    public UUID store(String member) throws RemoteException {
+    public UUID storeId(String member) throws RemoteException {
         return new StorageClient(channel(member), contexts, StorageClient.Options.DEFAULT)
                 .status()
                 .incarnation();

@@ -23,57 +23,59 @@ public final class ResourceClient {
     /** The expected version of an unconditional write. */
     public static final long ANY_VERSION = -1;
 
-    private static final String TYPE = "group";
-    private static final String FIELD = "value";
+    private static final String RESOURCE_TYPE = "group";
+    private static final String VALUE_FIELD = "value";
     private static final Duration TIMEOUT = Duration.ofSeconds(8);
-    private static final Map<String, String> INFO =
+    private static final Map<String, String> GROUP_SETTINGS =
             Map.of("schedule", "nightly", "policy", "keep-35-days", "device", "backup-media");
 
     private final ClusterUnderTest cluster;
     private final History history;
     private final NodeMonitor monitor;
-    private final String prefix;
+    private final String namePrefix;
 
-    ResourceClient(ClusterUnderTest cluster, History history, NodeMonitor monitor, String prefix) {
+    ResourceClient(
+            ClusterUnderTest cluster, History history, NodeMonitor monitor, String namePrefix) {
         this.cluster = cluster;
         this.history = history;
         this.monitor = monitor;
-        this.prefix = prefix;
+        this.namePrefix = namePrefix;
     }
 
     /** Writes a key if it has the expected version. An empty value deletes it. */
-    public Operation write(String client, String node, String key, String value, long expected)
+    public Operation write(
+            String client, String node, String key, String value, long expectedVersion)
             throws InterruptedException {
-        UUID id = UUID.nameUUIDFromBytes((prefix + key).getBytes(StandardCharsets.UTF_8));
+        UUID id = UUID.nameUUIDFromBytes((namePrefix + key).getBytes(StandardCharsets.UTF_8));
         return history.invoke(
                         client,
                         OperationType.WRITE,
                         node,
-                        Map.of("key", key, "value", value, "expected", expected))
+                        Map.of("key", key, "value", value, "expected", expectedVersion))
                 .perform(
                         TIMEOUT,
                         () -> {
                             if (value.isEmpty()) {
-                                return fields(cluster.api(node).deleteResource(id), 0);
+                                return resultFields(cluster.api(node).deleteResource(id), 0);
                             }
                             Saved<ResourceView> saved =
                                     cluster.api(node)
                                             .putResource(
                                                     new ResourceView(
                                                             id,
-                                                            expected,
+                                                            expectedVersion,
                                                             "",
                                                             "",
-                                                            prefix + key,
-                                                            TYPE,
-                                                            INFO,
+                                                            namePrefix + key,
+                                                            RESOURCE_TYPE,
+                                                            GROUP_SETTINGS,
                                                             null,
-                                                            Map.of(FIELD, value)));
-                            return fields(saved, saved.result().version());
+                                                            Map.of(VALUE_FIELD, value)));
+                            return resultFields(saved, saved.result().version());
                         });
     }
 
-    private static Map<String, Object> fields(Saved<?> saved, long version) {
+    private static Map<String, Object> resultFields(Saved<?> saved, long version) {
         return Map.of(
                 "version",
                 version,
@@ -94,7 +96,7 @@ public final class ResourceClient {
                         TIMEOUT,
                         () -> {
                             Optional<ResourceView> found =
-                                    Optional.ofNullable(all(cluster.api(node)).get(key));
+                                    Optional.ofNullable(resourcesByKey(cluster.api(node)).get(key));
                             return Map.of(
                                     "value",
                                     valueOf(found.orElse(null)),
@@ -107,13 +109,13 @@ public final class ResourceClient {
     public void finalRead() throws InterruptedException {
         history.invoke("final", OperationType.FINAL_READ, "", Map.of())
                 .perform(
-                        SiteOperator.TIMEOUT,
+                        SiteOperator.OPERATION_TIMEOUT,
                         () -> {
                             Map<String, String> values = new TreeMap<>();
                             Map<String, Long> versions = new TreeMap<>();
-                            Await.result(
-                                            SiteOperator.PATIENCE,
-                                            () -> all(cluster.api(monitor.activeNode())))
+                            Await.untilSuccess(
+                                            SiteOperator.RECOVERY_TIMEOUT,
+                                            () -> resourcesByKey(cluster.api(monitor.activeNode())))
                                     .forEach((key, resource) -> {
                                         values.put(key, valueOf(resource));
                                         versions.put(key, resource.version());
@@ -124,18 +126,19 @@ public final class ResourceClient {
 
     /** Deletes this run's keys without recording it in the history, so that they do not slow down the next run. */
     public void deleteAll() throws OperationFailed, IOException, InterruptedException {
-        Await.result(
-                SiteOperator.PATIENCE,
+        Await.untilSuccess(
+                SiteOperator.RECOVERY_TIMEOUT,
                 () -> {
                     NodeApi api = cluster.api(monitor.activeNode());
-                    List<UUID> ids = all(api).values().stream().map(ResourceView::id).toList();
+                    List<UUID> ids =
+                            resourcesByKey(api).values().stream().map(ResourceView::id).toList();
                     return ids.isEmpty() ? ids : api.change(new Requests.Changes(List.of(), ids));
                 });
     }
 
-    private Map<String, ResourceView> all(NodeApi api) {
+    private Map<String, ResourceView> resourcesByKey(NodeApi api) {
         Map<String, ResourceView> byKey = new TreeMap<>();
-        api.resources(TYPE)
+        api.resources(RESOURCE_TYPE)
                 .forEach(resource ->
                         keyOf(resource.name()).ifPresent(key -> byKey.put(key, resource)));
         return byKey;
@@ -143,12 +146,12 @@ public final class ResourceClient {
 
     /** Returns the key for a resource name; empty if the resource is not from this run. */
     Optional<String> keyOf(String name) {
-        return name.startsWith(prefix)
-                ? Optional.of(name.substring(prefix.length()))
+        return name.startsWith(namePrefix)
+                ? Optional.of(name.substring(namePrefix.length()))
                 : Optional.empty();
     }
 
     static String valueOf(@Nullable ResourceView resource) {
-        return resource == null ? "" : resource.optional().getOrDefault(FIELD, "");
+        return resource == null ? "" : resource.optional().getOrDefault(VALUE_FIELD, "");
     }
 }

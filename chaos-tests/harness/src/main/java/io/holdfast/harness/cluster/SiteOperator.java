@@ -19,12 +19,12 @@ import java.util.TreeMap;
 /** Does what the runbooks tell an operator to do, and records it. Each method throws if the cluster does not get there in time. */
 public final class SiteOperator {
     /** How long the cluster may take to recover, or to carry out an order. */
-    public static final Duration PATIENCE = Duration.ofMinutes(2);
+    public static final Duration RECOVERY_TIMEOUT = Duration.ofMinutes(2);
 
     /** The timeout of an operation that retries its calls for {@link #RECOVERY_TIMEOUT}. */
-    public static final Duration TIMEOUT = PATIENCE.plusSeconds(40);
+    public static final Duration OPERATION_TIMEOUT = RECOVERY_TIMEOUT.plusSeconds(40);
 
-    private static final String NAME = "operator";
+    private static final String OPERATOR_NAME = "operator";
     private static final Set<String> STEADY_ROLES =
             Set.of("ACTIVE", "STANDBY", "WITNESS", "STORAGE");
 
@@ -46,7 +46,7 @@ public final class SiteOperator {
 
     /** The status at the active site. */
     public StatusView status() throws OperationFailed, IOException, InterruptedException {
-        return Await.result(PATIENCE, this::activeStatus);
+        return Await.untilSuccess(RECOVERY_TIMEOUT, this::activeStatus);
     }
 
     private StatusView activeStatus() throws OperationFailed {
@@ -89,14 +89,14 @@ public final class SiteOperator {
      * @param before the status before the fault
      * @param oldSiteAlive whether the active site still runs, which requires a forced failover
      */
-    public Operation failover(StatusView before, boolean alive)
+    public Operation failover(StatusView before, boolean oldSiteAlive)
             throws OperationFailed, InterruptedException {
         NodeApi survivor =
                 cluster.api(
                         cluster.machines()
-                                .servers(other(Site.ofWord(before.activeSite())))
+                                .servers(otherSite(Site.ofWord(before.activeSite())))
                                 .getFirst());
-        boolean automatic = !alive && cluster.spec().layout() == Layout.WITNESS;
+        boolean automatic = !oldSiteAlive && cluster.spec().layout() == Layout.WITNESS;
         return perform(
                 OperationType.FAILOVER,
                 Map.of(
@@ -105,12 +105,13 @@ public final class SiteOperator {
                         "fromLineage",
                         before.lineage().toString(),
                         "alive",
-                        alive),
+                        oldSiteAlive),
                 () -> {
                     if (!automatic && !survivor.health().role().equals("ACTIVE")) {
                         var _ =
                                 survivor.failover(
-                                        new Requests.Failover(alive, NAME, "chaos drill", null));
+                                        new Requests.Failover(
+                                                oldSiteAlive, OPERATOR_NAME, "chaos drill", null));
                     }
                     Await.require(
                             survivor.health().writable()
@@ -150,7 +151,9 @@ public final class SiteOperator {
                                                             ResourceClient.valueOf(
                                                                     setting.theirs()))));
                     if (report.needsSignature()) {
-                        var _ = api.reconcileSign(new Requests.Sign(NAME, "chaos drill", false));
+                        var _ =
+                                api.reconcileSign(
+                                        new Requests.Sign(OPERATOR_NAME, "chaos drill", false));
                     }
                     return Map.of("forkIndex", report.forkIndex(), "theirs", theirs);
                 });
@@ -171,7 +174,12 @@ public final class SiteOperator {
                             cluster.api(status.node())
                                     .switchover(
                                             new Requests.Switchover(
-                                                    to.word(), NAME, "chaos drill", null, 5, 30))
+                                                    to.word(),
+                                                    OPERATOR_NAME,
+                                                    "chaos drill",
+                                                    null,
+                                                    5,
+                                                    30))
                                     .epoch());
                 });
     }
@@ -182,13 +190,15 @@ public final class SiteOperator {
             Await.Attempt<Map<String, Object>> attempt)
             throws OperationFailed, InterruptedException {
         Operation op =
-                history.invoke(NAME, type, "", arguments)
-                        .perform(TIMEOUT, () -> Await.result(PATIENCE, attempt));
+                history.invoke(OPERATOR_NAME, type, "", arguments)
+                        .perform(
+                                OPERATION_TIMEOUT,
+                                () -> Await.untilSuccess(RECOVERY_TIMEOUT, attempt));
         Await.require(op.isOk(), op + ": " + op.text("error"));
         return op;
     }
 
-    public static Site other(Site site) {
+    public static Site otherSite(Site site) {
         return site == Site.LOCAL ? Site.DR : Site.LOCAL;
     }
 }

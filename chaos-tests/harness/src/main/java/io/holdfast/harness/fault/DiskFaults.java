@@ -19,29 +19,35 @@ import java.util.Map;
 import java.util.stream.Stream;
 
 /** Faults of a server's disk. */
-record DiskFaults(RunContext run, Targets targets) {
+record DiskFaults(RunContext context, Targets targets) {
     private static final String CLIENT = "nemesis";
-    private static final int ROTTING_BYTES = 6 << 20;
+    private static final int BIT_ROT_BACKUP_BYTES = 6 << 20;
     private static final int CANARY_BYTES = 4096;
 
     /** A failed fallocate keeps the blocks it allocated; only a real write takes the last free blocks. */
-    private static final String FILL =
+    private static final String FILL_DISK_SCRIPT =
             "fallocate -l "
                     + ClusterMachines.DISK_MEGABYTES
                     + "M \"$0/ballast\"; head -c 64M /dev/zero >>\"$0/ballast-rest\"; true";
 
     private ClusterBackend backend() {
-        return run.machines().backend();
+        return context.machines().backend();
     }
 
-    private Path data(String node) {
-        return run.machines().disk(node).folder();
+    private Path dataFolder(String node) {
+        return context.machines().disk(node).folder();
     }
 
     Injection fullDisk(String target) throws IOException, InterruptedException {
         String node = targets.resolve(target).getFirst();
         boolean refused =
-                ClusterMachines.run("env", "LC_ALL=C", "sh", "-c", FILL, data(node).toString())
+                ClusterMachines.run(
+                                        "env",
+                                        "LC_ALL=C",
+                                        "sh",
+                                        "-c",
+                                        FILL_DISK_SCRIPT,
+                                        dataFolder(node).toString())
                                 .lines()
                                 .filter(line -> line.contains("No space left"))
                                 .count()
@@ -49,8 +55,8 @@ record DiskFaults(RunContext run, Targets targets) {
         return new Injection(
                 List.of(node),
                 () -> {
-                    Files.deleteIfExists(data(node).resolve("ballast"));
-                    Files.deleteIfExists(data(node).resolve("ballast-rest"));
+                    Files.deleteIfExists(dataFolder(node).resolve("ballast"));
+                    Files.deleteIfExists(dataFolder(node).resolve("ballast-rest"));
                     return refused ? "a write to the disk failed with ENOSPC" : "";
                 });
     }
@@ -59,16 +65,16 @@ record DiskFaults(RunContext run, Targets targets) {
         List<String> victims = targets.resolve(target);
         backend().kill(victims);
         for (String node : victims) {
-            Files.write(data(node).resolve("canary"), new byte[CANARY_BYTES]);
-            run.machines().disk(node).cut();
+            Files.write(dataFolder(node).resolve("canary"), new byte[CANARY_BYTES]);
+            context.machines().disk(node).cutPower();
         }
         return new Injection(
                 victims,
                 () -> {
                     boolean lost = true;
                     for (String node : victims) {
-                        run.machines().disk(node).restore();
-                        Path canary = data(node).resolve("canary");
+                        context.machines().disk(node).restorePower();
+                        Path canary = dataFolder(node).resolve("canary");
                         lost &= Files.notExists(canary) || Files.size(canary) < CANARY_BYTES;
                         Files.deleteIfExists(canary);
                     }
@@ -82,10 +88,10 @@ record DiskFaults(RunContext run, Targets targets) {
         String node = targets.resolve(target).getFirst();
         Map<Path, Long> before = packSizes(node);
         String piece =
-                run.backups()
-                        .protectedBackup(
+                context.backups()
+                        .createProtectedBackup(
                                 CLIENT,
-                                ROTTING_BYTES,
+                                BIT_ROT_BACKUP_BYTES,
                                 targets.random().nextLong() ^ System.nanoTime());
         Map<Path, Long> growth = packSizes(node);
         growth.replaceAll((pack, size) -> size - before.getOrDefault(pack, 0L));
@@ -93,7 +99,7 @@ record DiskFaults(RunContext run, Targets targets) {
                 growth.entrySet().stream()
                         .max(Comparator.comparing(Map.Entry::getValue))
                         .orElseThrow();
-        FileCorruptor.flip(
+        FileCorruptor.flipBit(
                 grown.getKey(),
                 before.getOrDefault(grown.getKey(), 0L) + grown.getValue() / 2,
                 targets.random().nextInt(8));
@@ -101,18 +107,18 @@ record DiskFaults(RunContext run, Targets targets) {
                 List.of(node),
                 () -> {
                     long found =
-                            run.backups().verify(false).stores().stream()
+                            context.backups().verify(false).stores().stream()
                                     .mapToLong(VerificationView.Store::found)
                                     .sum();
-                    run.backups().requireRestores(CLIENT, List.of(piece));
-                    var _ = run.backups().verify(true);
+                    context.backups().requireRestores(CLIENT, List.of(piece));
+                    var _ = context.backups().verify(true);
                     return found > 0 ? "a verification found " + found + " damaged chunks" : "";
                 });
     }
 
     private Map<Path, Long> packSizes(String node) throws IOException {
         Map<Path, Long> sizes = new HashMap<>();
-        try (Stream<Path> files = Files.list(data(node).resolve("store/packs"))) {
+        try (Stream<Path> files = Files.list(dataFolder(node).resolve("store/packs"))) {
             files.filter(file -> file.toString().endsWith(".pack"))
                     .forEach(pack -> sizes.put(pack, pack.toFile().length()));
         }
@@ -123,27 +129,28 @@ record DiskFaults(RunContext run, Targets targets) {
     Injection wipe(String target) throws IOException, InterruptedException {
         List<String> candidates =
                 Targets.except(
-                        Targets.except(run.cluster().apiNodes(), targets.resolve("active-store")),
+                        Targets.except(
+                                context.cluster().apiNodes(), targets.resolve("active-store")),
                         targets.resolve("leader"));
         List<String> victims =
-                target.equals("other") ? targets.anyOf(candidates) : targets.resolve(target);
+                target.equals("other") ? targets.pickOne(candidates) : targets.resolve(target);
         String node = victims.getFirst();
         backend().kill(victims);
-        backend().wipe(node);
+        backend().wipeDisk(node);
         return new Injection(
                 victims,
                 () -> {
-                    String said =
-                            Await.result(
-                                    SiteOperator.PATIENCE,
+                    String output =
+                            Await.untilSuccess(
+                                    SiteOperator.RECOVERY_TIMEOUT,
                                     () -> {
                                         CliDriver.Result result =
-                                                run.cluster()
+                                                context.cluster()
                                                         .cli()
-                                                        .say(
+                                                        .execute(
                                                                 "readmit",
                                                                 "--config",
-                                                                run.machines()
+                                                                context.machines()
                                                                         .programs()
                                                                         .serverConfig(node)
                                                                         .toString());
@@ -151,7 +158,7 @@ record DiskFaults(RunContext run, Targets targets) {
                                         return result.out();
                                     });
                     backend().start(victims);
-                    return said.contains("as a new member")
+                    return output.contains("as a new member")
                             ? "the node was readmitted as a new member"
                             : "";
                 });

@@ -45,14 +45,14 @@ public enum Fault {
     REHEARSAL(Scope.ALONE, "passive-site", "a DR rehearsal beside the workloads"),
     TASK_KILL(
             Scope.ALONE,
-            Fault.TASKS,
+            Fault.POOL_TASKS,
             "SIGKILL of a pool member while the task runs on it; needs --layout pool"),
     TASK_PARTITION(
             Scope.ALONE,
-            Fault.TASKS,
+            Fault.POOL_TASKS,
             "a pool member is cut off while the task runs on it; needs --layout pool");
 
-    private static final String TASKS = "mark scrub verify rebalance";
+    private static final String POOL_TASKS = "mark scrub verify rebalance";
 
     /** Which faults may overlap: a NETWORK fault with a PROCESS fault. An ALONE fault needs a cluster in SYNC. */
     enum Scope {

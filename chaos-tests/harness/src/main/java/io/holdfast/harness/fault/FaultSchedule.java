@@ -18,35 +18,35 @@ final class FaultSchedule {
      * @param duration how long it lasts before the round's next fault is added, or all are healed
      * @param seed for the fault's own random choices
      */
-    record PlannedFault(Fault fault, String target, Duration hold, long seed) {}
+    record PlannedFault(Fault fault, String target, Duration duration, long seed) {}
 
     /**
      * Faults that are in effect together.
      *
      * @param inSync whether replication must have caught up first; otherwise they also hit a cluster that is catching up
      */
-    record Round(boolean inSync, Duration quiet, List<PlannedFault> faults) {}
+    record Round(boolean inSync, Duration initialDelay, List<PlannedFault> faults) {}
 
     private final List<FaultChoice> choices;
     private final SplittableRandom random;
-    private final int longestHoldSeconds;
-    private final Deque<FaultChoice> due = new ArrayDeque<>();
-    private final Map<FaultChoice, Deque<String>> dueTargets = new HashMap<>();
-    private boolean covered;
+    private final int maxDurationSeconds;
+    private final Deque<FaultChoice> pendingFaults = new ArrayDeque<>();
+    private final Map<FaultChoice, Deque<String>> pendingTargets = new HashMap<>();
+    private boolean allFaultsCovered;
 
-    FaultSchedule(List<FaultChoice> choices, long seed, int longestHoldSeconds) {
+    FaultSchedule(List<FaultChoice> choices, long seed, int maxDurationSeconds) {
         this.choices = choices.stream().flatMap(choice -> choice.expanded().stream()).toList();
         this.random = new SplittableRandom(seed);
-        this.longestHoldSeconds = longestHoldSeconds;
+        this.maxDurationSeconds = maxDurationSeconds;
     }
 
     /** Whether each fault has had a round. */
-    boolean isCovered() {
-        return covered;
+    boolean hasCoveredAllFaults() {
+        return allFaultsCovered;
     }
 
-    Round next() {
-        FaultChoice first = take(due, choices);
+    Round nextRound() {
+        FaultChoice first = takeShuffled(pendingFaults, choices);
         List<PlannedFault> faults = new ArrayList<>(List.of(plan(first)));
         List<FaultChoice> onProcesses =
                 choices.stream()
@@ -56,10 +56,10 @@ final class FaultSchedule {
                 && !onProcesses.isEmpty()
                 && random.nextBoolean()) {
             FaultChoice second = onProcesses.get(random.nextInt(onProcesses.size()));
-            due.remove(second);
+            pendingFaults.remove(second);
             faults.add(plan(second));
         }
-        covered |= due.isEmpty();
+        allFaultsCovered |= pendingFaults.isEmpty();
         return new Round(
                 first.fault().scope() == Fault.Scope.ALONE || random.nextBoolean(),
                 Duration.ofMillis(random.nextInt(1000, 3000)),
@@ -68,8 +68,10 @@ final class FaultSchedule {
 
     private PlannedFault plan(FaultChoice choice) {
         String target =
-                take(dueTargets.computeIfAbsent(choice, _ -> new ArrayDeque<>()), choice.targets());
-        Duration hold =
+                takeShuffled(
+                        pendingTargets.computeIfAbsent(choice, _ -> new ArrayDeque<>()),
+                        choice.targets());
+        Duration duration =
                 switch (choice.fault()) {
                     case LONG_PAUSE -> Duration.ofSeconds(70);
                     case BIT_ROT, WIPE -> Duration.ofSeconds(1);
@@ -77,12 +79,12 @@ final class FaultSchedule {
                     case SITE_LOSS, SERVER_LOSS, SWITCHOVER, REHEARSAL -> Duration.ZERO;
                     // These faults last until the grid has detected them.
                     case TASK_KILL, TASK_PARTITION -> Duration.ZERO;
-                    default -> Duration.ofMillis(random.nextInt(3000, longestHoldSeconds * 1000));
+                    default -> Duration.ofMillis(random.nextInt(3000, maxDurationSeconds * 1000));
                 };
-        return new PlannedFault(choice.fault(), target, hold, random.nextLong());
+        return new PlannedFault(choice.fault(), target, duration, random.nextLong());
     }
 
-    private <T> T take(Deque<T> queue, List<T> all) {
+    private <T> T takeShuffled(Deque<T> queue, List<T> all) {
         if (queue.isEmpty()) {
             List<T> shuffled = new ArrayList<>(all);
             Collections.shuffle(shuffled, random);

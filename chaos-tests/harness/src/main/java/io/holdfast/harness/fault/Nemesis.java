@@ -21,14 +21,14 @@ import java.util.function.Consumer;
 
 /** Injects and heals the faults of a schedule, and records each with the evidence of its effect. */
 public final class Nemesis {
-    private final RunContext run;
+    private final RunContext context;
     private final Consumer<String> progress;
     private final PoolTaskFaults poolTasks;
 
-    public Nemesis(RunContext run, Consumer<String> progress) {
-        this.run = run;
+    public Nemesis(RunContext context, Consumer<String> progress) {
+        this.context = context;
         this.progress = progress;
-        this.poolTasks = new PoolTaskFaults(run);
+        this.poolTasks = new PoolTaskFaults(context);
     }
 
     /**
@@ -36,7 +36,7 @@ public final class Nemesis {
      *
      * @throws OperationFailed if the cluster does not recover, which leaves it unfit for further rounds
      */
-    public void play(List<FaultChoice> faults, long seed, Duration duration)
+    public void runSchedule(List<FaultChoice> faults, long seed, Duration duration)
             throws OperationFailed, IOException, FaultUnavailable, InterruptedException {
         if (faults.isEmpty()) {
             Thread.sleep(duration);
@@ -46,18 +46,20 @@ public final class Nemesis {
         // automatic failover's delay.
         FaultSchedule schedule =
                 new FaultSchedule(
-                        faults, seed, run.cluster().spec().layout() == Layout.WITNESS ? 22 : 14);
+                        faults,
+                        seed,
+                        context.cluster().spec().layout() == Layout.WITNESS ? 22 : 14);
         long end = System.nanoTime() + duration.toNanos();
-        while (System.nanoTime() < end || !schedule.isCovered()) {
-            Round round = schedule.next();
-            run.operator().awaitRecovery(round.inSync());
-            Thread.sleep(round.quiet());
-            playRound(round.faults(), run.operator().status());
+        while (System.nanoTime() < end || !schedule.hasCoveredAllFaults()) {
+            Round round = schedule.nextRound();
+            context.operator().awaitRecovery(round.inSync());
+            Thread.sleep(round.initialDelay());
+            runRound(round.faults(), context.operator().status());
         }
     }
 
     /** Injects the first fault, runs the others while it lasts, and heals it. */
-    private void playRound(List<PlannedFault> faults, StatusView status)
+    private void runRound(List<PlannedFault> faults, StatusView status)
             throws OperationFailed, IOException, FaultUnavailable, InterruptedException {
         if (faults.isEmpty()) {
             return;
@@ -65,7 +67,7 @@ public final class Nemesis {
         PlannedFault planned = faults.getFirst();
         String name = Names.of(planned.fault());
         History.Pending pending =
-                run.history()
+                context.history()
                         .invoke(
                                 "nemesis",
                                 OperationType.FAULT,
@@ -83,17 +85,19 @@ public final class Nemesis {
                     inject(
                             planned,
                             new Targets(
-                                    run.machines(), status, new SplittableRandom(planned.seed())));
+                                    context.machines(),
+                                    status,
+                                    new SplittableRandom(planned.seed())));
             result.put("machines", injection.machines());
-            result.put("injected", run.history().now());
+            result.put("injected", context.history().elapsedMicros());
             progress.accept(
                     name
                             + ":"
                             + planned.target()
                             + " on "
                             + String.join(", ", injection.machines()));
-            Thread.sleep(planned.hold());
-            playRound(faults.subList(1, faults.size()), status);
+            Thread.sleep(planned.duration());
+            runRound(faults.subList(1, faults.size()), status);
             String evidence = injection.healing().heal();
             progress.accept(
                     name + " healed; " + (evidence.isEmpty() ? "no effect was seen" : evidence));
@@ -112,19 +116,19 @@ public final class Nemesis {
     private Injection inject(PlannedFault planned, Targets targets)
             throws OperationFailed, IOException, FaultUnavailable, InterruptedException {
         String target = planned.target();
-        ProcessFaults process = new ProcessFaults(run, targets);
-        NetworkFaults network = new NetworkFaults(run.machines(), targets);
-        DiskFaults disk = new DiskFaults(run, targets);
-        SiteFaults site = new SiteFaults(run, targets);
+        ProcessFaults process = new ProcessFaults(context, targets);
+        NetworkFaults network = new NetworkFaults(context.machines(), targets);
+        DiskFaults disk = new DiskFaults(context, targets);
+        SiteFaults site = new SiteFaults(context, targets);
         return switch (planned.fault()) {
             case KILL -> process.kill(target);
             case PAUSE, LONG_PAUSE -> process.pause(target);
-            case CLOCK -> process.clock(target);
+            case CLOCK -> process.shiftClock(target);
             case PARTITION -> network.partition(target);
-            case ONE_WAY -> network.oneWay(target);
-            case BRIDGE -> network.bridge();
+            case ONE_WAY -> network.oneWayPartition(target);
+            case BRIDGE -> network.bridgePartition();
             case DELAY -> network.delay();
-            case LOSS -> network.loss();
+            case LOSS -> network.packetLoss();
             case FULL_DISK -> disk.fullDisk(target);
             case POWER_LOSS -> disk.powerLoss(target);
             case BIT_ROT -> disk.bitRot(target);

@@ -32,7 +32,7 @@ interface PoolTask {
     void start() throws OperationFailed, IOException, FaultUnavailable, InterruptedException;
 
     /** Waits until the work that was interrupted at the given time is complete. */
-    void awaitComplete(Instant interrupted)
+    void awaitComplete(Instant interruptedAt)
             throws OperationFailed, IOException, InterruptedException;
 
     /**
@@ -40,12 +40,13 @@ interface PoolTask {
      * @param bystander the other storage node
      */
     static PoolTask of(
-            String kind, RunContext run, PoolProbe probe, String victim, String bystander) {
+            String kind, RunContext context, PoolProbe probe, String victim, String bystander) {
         return switch (kind) {
-            case "mark" -> new Mark(run, probe, victim, bystander);
-            case "scrub" -> new Scrub(run, victim);
-            case "verify" -> new Verify(run, new Requests.Verify(UUID.randomUUID(), null, false));
-            case "rebalance" -> new Rebalance(run, probe, bystander);
+            case "mark" -> new Mark(context, probe, victim, bystander);
+            case "scrub" -> new Scrub(context, victim);
+            case "verify" ->
+                    new Verify(context, new Requests.Verify(UUID.randomUUID(), null, false));
+            case "rebalance" -> new Rebalance(context, probe, bystander);
             default -> throw new IllegalArgumentException("no task is called " + kind);
         };
     }
@@ -54,23 +55,24 @@ interface PoolTask {
      * A garbage collection mark, which the leader starts every few seconds. It first queries the other members, so a slow link
      * prolongs it.
      */
-    record Mark(RunContext run, PoolProbe probe, String victim, String bystander)
+    record Mark(RunContext context, PoolProbe probe, String victim, String bystander)
             implements PoolTask {
         @Override
         public void start() throws IOException, FaultUnavailable {
-            run.machines()
+            context.machines()
                     .backend()
                     .delay(List.of(victim), List.of(bystander), Duration.ofMillis(300));
         }
 
         @Override
-        public void awaitComplete(Instant interrupted)
+        public void awaitComplete(Instant interruptedAt)
                 throws OperationFailed, IOException, InterruptedException {
-            Await.result(
-                    SiteOperator.PATIENCE,
+            Await.untilSuccess(
+                    SiteOperator.RECOVERY_TIMEOUT,
                     () -> {
-                        var runs = run.cluster().api(run.monitor().activeNode()).gc().runs();
-                        for (String member : run.machines().servers(Site.LOCAL)) {
+                        var runs =
+                                context.cluster().api(context.monitor().activeNode()).gc().runs();
+                        for (String member : context.machines().servers(Site.LOCAL)) {
                             Await.require(
                                     runs.stream()
                                             .filter(one ->
@@ -79,7 +81,7 @@ interface PoolTask {
                                                                     .equals(probe.endpoint(member)))
                                             .filter(one ->
                                                     one.began().micros() / 1000
-                                                            > interrupted.toEpochMilli())
+                                                            > interruptedAt.toEpochMilli())
                                             .anyMatch(one ->
                                                     one.work().equals("MARK")
                                                             && one.outcome().equals("DONE")),
@@ -91,32 +93,32 @@ interface PoolTask {
     }
 
     /** A scrub, which a small store runs every half minute. Only its checkpoint file shows when the last one finished. */
-    record Scrub(RunContext run, String victim) implements PoolTask {
-        private static final Pattern THROUGH = Pattern.compile("through ([0-9]+)");
+    record Scrub(RunContext context, String victim) implements PoolTask {
+        private static final Pattern COMPLETED_AT_PATTERN = Pattern.compile("through ([0-9]+)");
 
         @Override
         public void start() {}
 
         @Override
-        public void awaitComplete(Instant interrupted)
+        public void awaitComplete(Instant interruptedAt)
                 throws OperationFailed, IOException, InterruptedException {
-            Await.result(
-                    SiteOperator.PATIENCE,
+            Await.untilSuccess(
+                    SiteOperator.RECOVERY_TIMEOUT,
                     () -> {
                         Await.require(
-                                through() >= interrupted.getEpochSecond(),
+                                lastCompletedEpochSecond() >= interruptedAt.getEpochSecond(),
                                 "the scrub of " + victim + " has not ended");
                         return true;
                     });
         }
 
-        private long through() throws IOException {
+        private long lastCompletedEpochSecond() throws IOException {
             long newest = 0;
-            Path folder = run.machines().programs().data(victim).resolve("ship");
+            Path folder = context.machines().programs().dataFolder(victim).resolve("ship");
             try (DirectoryStream<Path> files =
                     Files.newDirectoryStream(folder, "scrub-*-????????????")) {
                 for (Path file : files) {
-                    Matcher time = THROUGH.matcher(Files.readString(file));
+                    Matcher time = COMPLETED_AT_PATTERN.matcher(Files.readString(file));
                     newest = Math.max(newest, time.find() ? Long.parseLong(time.group(1)) : 0);
                 }
             }
@@ -125,13 +127,13 @@ interface PoolTask {
     }
 
     /** A verification. When interrupted it must still end, and must not report a store as intact without reading any of it. */
-    record Verify(RunContext run, Requests.Verify request) implements PoolTask {
+    record Verify(RunContext context, Requests.Verify request) implements PoolTask {
         @Override
         public void start() throws OperationFailed {
-            String leader = run.monitor().activeNode();
+            String leader = context.monitor().activeNode();
             Thread.startVirtualThread(() -> {
                 try {
-                    var _ = run.cluster().api(leader).verify(request);
+                    var _ = context.cluster().api(leader).verify(request);
                 } catch (ApiException _) {
                     // The fault then finds no running task.
                 }
@@ -139,9 +141,9 @@ interface PoolTask {
         }
 
         @Override
-        public void awaitComplete(Instant interrupted)
+        public void awaitComplete(Instant interruptedAt)
                 throws OperationFailed, IOException, InterruptedException {
-            for (VerificationView.Store store : run.backups().verify(request).stores()) {
+            for (VerificationView.Store store : context.backups().verify(request).stores()) {
                 Await.require(
                         !store.whole() || store.bytes() > 0,
                         "the interrupted verification calls "
@@ -152,33 +154,37 @@ interface PoolTask {
     }
 
     /** A rebalance, caused by removing the bystander from the pool at a low move rate. It later rejoins with a new store. */
-    record Rebalance(RunContext run, PoolProbe probe, String leaver) implements PoolTask {
-        private static final String SLOW = "300kB";
-        private static final String USUAL = "50MB";
+    record Rebalance(RunContext context, PoolProbe probe, String leavingMember)
+            implements PoolTask {
+        private static final String SLOW_MOVE_RATE = "300kB";
+        private static final String NORMAL_MOVE_RATE = "50MB";
 
         @Override
         public void start() throws OperationFailed, IOException, InterruptedException {
-            set(staying(), SLOW);
-            Await.result(
-                    SiteOperator.PATIENCE,
+            setMembers(remainingMembers(), SLOW_MOVE_RATE);
+            Await.untilSuccess(
+                    SiteOperator.RECOVERY_TIMEOUT,
                     () -> {
                         Await.require(
-                                run.cluster().cli().pools().getFirst().state().equals("moving"),
+                                context.cluster().cli().pools().getFirst().state().equals("moving"),
                                 "the pool does not move");
                         return true;
                     });
         }
 
         @Override
-        public void awaitComplete(Instant interrupted)
+        public void awaitComplete(Instant interruptedAt)
                 throws OperationFailed, IOException, InterruptedException {
-            become(staying());
-            UUID store = Await.result(SiteOperator.PATIENCE, () -> probe.store(leaver));
-            run.machines().backend().kill(List.of(leaver));
-            MoreFiles.deleteRecursively(run.machines().programs().data(leaver).resolve("store"));
-            StringWriter said = new StringWriter();
-            PrintWriter out = new PrintWriter(said, true);
-            String config = run.machines().programs().serverConfig(leaver).toString();
+            rebalanceTo(remainingMembers());
+            UUID store =
+                    Await.untilSuccess(
+                            SiteOperator.RECOVERY_TIMEOUT, () -> probe.storeId(leavingMember));
+            context.machines().backend().kill(List.of(leavingMember));
+            MoreFiles.deleteRecursively(
+                    context.machines().programs().dataFolder(leavingMember).resolve("store"));
+            StringWriter output = new StringWriter();
+            PrintWriter out = new PrintWriter(output, true);
+            String config = context.machines().programs().serverConfig(leavingMember).toString();
             int exit =
                     new InProcessCli()
                             .run(
@@ -189,23 +195,23 @@ interface PoolTask {
                                     store.toString(),
                                     "--config",
                                     config);
-            Await.require(exit == 0, said.toString());
-            run.machines().backend().start(List.of(leaver));
-            become(run.machines().servers(Site.LOCAL));
+            Await.require(exit == 0, output.toString());
+            context.machines().backend().start(List.of(leavingMember));
+            rebalanceTo(context.machines().servers(Site.LOCAL));
         }
 
-        private List<String> staying() {
-            return Targets.except(run.machines().servers(Site.LOCAL), List.of(leaver));
+        private List<String> remainingMembers() {
+            return Targets.except(context.machines().servers(Site.LOCAL), List.of(leavingMember));
         }
 
-        private void become(List<String> members)
+        private void rebalanceTo(List<String> members)
                 throws OperationFailed, IOException, InterruptedException {
-            set(members, USUAL);
-            Await.result(
-                    SiteOperator.PATIENCE,
+            setMembers(members, NORMAL_MOVE_RATE);
+            Await.untilSuccess(
+                    SiteOperator.RECOVERY_TIMEOUT,
                     () -> {
                         Await.require(
-                                run.cluster()
+                                context.cluster()
                                         .cli()
                                         .pools()
                                         .getFirst()
@@ -215,14 +221,14 @@ interface PoolTask {
                     });
         }
 
-        private void set(List<String> members, String rate)
+        private void setMembers(List<String> members, String rate)
                 throws OperationFailed, IOException, InterruptedException {
-            Await.result(
-                    SiteOperator.PATIENCE,
+            Await.untilSuccess(
+                    SiteOperator.RECOVERY_TIMEOUT,
                     () -> {
-                        run.cluster()
+                        context.cluster()
                                 .cli()
-                                .shown(
+                                .runEchoed(
                                         "device",
                                         "set",
                                         "backup-media",

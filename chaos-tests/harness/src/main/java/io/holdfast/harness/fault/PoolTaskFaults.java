@@ -30,59 +30,59 @@ import java.util.concurrent.atomic.AtomicReference;
  */
 final class PoolTaskFaults {
     private static final String CLIENT = "nemesis";
-    private static final int ATTEMPTS = 4;
-    private static final Duration POLL = Duration.ofMillis(5);
-    private static final Duration COMPLETION = Duration.ofMinutes(8);
+    private static final int MAX_ATTEMPTS = 4;
+    private static final Duration POLL_INTERVAL = Duration.ofMillis(5);
+    private static final Duration COMPLETION_TIMEOUT = Duration.ofMinutes(8);
 
     /** Enough data that one member's third of it takes three seconds to scrub. */
     private static final int BALLAST_BACKUPS = 3;
 
     private static final int BALLAST_BYTES = 24 << 20;
 
-    private final RunContext run;
-    private final List<String> ballast = new ArrayList<>();
+    private final RunContext context;
+    private final List<String> ballastBackups = new ArrayList<>();
 
-    PoolTaskFaults(RunContext run) {
-        this.run = run;
+    PoolTaskFaults(RunContext context) {
+        this.context = context;
     }
 
     Injection inject(Fault fault, String kind, Targets targets)
             throws OperationFailed, IOException, FaultUnavailable, InterruptedException {
         Epoch epoch = Epoch.parse(targets.status().epoch());
-        if (targets.active() != Site.LOCAL) {
-            var _ = run.operator().switchover(Site.LOCAL);
-            run.operator().awaitRecovery(true);
-            epoch = Epoch.parse(run.operator().status().epoch());
+        if (targets.activeSite() != Site.LOCAL) {
+            var _ = context.operator().switchover(Site.LOCAL);
+            context.operator().awaitRecovery(true);
+            epoch = Epoch.parse(context.operator().status().epoch());
         }
-        while (ballast.size() < BALLAST_BACKUPS) {
-            ballast.add(
-                    run.backups()
-                            .protectedBackup(
+        while (ballastBackups.size() < BALLAST_BACKUPS) {
+            ballastBackups.add(
+                    context.backups()
+                            .createProtectedBackup(
                                     CLIENT,
                                     BALLAST_BYTES,
                                     targets.random().nextLong() ^ System.nanoTime()));
         }
-        List<String> storages = Targets.except(members(), run.cluster().apiNodes());
-        List<String> victims = targets.anyOf(storages);
+        List<String> storages = Targets.except(members(), context.cluster().apiNodes());
+        List<String> victims = targets.pickOne(storages);
         String victim = victims.getFirst();
-        try (PoolProbe probe = new PoolProbe(run.cluster(), epoch)) {
+        try (PoolProbe probe = new PoolProbe(context.cluster(), epoch)) {
             awaitGrid(probe, members());
             for (int attempt = 1; ; attempt++) {
                 PoolTask task =
                         PoolTask.of(
                                 kind,
-                                run,
+                                context,
                                 probe,
                                 victim,
                                 Targets.except(storages, victims).getFirst());
                 task.start();
-                Optional<RunningTask> hit = strike(fault, kind, probe, victim, targets);
+                Optional<RunningTask> hit = injectDuringTask(fault, kind, probe, victim, targets);
                 Instant interrupted = Instant.now();
                 if (hit.isPresent()) {
                     awaitGrid(probe, Targets.except(members(), victims));
                 }
                 heal(fault, victims);
-                if (hit.isPresent() || attempt == ATTEMPTS) {
+                if (hit.isPresent() || attempt == MAX_ATTEMPTS) {
                     recordCompletion(
                             fault, kind, victim, hit.isPresent(), probe, task, interrupted);
                     String evidence =
@@ -95,43 +95,46 @@ final class PoolTaskFaults {
                                     .orElse("");
                     return new Injection(victims, () -> evidence);
                 }
-                run.operator().awaitRecovery(false);
+                context.operator().awaitRecovery(false);
             }
         }
     }
 
     private List<String> members() {
-        return run.machines().servers(Site.LOCAL);
+        return context.machines().servers(Site.LOCAL);
     }
 
     /** Waits until the task is in its first half, and injects the fault. @return the task, if it was still running */
-    private Optional<RunningTask> strike(
+    private Optional<RunningTask> injectDuringTask(
             Fault fault, String kind, PoolProbe probe, String victim, Targets targets)
             throws IOException, InterruptedException {
         AtomicReference<Optional<RunningTask>> last = new AtomicReference<>(Optional.empty());
-        Thread watcher = Thread.ofPlatform().daemon().start(() -> watch(probe, victim, kind, last));
+        Thread watcher =
+                Thread.ofPlatform().daemon().start(() -> pollTask(probe, victim, kind, last));
         try {
             long end =
                     System.nanoTime()
                             + (kind.equals("verify")
                                             ? Duration.ofSeconds(15)
-                                            : SiteOperator.PATIENCE)
+                                            : SiteOperator.RECOVERY_TIMEOUT)
                                     .toNanos();
             while (last.get().filter(PoolTaskFaults::hasWorkLeft).isEmpty()
                     && System.nanoTime() < end) {
                 Thread.sleep(1);
             }
             if (fault == Fault.TASK_KILL) {
-                run.machines().backend().kill(List.of(victim));
+                context.machines().backend().kill(List.of(victim));
             } else {
                 // Pause first: a verification could finish while the partition is being set up.
-                run.machines().backend().pause(List.of(victim));
+                context.machines().backend().pause(List.of(victim));
             }
         } finally {
             watcher.interrupt();
             watcher.join();
         }
-        return fault == Fault.TASK_KILL ? last.get() : cutOff(kind, probe, victim, targets);
+        return fault == Fault.TASK_KILL
+                ? last.get()
+                : isolateAndResume(kind, probe, victim, targets);
     }
 
     /**
@@ -139,18 +142,20 @@ final class PoolTaskFaults {
      *
      * @return the task, if the member's first status afterwards shows it
      */
-    private Optional<RunningTask> cutOff(
+    private Optional<RunningTask> isolateAndResume(
             String kind, PoolProbe probe, String victim, Targets targets)
             throws IOException, InterruptedException {
-        FutureTask<GridStanding> answer = new FutureTask<>(() -> probe.grid(victim));
+        FutureTask<GridStanding> answer = new FutureTask<>(() -> probe.gridStatus(victim));
         try {
-            run.machines().backend().partition(List.of(victim), targets.rest(List.of(victim)));
+            context.machines()
+                    .backend()
+                    .partition(List.of(victim), targets.allExcept(List.of(victim)));
             Thread.ofPlatform().daemon().start(answer);
         } finally {
-            run.machines().backend().resume(List.of(victim));
+            context.machines().backend().resume(List.of(victim));
         }
         try {
-            return running(answer.get(), kind);
+            return findRunningTask(answer.get(), kind);
         } catch (ExecutionException _) {
             return Optional.empty();
         }
@@ -162,44 +167,44 @@ final class PoolTaskFaults {
                 && 2 * task.getDone() <= task.getTotal();
     }
 
-    private static void watch(
+    private static void pollTask(
             PoolProbe probe,
             String member,
             String kind,
             AtomicReference<Optional<RunningTask>> last) {
         while (true) {
             try {
-                last.set(running(probe.grid(member), kind));
+                last.set(findRunningTask(probe.gridStatus(member), kind));
             } catch (OperationFailed _) {
                 // Keep the member's last status.
             }
             try {
-                Thread.sleep(POLL);
+                Thread.sleep(POLL_INTERVAL);
             } catch (InterruptedException _) {
                 return;
             }
         }
     }
 
-    private static Optional<RunningTask> running(GridStanding grid, String kind) {
+    private static Optional<RunningTask> findRunningTask(GridStanding grid, String kind) {
         return grid.getTasksList().stream().filter(task -> task.getKind().equals(kind)).findFirst();
     }
 
     private void heal(Fault fault, List<String> victims) throws IOException {
-        var _ = run.machines().backend().heal();
+        var _ = context.machines().backend().heal();
         if (fault == Fault.TASK_KILL) {
-            run.machines().backend().start(victims);
+            context.machines().backend().start(victims);
         }
     }
 
     /** Waits until these members, and no others, are in the grid of each of them. */
     private void awaitGrid(PoolProbe probe, List<String> members)
             throws OperationFailed, IOException, InterruptedException {
-        Await.result(
-                SiteOperator.PATIENCE,
+        Await.untilSuccess(
+                SiteOperator.RECOVERY_TIMEOUT,
                 () -> {
                     for (String member : members) {
-                        List<String> present = probe.grid(member).getMembersList();
+                        List<String> present = probe.gridStatus(member).getMembersList();
                         Await.require(
                                 present.size() == members.size() && present.containsAll(members),
                                 "the grid of " + member + " has " + present + ", not " + members);
@@ -217,31 +222,32 @@ final class PoolTaskFaults {
             PoolTask task,
             Instant interrupted)
             throws InterruptedException {
-        run.history()
+        context.history()
                 .invoke(
                         CLIENT,
                         OperationType.POOL_TASK,
                         victim,
                         Map.of("fault", Names.of(fault), "task", kind, "hit", hit))
                 .perform(
-                        COMPLETION,
+                        COMPLETION_TIMEOUT,
                         () -> {
                             task.awaitComplete(interrupted);
                             awaitGrid(probe, members());
-                            awaitWhole();
+                            awaitStoresIntact();
                             Await.require(
-                                    run.backups().requireRestores(CLIENT, ballast.subList(0, 1)),
+                                    context.backups()
+                                            .requireRestores(CLIENT, ballastBackups.subList(0, 1)),
                                     "a backup from before the fault was not restored");
                             return Map.of();
                         });
     }
 
     /** Waits until all stores verify. A returned member needs a moment to fetch its share of the newest backups. */
-    private void awaitWhole() throws OperationFailed, IOException, InterruptedException {
-        Await.result(
-                SiteOperator.PATIENCE,
+    private void awaitStoresIntact() throws OperationFailed, IOException, InterruptedException {
+        Await.untilSuccess(
+                SiteOperator.RECOVERY_TIMEOUT,
                 () -> {
-                    for (VerificationView.Store store : run.backups().verify(false).stores()) {
+                    for (VerificationView.Store store : context.backups().verify(false).stores()) {
                         Await.require(
                                 store.whole(),
                                 "store " + store.endpoint() + " does not verify: " + store);

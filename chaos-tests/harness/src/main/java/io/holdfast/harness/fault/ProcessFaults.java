@@ -10,9 +10,9 @@ import java.time.Duration;
 import java.util.List;
 
 /** Faults of a process and its clock. */
-record ProcessFaults(RunContext run, Targets targets) {
+record ProcessFaults(RunContext context, Targets targets) {
     /** Offsets below and above the allowed clock skew of five minutes. */
-    private static final List<Duration> JUMPS =
+    private static final List<Duration> CLOCK_JUMPS =
             List.of(
                     Duration.ofMinutes(3),
                     Duration.ofMinutes(-3),
@@ -20,7 +20,7 @@ record ProcessFaults(RunContext run, Targets targets) {
                     Duration.ofHours(-2));
 
     private ClusterBackend backend() {
-        return run.machines().backend();
+        return context.machines().backend();
     }
 
     Injection kill(String target) throws IOException, InterruptedException {
@@ -43,48 +43,51 @@ record ProcessFaults(RunContext run, Targets targets) {
                 victims,
                 () -> {
                     boolean silent =
-                            victims.stream().allMatch(node -> run.monitor().health(node).isEmpty());
+                            victims.stream()
+                                    .allMatch(node -> context.monitor().health(node).isEmpty());
                     // The monitor's call may not have timed out yet.
-                    silent = silent || !answers(victims.getFirst());
+                    silent = silent || !isResponsive(victims.getFirst());
                     backend().resume(victims);
                     return silent ? "the nodes did not answer" : "";
                 });
     }
 
-    private boolean answers(String node) {
+    private boolean isResponsive(String node) {
         try {
-            var _ = run.cluster().api(node).health();
+            var _ = context.cluster().api(node).health();
             return true;
         } catch (ApiException e) {
             return false;
         }
     }
 
-    Injection clock(String target) throws IOException, InterruptedException {
+    Injection shiftClock(String target) throws IOException, InterruptedException {
         List<String> victims =
                 target.equals("other")
-                        ? targets.anyOf(
-                                Targets.except(run.cluster().apiNodes(), targets.resolve("leader")))
+                        ? targets.pickOne(
+                                Targets.except(
+                                        context.cluster().apiNodes(), targets.resolve("leader")))
                         : targets.resolve(target);
         String node = victims.getFirst();
-        Duration jump = JUMPS.get(targets.random().nextInt(JUMPS.size()));
-        backend().clock(node, jump);
-        String evidence = skew(node, jump);
+        Duration jump = CLOCK_JUMPS.get(targets.random().nextInt(CLOCK_JUMPS.size()));
+        backend().shiftClock(node, jump);
+        String evidence = skewEvidence(node, jump);
         return new Injection(
                 victims,
                 () -> {
-                    backend().clock(node, Duration.ZERO);
+                    backend().shiftClock(node, Duration.ZERO);
                     return evidence;
                 });
     }
 
-    private String skew(String node, Duration jump) throws IOException, InterruptedException {
+    private String skewEvidence(String node, Duration jump)
+            throws IOException, InterruptedException {
         try {
-            return Await.result(
+            return Await.untilSuccess(
                     Duration.ofSeconds(5),
                     () -> {
                         long seconds =
-                                (run.cluster().api(node).standing().now().micros() / 1000
+                                (context.cluster().api(node).standing().now().micros() / 1000
                                                 - System.currentTimeMillis())
                                         / 1000;
                         Await.require(
@@ -94,7 +97,7 @@ record ProcessFaults(RunContext run, Targets targets) {
                     });
         } catch (OperationFailed e) {
             // Before the start of its certificates' validity, a node completes no handshake.
-            return jump.isNegative() && !answers(node) && backend().isAlive(node)
+            return jump.isNegative() && !isResponsive(node) && backend().isAlive(node)
                     ? "the node, set back by "
                             + jump.negated().toMinutes()
                             + " min, accepted no connection"

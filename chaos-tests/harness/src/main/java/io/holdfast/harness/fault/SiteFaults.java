@@ -13,83 +13,85 @@ import java.time.Duration;
 import java.util.List;
 
 /** Changes of the active site, each with what the operator then has to do. */
-record SiteFaults(RunContext run, Targets targets) {
+record SiteFaults(RunContext context, Targets targets) {
     /** Long enough for the active site to begin acknowledging writes alone. */
-    private static final Duration DIVERGENCE = Duration.ofSeconds(10);
+    private static final Duration DIVERGENCE_TIME = Duration.ofSeconds(10);
 
     private ClusterBackend backend() {
-        return run.machines().backend();
+        return context.machines().backend();
     }
 
     /** Kills the active site. Every protected backup must restore before that site is back. */
     Injection siteLoss() throws IOException, InterruptedException {
-        List<String> lost = run.machines().all(targets.active());
+        List<String> lost = context.machines().all(targets.activeSite());
         backend().kill(lost);
         return new Injection(
                 lost,
                 () -> {
-                    Operation failover = run.operator().failover(targets.status(), false);
-                    run.backups()
+                    Operation failover = context.operator().failover(targets.status(), false);
+                    context.backups()
                             .requireRestores(
                                     "nemesis",
-                                    run.backups().live().stream()
-                                            .filter(run.backups()::isProtected)
+                                    context.backups().liveBackups().stream()
+                                            .filter(context.backups()::isProtected)
                                             .toList());
                     Thread.sleep(Duration.ofSeconds(2));
                     backend().start(lost);
-                    run.operator().reconcile(failover);
-                    return change(failover);
+                    context.operator().reconcile(failover);
+                    return describeEpochChange(failover);
                 });
     }
 
     /** Kills the active site's servers. The client without a stand-in must be served by the new site, and again after failback. */
     Injection serverLoss() throws IOException, InterruptedException {
-        List<String> lost = run.machines().servers(targets.active());
+        List<String> lost = context.machines().servers(targets.activeSite());
         backend().kill(lost);
         return new Injection(
                 lost,
                 () -> {
-                    Operation failover = run.operator().failover(targets.status(), false);
-                    run.backups().requireSurvivorServed("nemesis");
+                    Operation failover = context.operator().failover(targets.status(), false);
+                    context.backups().requireSurvivorServed("nemesis");
                     backend().start(lost);
-                    run.operator().reconcile(failover);
-                    run.operator().awaitRecovery(true);
-                    run.operator().switchover(targets.active());
-                    run.backups().requireSurvivorServed("nemesis");
-                    return change(failover) + ", and both sites served the surviving client";
+                    context.operator().reconcile(failover);
+                    context.operator().awaitRecovery(true);
+                    context.operator().switchover(targets.activeSite());
+                    context.backups().requireSurvivorServed("nemesis");
+                    return describeEpochChange(failover)
+                            + ", and both sites served the surviving client";
                 });
     }
 
     Injection forcedFailover(String target) throws IOException {
-        List<String> old = run.machines().all(targets.active());
+        List<String> old = context.machines().all(targets.activeSite());
         boolean partitioned = target.equals("partitioned");
         if (partitioned) {
-            backend().partition(old, targets.rest(old));
+            backend().partition(old, targets.allExcept(old));
         }
         return new Injection(
                 old,
                 () -> {
-                    Operation failover = run.operator().failover(targets.status(), true);
+                    Operation failover = context.operator().failover(targets.status(), true);
                     if (partitioned) {
-                        Thread.sleep(DIVERGENCE);
+                        Thread.sleep(DIVERGENCE_TIME);
                     }
                     boolean cut = backend().heal() > 0;
-                    run.operator().reconcile(failover);
-                    return cut == partitioned ? change(failover) : "";
+                    context.operator().reconcile(failover);
+                    return cut == partitioned ? describeEpochChange(failover) : "";
                 });
     }
 
-    private static String change(Operation failover) {
+    private static String describeEpochChange(Operation failover) {
         return "epoch " + failover.text("epoch") + " replaced " + failover.text("fromEpoch");
     }
 
     Injection switchover() {
         return new Injection(
-                run.machines().servers(targets.active()),
+                context.machines().servers(targets.activeSite()),
                 () -> {
-                    String there = run.operator().switchover(targets.passive()).text("epoch");
-                    run.operator().awaitRecovery(true);
-                    String back = run.operator().switchover(targets.active()).text("epoch");
+                    String there =
+                            context.operator().switchover(targets.passiveSite()).text("epoch");
+                    context.operator().awaitRecovery(true);
+                    String back = context.operator().switchover(targets.activeSite()).text("epoch");
                     return back.equals(there)
                             ? ""
                             : "epochs " + targets.status().epoch() + ", " + there + ", " + back;
@@ -104,11 +106,11 @@ record SiteFaults(RunContext run, Targets targets) {
                     RehearsalView report;
                     try {
                         report =
-                                run.cluster()
+                                context.cluster()
                                         .api(nodes.getFirst())
                                         .rehearse(new Requests.Rehearsal(2, null));
                     } catch (ApiException e) {
-                        throw OperationFailed.perhaps(e.getMessage());
+                        throw OperationFailed.indeterminate(e.getMessage());
                     }
                     Await.require(
                             report.productionUntouched(), "the rehearsal has changed production");

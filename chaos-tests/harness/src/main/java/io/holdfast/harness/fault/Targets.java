@@ -14,38 +14,38 @@ import java.util.random.RandomGenerator;
  * @param status the cluster's status at the start of the round
  */
 record Targets(ClusterMachines machines, StatusView status, RandomGenerator random) {
-    Site active() {
+    Site activeSite() {
         return Site.ofWord(status.activeSite());
     }
 
-    Site passive() {
-        return SiteOperator.other(active());
+    Site passiveSite() {
+        return SiteOperator.otherSite(activeSite());
     }
 
     List<String> resolve(String target) {
         String leader = Objects.requireNonNull(status.leader());
         return switch (target) {
             case "leader" -> List.of(leader);
-            case "other" -> anyOf(except(machines.servers(), List.of(leader)));
-            case "active-site" -> machines.servers(active());
-            case "passive-site" -> machines.servers(passive());
-            case "active-store" -> machines.servers(active()).subList(0, 1);
-            case "passive-store" -> machines.servers(passive()).subList(0, 1);
+            case "other" -> pickOne(except(machines.servers(), List.of(leader)));
+            case "active-site" -> machines.servers(activeSite());
+            case "passive-site" -> machines.servers(passiveSite());
+            case "active-store" -> machines.servers(activeSite()).subList(0, 1);
+            case "passive-store" -> machines.servers(passiveSite()).subList(0, 1);
             case "all" -> machines.servers();
-            case "agent" -> except(machines.agents(), machines.all(passive()));
+            case "agent" -> except(machines.agents(), machines.all(passiveSite()));
             default -> throw new IllegalArgumentException("no machines are called " + target);
         };
     }
 
-    List<String> anyOf(List<String> candidates) {
+    List<String> pickOne(List<String> candidates) {
         return List.of(candidates.get(random.nextInt(candidates.size())));
     }
 
-    List<String> rest(List<String> some) {
-        return except(machines.all(), some);
+    List<String> allExcept(List<String> excluded) {
+        return except(machines.all(), excluded);
     }
 
-    static List<String> except(List<String> all, List<String> some) {
-        return all.stream().filter(machine -> !some.contains(machine)).toList();
+    static List<String> except(List<String> all, List<String> excluded) {
+        return all.stream().filter(machine -> !excluded.contains(machine)).toList();
     }
 }

@@ -27,18 +27,18 @@ import java.util.concurrent.atomic.AtomicLong;
 public final class History implements AutoCloseable {
     private static final ObjectMapper JSON = new ObjectMapper();
 
-    private final long zero = System.nanoTime();
-    private final AtomicLong ids = new AtomicLong();
-    private final List<Operation> ended = new ArrayList<>();
-    private final Writer file;
+    private final long startNanos = System.nanoTime();
+    private final AtomicLong lastId = new AtomicLong();
+    private final List<Operation> completed = new ArrayList<>();
+    private final Writer writer;
 
     public History(Path file) throws IOException {
-        this.file = Files.newBufferedWriter(file);
+        this.writer = Files.newBufferedWriter(file);
     }
 
     /** Microseconds since the start of the run. */
-    public long now() {
-        return (System.nanoTime() - zero) / 1000;
+    public long elapsedMicros() {
+        return (System.nanoTime() - startNanos) / 1000;
     }
 
     /** Records an invocation. */
@@ -46,15 +46,15 @@ public final class History implements AutoCloseable {
             String client, OperationType type, String node, Map<String, Object> arguments) {
         Operation invoked =
                 new Operation(
-                        ids.incrementAndGet(),
+                        lastId.incrementAndGet(),
                         client,
                         type,
                         node,
-                        now(),
+                        elapsedMicros(),
                         0,
                         Outcome.UNKNOWN,
                         arguments);
-        write("invoke", invoked.start(), invoked, arguments);
+        writeEvent("invoke", invoked.start(), invoked, arguments);
         return new Pending(invoked);
     }
 
@@ -77,12 +77,12 @@ public final class History implements AutoCloseable {
                             invoked.type(),
                             invoked.node(),
                             invoked.start(),
-                            now(),
+                            elapsedMicros(),
                             outcome,
                             fields);
             synchronized (History.this) {
-                ended.add(op);
-                write(Names.of(outcome), op.end(), op, result);
+                completed.add(op);
+                writeEvent(Names.of(outcome), op.end(), op, result);
             }
             return op;
         }
@@ -127,7 +127,7 @@ public final class History implements AutoCloseable {
         };
     }
 
-    private synchronized void write(
+    private synchronized void writeEvent(
             String event, long micros, Operation op, Map<String, Object> fields) {
         Map<String, Object> line = new LinkedHashMap<>();
         line.put("micros", micros);
@@ -138,8 +138,8 @@ public final class History implements AutoCloseable {
         line.put("node", op.node());
         line.putAll(new TreeMap<>(fields));
         try {
-            file.write(JSON.writeValueAsString(line) + "\n");
-            file.flush();
+            writer.write(JSON.writeValueAsString(line) + "\n");
+            writer.flush();
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
@@ -147,11 +147,11 @@ public final class History implements AutoCloseable {
 
     /** The operations that have ended, in the order of their invocation. */
     public synchronized List<Operation> operations() {
-        return ended.stream().sorted(Comparator.comparingLong(Operation::start)).toList();
+        return completed.stream().sorted(Comparator.comparingLong(Operation::start)).toList();
     }
 
     @Override
     public synchronized void close() throws IOException {
-        file.close();
+        writer.close();
     }
 }

@@ -28,12 +28,12 @@ public record Operation(
         fields = Map.copyOf(fields);
     }
 
-    public static List<Operation> all(List<Operation> history, OperationType type) {
+    public static List<Operation> ofType(List<Operation> history, OperationType type) {
         return history.stream().filter(op -> op.type == type).toList();
     }
 
     /** The operations of one type that took effect. */
-    public static List<Operation> ok(List<Operation> history, OperationType type) {
+    public static List<Operation> successful(List<Operation> history, OperationType type) {
         return history.stream().filter(op -> op.type == type && op.isOk()).toList();
     }
 
@@ -42,28 +42,28 @@ public record Operation(
     }
 
     /** A field as text; empty when it is absent. */
-    public String text(String name) {
-        return String.valueOf(fields.getOrDefault(name, ""));
+    public String text(String field) {
+        return String.valueOf(fields.getOrDefault(field, ""));
     }
 
-    public long number(String name) {
-        return ((Number) Objects.requireNonNull(fields.get(name), name)).longValue();
+    public long number(String field) {
+        return ((Number) Objects.requireNonNull(fields.get(field), field)).longValue();
     }
 
-    public boolean flag(String name) {
-        return text(name).equals("true");
+    public boolean flag(String field) {
+        return text(field).equals("true");
     }
 
     /** A list field; empty when it is absent. */
-    public List<String> list(String name) {
-        return ((List<?>) fields.getOrDefault(name, List.of()))
+    public List<String> list(String field) {
+        return ((List<?>) fields.getOrDefault(field, List.of()))
                 .stream().map(String::valueOf).toList();
     }
 
     /** A map field with its values as text; empty when it is absent. */
-    public Map<String, String> map(String name) {
+    public Map<String, String> map(String field) {
         Map<String, String> texts = new TreeMap<>();
-        ((Map<?, ?>) fields.getOrDefault(name, Map.of()))
+        ((Map<?, ?>) fields.getOrDefault(field, Map.of()))
                 .forEach((key, value) -> texts.put(String.valueOf(key), String.valueOf(value)));
         return texts;
     }

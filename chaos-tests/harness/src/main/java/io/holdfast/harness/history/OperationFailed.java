@@ -10,12 +10,12 @@ public final class OperationFailed extends Exception {
     }
 
     /** Returns the failure of an operation that certainly had no effect. */
-    public static OperationFailed certainly(String message) {
+    public static OperationFailed definite(String message) {
         return new OperationFailed(Outcome.FAILED, message);
     }
 
     /** Returns the failure of an operation that may have taken effect. */
-    public static OperationFailed perhaps(String message) {
+    public static OperationFailed indeterminate(String message) {
         return new OperationFailed(Outcome.UNKNOWN, message);
     }
 

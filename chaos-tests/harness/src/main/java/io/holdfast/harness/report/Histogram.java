@@ -7,10 +7,10 @@ import java.util.Locale;
 /** A figure that counts times in bins of growing width. */
 final class Histogram {
     /** The bins' upper bounds, in seconds. A last bin has the rest. */
-    private static final List<Integer> BOUNDS = List.of(1, 2, 5, 10, 20, 40);
+    private static final List<Integer> BIN_BOUNDS_SECONDS = List.of(1, 2, 5, 10, 20, 40);
 
-    private static final int BIN = 40;
-    private static final int BASE = 110;
+    private static final int BIN_WIDTH = 40;
+    private static final int BASELINE_Y = 110;
 
     private Histogram() {}
 
@@ -21,26 +21,28 @@ final class Histogram {
                     + title
                     + "</b><br>not measured in this run</figcaption></figure>";
         }
-        int[] counts = new int[BOUNDS.size() + 1];
+        int[] counts = new int[BIN_BOUNDS_SECONDS.size() + 1];
         for (double value : sorted) {
-            counts[(int) BOUNDS.stream().filter(bound -> value >= bound).count()]++;
+            counts[(int) BIN_BOUNDS_SECONDS.stream().filter(bound -> value >= bound).count()]++;
         }
-        int most = Arrays.stream(counts).max().orElseThrow();
-        Svg svg = new Svg(BIN * counts.length, BASE + 20);
-        svg.rect("rule", 0, BASE, BIN * counts.length, 1, "");
+        int maxCount = Arrays.stream(counts).max().orElseThrow();
+        Svg svg = new Svg(BIN_WIDTH * counts.length, BASELINE_Y + 20);
+        svg.rect("rule", 0, BASELINE_Y, BIN_WIDTH * counts.length, 1, "");
         for (int i = 0; i < counts.length; i++) {
-            double height = (BASE - 18.0) * counts[i] / most;
-            svg.rect("job", i * BIN + 4, BASE - height, BIN - 8, height, "");
+            double height = (BASELINE_Y - 18.0) * counts[i] / maxCount;
+            svg.rect("job", i * BIN_WIDTH + 4, BASELINE_Y - height, BIN_WIDTH - 8, height, "");
             svg.text(
                     "middle",
-                    (i + 0.5) * BIN,
-                    BASE - height - 4,
+                    (i + 0.5) * BIN_WIDTH,
+                    BASELINE_Y - height - 4,
                     counts[i] == 0 ? "" : Integer.toString(counts[i]));
             svg.text(
                     "middle",
-                    (i + 0.5) * BIN,
-                    BASE + 15,
-                    i < BOUNDS.size() ? "<" + BOUNDS.get(i) + " s" : "more");
+                    (i + 0.5) * BIN_WIDTH,
+                    BASELINE_Y + 15,
+                    i < BIN_BOUNDS_SECONDS.size()
+                            ? "<" + BIN_BOUNDS_SECONDS.get(i) + " s"
+                            : "more");
         }
         return String.format(
                 Locale.ROOT,

@@ -45,7 +45,7 @@ public final class ReportPage {
             List<Operation> history) {
         Timeline timeline = new Timeline(history);
         List<RecoveryTimes> times =
-                Operation.ok(history, OperationType.WRITE).isEmpty()
+                Operation.successful(history, OperationType.WRITE).isEmpty()
                         ? List.of()
                         : RecoveryTimes.of(history);
         return "<!doctype html><html lang=\"en\"><meta charset=\"utf-8\"><meta name=\"viewport\" content=\"width=device-width\">"
@@ -73,17 +73,17 @@ public final class ReportPage {
                         "ok:operation ok",
                         "failed:failed",
                         "unknown:unknown")
-                + timeline.lanes(machines)
+                + timeline.renderLanes(machines)
                 + "<h2>Latency</h2>"
                 + legend("ok:write", "job:backup or restore", "failed:failed", "unknown:unknown")
-                + timeline.latencies()
+                + timeline.renderLatencies()
                 + "<h2>Recovery</h2><p>RTO: from a fault to the first success that began after it. RPO: how long writes were acknowledged at one site only.</p><div class=\"figures\">"
-                + histogram("RTO, write", times, RecoveryTimes::write)
-                + histogram("RTO, restore", times, RecoveryTimes::restore)
-                + histogram("RTO, backup", times, RecoveryTimes::backup)
+                + histogram("RTO, write", times, RecoveryTimes::writeRto)
+                + histogram("RTO, restore", times, RecoveryTimes::restoreRto)
+                + histogram("RTO, backup", times, RecoveryTimes::backupRto)
                 + histogram("RPO", times, one -> OptionalDouble.of(one.rpo()))
                 + "</div><h2>Faults</h2><table><tr><th>Start<th>End<th>Fault<th>Machines<th>Evidence"
-                + Operation.all(history, OperationType.FAULT).stream()
+                + Operation.ofType(history, OperationType.FAULT).stream()
                         .map(ReportPage::faultRow)
                         .collect(Collectors.joining())
                 + "</table></html>\n";

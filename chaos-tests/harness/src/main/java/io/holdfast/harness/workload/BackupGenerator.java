@@ -23,15 +23,15 @@ import java.util.random.RandomGenerator;
  * are shared, become garbage, and are needed again while they are being collected.
  */
 final class BackupGenerator implements Generator {
-    private static final int SHARED_CONTENTS = 8;
-    private static final int KEPT_PER_CLIENT = 2;
+    private static final int SHARED_CONTENT_COUNT = 8;
+    private static final int BACKUPS_KEPT_PER_CLIENT = 2;
 
-    private final RunContext run;
+    private final RunContext context;
     private final BackupClient backups;
 
-    BackupGenerator(RunContext run) {
-        this.run = run;
-        this.backups = run.backups();
+    BackupGenerator(RunContext context) {
+        this.context = context;
+        this.backups = context.backups();
     }
 
     @Override
@@ -62,7 +62,7 @@ final class BackupGenerator implements Generator {
                     random -> {
                         backUp(random);
                         // Retire up to two per step, so that a backlog from a fault shrinks.
-                        for (int i = 0; i < 2 && pieces.size() > KEPT_PER_CLIENT; i++) {
+                        for (int i = 0; i < 2 && pieces.size() > BACKUPS_KEPT_PER_CLIENT; i++) {
                             retireOldest();
                         }
                     });
@@ -70,9 +70,9 @@ final class BackupGenerator implements Generator {
 
         private void backUp(RandomGenerator random)
                 throws OperationFailed, IOException, InterruptedException {
-            int content = random.nextInt(SHARED_CONTENTS);
-            replace("shared-" + random.nextInt(3), 40_000L * (content + 1), content);
-            replace("unique", random.nextLong(1, 50_000), random.nextLong());
+            int content = random.nextInt(SHARED_CONTENT_COUNT);
+            replaceFile("shared-" + random.nextInt(3), 40_000L * (content + 1), content);
+            replaceFile("unique", random.nextLong(1, 50_000), random.nextLong());
             Operation backup = backups.backUp(name, folder);
             if (backup.isOk()) {
                 pieces.add(backup.text("piece"));
@@ -81,7 +81,7 @@ final class BackupGenerator implements Generator {
             }
         }
 
-        private void replace(String file, long bytes, long seed) throws IOException {
+        private void replaceFile(String file, long bytes, long seed) throws IOException {
             Files.deleteIfExists(folder.resolve(file));
             TreeMutator.writeRandom(folder.resolve(file), bytes, seed);
         }
@@ -100,10 +100,10 @@ final class BackupGenerator implements Generator {
     @Override
     public void finalReads() throws OperationFailed, IOException, InterruptedException {
         // Verify first, because a restore would repair the damage that it finds.
-        run.history()
+        context.history()
                 .invoke("final", OperationType.VERIFY, "", Map.of())
                 .perform(
-                        SiteOperator.TIMEOUT,
+                        SiteOperator.OPERATION_TIMEOUT,
                         () ->
                                 Map.of(
                                         "problems",
@@ -120,8 +120,8 @@ final class BackupGenerator implements Generator {
                                                                                         + store
                                                                                                 .problem()))
                                                 .toList()));
-        if (backups.requireRestores("final", List.copyOf(backups.live()))) {
-            backups.awaitProtected("final", backups.live());
+        if (backups.requireRestores("final", List.copyOf(backups.liveBackups()))) {
+            backups.awaitProtected("final", backups.liveBackups());
         }
     }
 }

@@ -22,14 +22,14 @@ final class CatalogReader implements Generator {
     static final int PORT = 9873;
 
     private static final Duration TIMEOUT = Duration.ofSeconds(5);
-    private static final Duration CONVERGENCE = Duration.ofSeconds(45);
+    private static final Duration CONVERGENCE_TIMEOUT = Duration.ofSeconds(45);
 
-    private final RunContext run;
+    private final RunContext context;
     private final ChannelCache channels;
 
-    CatalogReader(RunContext run) {
-        this.run = run;
-        this.channels = new ChannelCache(run.cluster().operator());
+    CatalogReader(RunContext context) {
+        this.context = context;
+        this.channels = new ChannelCache(context.cluster().operatorTls());
     }
 
     @Override
@@ -46,30 +46,31 @@ final class CatalogReader implements Generator {
     /** Rows and tombstones arrive asynchronously, so the final reads wait a while for both catalogs to agree. */
     @Override
     public void finalReads() throws InterruptedException {
-        long end = System.nanoTime() + CONVERGENCE.toNanos();
-        boolean last = false;
+        long end = System.nanoTime() + CONVERGENCE_TIMEOUT.toNanos();
+        boolean isFinal = false;
         while (true) {
-            Operation local = read(Site.LOCAL, last);
-            Operation dr = read(Site.DR, last);
-            if (last) {
+            Operation local = read(Site.LOCAL, isFinal);
+            Operation dr = read(Site.DR, isFinal);
+            if (isFinal) {
                 return;
             }
-            last =
+            isFinal =
                     (local.isOk() && dr.isOk() && local.map("sizes").equals(dr.map("sizes")))
                             || System.nanoTime() > end;
-            if (!last) {
+            if (!isFinal) {
                 Thread.sleep(500);
             }
         }
     }
 
-    private Operation read(Site site, boolean last) throws InterruptedException {
-        String node = run.machines().servers(site).getFirst();
-        var channel = channels.channel(run.cluster().endpoint(node, PORT), PeerIdentity.NODE, node);
+    private Operation read(Site site, boolean isFinal) throws InterruptedException {
+        String node = context.machines().servers(site).getFirst();
+        var channel =
+                channels.channel(context.cluster().endpoint(node, PORT), PeerIdentity.NODE, node);
         channel.resetConnectBackoff();
         Epoch epoch =
                 Epoch.parse(
-                        run.monitor()
+                        context.monitor()
                                 .health(node)
                                 .map(health -> health.text("epoch"))
                                 .orElse("1.local"));
@@ -77,14 +78,14 @@ final class CatalogReader implements Generator {
                 new CatalogClient(
                         channel,
                         WireCodec.contexts(
-                                run.cluster().operator().identity().cluster(), () -> epoch),
+                                context.cluster().operatorTls().identity().cluster(), () -> epoch),
                         TIMEOUT);
-        return run.history()
+        return context.history()
                 .invoke(
                         "catalog-" + site.word(),
                         OperationType.READ_CATALOG,
                         node,
-                        Map.of("site", site.word(), "last", last))
+                        Map.of("site", site.word(), "last", isFinal))
                 .perform(
                         TIMEOUT,
                         () -> {

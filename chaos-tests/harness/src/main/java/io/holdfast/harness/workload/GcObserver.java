@@ -18,21 +18,22 @@ import java.util.UUID;
 
 /** Records the marks and sweeps that the leader orders by itself, as the backups workload makes garbage. */
 final class GcObserver implements Generator {
-    private final RunContext run;
-    private final Set<UUID> recorded = new HashSet<>();
-    private boolean swept;
+    private final RunContext context;
+    private final Set<UUID> recordedRunIds = new HashSet<>();
+    private boolean sweepSeen;
 
-    GcObserver(RunContext run) {
-        this.run = run;
+    GcObserver(RunContext context) {
+        this.context = context;
     }
 
     @Override
     public List<Client> start() throws OperationFailed, IOException, InterruptedException {
         // Record earlier marks, since this run may sweep their fossils. Skip earlier sweeps, whose
         // marks may no longer be listed.
-        for (GcView.Run earlier : Await.result(SiteOperator.PATIENCE, this::runs)) {
+        for (GcView.Run earlier :
+                Await.untilSuccess(SiteOperator.RECOVERY_TIMEOUT, this::fetchGcRuns)) {
             if (earlier.work().equals("SWEEP")) {
-                recorded.add(earlier.id());
+                recordedRunIds.add(earlier.id());
             }
         }
         return List.of(new Client("gc", Duration.ofSeconds(2), _ -> poll()));
@@ -41,33 +42,33 @@ final class GcObserver implements Generator {
     /** Waits for a first sweep, without which the run says nothing about collection. */
     @Override
     public void finalReads() throws OperationFailed, IOException, InterruptedException {
-        for (String piece : run.backups().live()) {
-            if (!swept) {
-                var _ = run.backups().expire("gc", piece);
+        for (String piece : context.backups().liveBackups()) {
+            if (!sweepSeen) {
+                var _ = context.backups().expire("gc", piece);
             }
         }
-        Await.result(
-                SiteOperator.PATIENCE,
+        Await.untilSuccess(
+                SiteOperator.RECOVERY_TIMEOUT,
                 () -> {
                     poll();
-                    Await.require(swept, "no sweep has deleted anything");
+                    Await.require(sweepSeen, "no sweep has deleted anything");
                     return true;
                 });
     }
 
-    private List<GcView.Run> runs() throws OperationFailed {
+    private List<GcView.Run> fetchGcRuns() throws OperationFailed {
         try {
-            return run.cluster().api(run.monitor().activeNode()).gc().runs();
+            return context.cluster().api(context.monitor().activeNode()).gc().runs();
         } catch (ApiException e) {
-            throw OperationFailed.certainly(e.getMessage());
+            throw OperationFailed.definite(e.getMessage());
         }
     }
 
     private void poll() throws OperationFailed {
-        for (GcView.Run one : runs()) {
-            if (one.ended() != null && recorded.add(one.id())) {
-                swept |= one.work().equals("SWEEP") && one.frames() > 0;
-                run.history()
+        for (GcView.Run one : fetchGcRuns()) {
+            if (one.ended() != null && recordedRunIds.add(one.id())) {
+                sweepSeen |= one.work().equals("SWEEP") && one.frames() > 0;
+                context.history()
                         .invoke("gc", OperationType.GC_RUN, "", Map.of())
                         .complete(
                                 Outcome.OK,

@@ -12,35 +12,35 @@ import java.util.concurrent.atomic.AtomicLong;
 
 /** Writes about every 100 ms and restores about every 2 s, at whichever node is active, to time each outage. */
 final class RecoveryProbe implements Generator {
-    private static final String WRITER = "recovery-write";
-    private static final String RESTORER = "recovery-restore";
+    private static final String WRITE_CLIENT = "recovery-write";
+    private static final String RESTORE_CLIENT = "recovery-restore";
 
-    private final RunContext run;
-    private final AtomicLong values = new AtomicLong();
-    private String piece = "";
+    private final RunContext context;
+    private final AtomicLong lastValue = new AtomicLong();
+    private String probeBackup = "";
 
-    RecoveryProbe(RunContext run) {
-        this.run = run;
+    RecoveryProbe(RunContext context) {
+        this.context = context;
     }
 
     @Override
     public List<Client> start() throws OperationFailed, IOException, InterruptedException {
-        piece = run.backups().protectedBackup(RESTORER, 1000, 0);
+        probeBackup = context.backups().createProtectedBackup(RESTORE_CLIENT, 1000, 0);
         return List.of(
-                new Client(WRITER, Duration.ofMillis(100), _ -> write()),
+                new Client(WRITE_CLIENT, Duration.ofMillis(100), _ -> write()),
                 new Client(
-                        RESTORER,
+                        RESTORE_CLIENT,
                         Duration.ofSeconds(2),
-                        _ -> run.backups().restore(RESTORER, piece)));
+                        _ -> context.backups().restore(RESTORE_CLIENT, probeBackup)));
     }
 
     private boolean write() throws OperationFailed, InterruptedException {
-        return run.resources()
+        return context.resources()
                 .write(
-                        WRITER,
-                        run.monitor().activeNode(),
+                        WRITE_CLIENT,
+                        context.monitor().activeNode(),
                         "probe",
-                        Long.toString(values.incrementAndGet()),
+                        Long.toString(lastValue.incrementAndGet()),
                         ResourceClient.ANY_VERSION)
                 .isOk();
     }
@@ -48,12 +48,12 @@ final class RecoveryProbe implements Generator {
     /** Writes and restores once more, so that the last outage has an end even if the clients stopped during it. */
     @Override
     public void finalReads() throws OperationFailed, IOException, InterruptedException {
-        Await.result(
-                SiteOperator.PATIENCE,
+        Await.untilSuccess(
+                SiteOperator.RECOVERY_TIMEOUT,
                 () -> {
                     Await.require(write(), "the probe's write has failed");
                     return true;
                 });
-        run.backups().requireRestores(RESTORER, List.of(piece));
+        context.backups().requireRestores(RESTORE_CLIENT, List.of(probeBackup));
     }
 }

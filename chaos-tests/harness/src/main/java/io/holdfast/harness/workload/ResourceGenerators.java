@@ -21,14 +21,14 @@ final class ResourceGenerators {
     /** Each write with an unknown outcome doubles the checker's search, so it counts as several. */
     private static final int UNKNOWN_WEIGHT = 3;
 
-    private final RunContext run;
+    private final RunContext context;
     private final ResourceClient resources;
-    private final AtomicLong values = new AtomicLong();
-    private final AtomicLong writes = new AtomicLong();
+    private final AtomicLong lastValue = new AtomicLong();
+    private final AtomicLong weightedWriteCount = new AtomicLong();
 
-    ResourceGenerators(RunContext run) {
-        this.run = run;
-        this.resources = run.resources();
+    ResourceGenerators(RunContext context) {
+        this.context = context;
+        this.resources = context.resources();
     }
 
     private interface NodeStep {
@@ -36,13 +36,13 @@ final class ResourceGenerators {
     }
 
     /** Returns clients that either write a register, or read and then compare-and-set it. */
-    List<Client> registers() {
+    List<Client> registerClients() {
         return clients(
                 "register",
                 4,
                 6,
                 (client, node, random) -> {
-                    String key = "register-" + writes.get() / WRITES_PER_KEY;
+                    String key = "register-" + weightedWriteCount.get() / WRITES_PER_KEY;
                     if (random.nextBoolean()) {
                         write(client, node, key, nextValue(), ResourceClient.ANY_VERSION);
                         return;
@@ -55,13 +55,13 @@ final class ResourceGenerators {
     }
 
     /** Returns clients that append to a list by a read and a compare-and-set. */
-    List<Client> lists() {
+    List<Client> appendClients() {
         return clients(
                 "append",
                 2,
                 2,
                 (client, node, _) -> {
-                    String key = "list-" + writes.get() / WRITES_PER_KEY;
+                    String key = "list-" + weightedWriteCount.get() / WRITES_PER_KEY;
                     Operation read = resources.read(client, node, key);
                     if (read.isOk()) {
                         write(
@@ -75,13 +75,13 @@ final class ResourceGenerators {
     }
 
     /** Returns clients that create, change and delete keys, only a few times each, so that most writes decide a final value. */
-    List<Client> edits() {
+    List<Client> editClients() {
         return clients(
                 "fork",
                 2,
                 2,
                 (client, node, random) -> {
-                    String key = "edit-" + (writes.get() / 3 + random.nextInt(4));
+                    String key = "edit-" + (weightedWriteCount.get() / 3 + random.nextInt(4));
                     write(
                             client,
                             node,
@@ -91,9 +91,10 @@ final class ResourceGenerators {
                 });
     }
 
-    private List<Client> clients(String workload, int least, int stepsPerSecond, NodeStep step) {
-        List<String> nodes = run.cluster().apiNodes();
-        int count = Math.max(least, nodes.size());
+    private List<Client> clients(
+            String workload, int minClients, int stepsPerSecond, NodeStep step) {
+        List<String> nodes = context.cluster().apiNodes();
+        int count = Math.max(minClients, nodes.size());
         Duration pause = Duration.ofSeconds(count).dividedBy(stepsPerSecond);
         return IntStream.range(0, count)
                 .mapToObj(i -> {
@@ -107,13 +108,13 @@ final class ResourceGenerators {
     }
 
     private String nextValue() {
-        return Long.toString(values.incrementAndGet());
+        return Long.toString(lastValue.incrementAndGet());
     }
 
     private void write(String client, String node, String key, String value, long expected)
             throws InterruptedException {
         Outcome outcome = resources.write(client, node, key, value, expected).outcome();
-        writes.addAndGet(
+        weightedWriteCount.addAndGet(
                 switch (outcome) {
                     case OK -> 1;
                     case UNKNOWN -> UNKNOWN_WEIGHT;

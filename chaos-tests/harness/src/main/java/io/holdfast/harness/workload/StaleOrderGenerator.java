@@ -33,7 +33,7 @@ final class StaleOrderGenerator implements Generator {
     private static final Duration TIMEOUT = Duration.ofSeconds(5);
     private static final Map<Site, Integer> STORAGE_PORTS = Map.of(Site.LOCAL, 6543, Site.DR, 3456);
 
-    private final RunContext run;
+    private final RunContext context;
     private final TlsMaterial identity;
     private final ChannelCache channels;
 
@@ -43,11 +43,14 @@ final class StaleOrderGenerator implements Generator {
         SWEEP_CATALOG
     }
 
-    StaleOrderGenerator(RunContext run) throws IOException {
-        this.run = run;
+    StaleOrderGenerator(RunContext context) throws IOException {
+        this.context = context;
         this.identity =
                 TlsMaterial.load(
-                        run.machines().programs().serverConfig("l1").resolveSibling("identity"));
+                        context.machines()
+                                .programs()
+                                .serverConfig("l1")
+                                .resolveSibling("identity"));
         this.channels = new ChannelCache(identity);
     }
 
@@ -63,20 +66,20 @@ final class StaleOrderGenerator implements Generator {
     }
 
     private void sendAll(Site site) throws OperationFailed, InterruptedException {
-        String node = run.machines().servers(site).getFirst();
+        String node = context.machines().servers(site).getFirst();
         Epoch obeyed =
                 Epoch.parse(
-                        run.monitor()
+                        context.monitor()
                                 .health(node)
                                 .orElseThrow(
-                                        () -> OperationFailed.certainly(node + " does not answer"))
+                                        () -> OperationFailed.definite(node + " does not answer"))
                                 .text("epoch"));
         if (obeyed.n() == 0) {
             return;
         }
         Epoch stale = new Epoch(obeyed.n() - 1, obeyed.site() == Site.LOCAL ? Site.DR : Site.LOCAL);
         for (Order order : Order.values()) {
-            run.history()
+            context.history()
                     .invoke(
                             "fencing-" + site.word(),
                             OperationType.STALE_ORDER,
@@ -99,7 +102,7 @@ final class StaleOrderGenerator implements Generator {
                                                     identity.identity().cluster(), () -> stale));
                                     return Map.of("accepted", true);
                                 } catch (RemoteException.Refused e) {
-                                    if (!e.stale()) {
+                                    if (!e.isStaleEpoch()) {
                                         throw e;
                                     }
                                     return Map.of("accepted", false);
@@ -110,7 +113,7 @@ final class StaleOrderGenerator implements Generator {
 
     private void send(Order order, String node, Supplier<RequestContext> contexts)
             throws RemoteException {
-        int storagePort = STORAGE_PORTS.getOrDefault(run.machines().site(node), 0);
+        int storagePort = STORAGE_PORTS.getOrDefault(context.machines().site(node), 0);
         switch (order) {
             case OPEN_SESSION -> {
                 StorageClient storage =
@@ -118,7 +121,7 @@ final class StaleOrderGenerator implements Generator {
                                 channel(node, storagePort, PeerIdentity.STORAGE),
                                 contexts,
                                 StorageClient.Options.DEFAULT);
-                storage.closeSession(storage.replicate(UUID.randomUUID()));
+                storage.closeSession(storage.openReplicationSession(UUID.randomUUID()));
             }
             case END_JOBS ->
                     new GcClient(channel(node, storagePort, PeerIdentity.STORAGE), contexts)
@@ -134,7 +137,8 @@ final class StaleOrderGenerator implements Generator {
     }
 
     private Channel channel(String node, int port, String role) {
-        ManagedChannel channel = channels.channel(run.cluster().endpoint(node, port), role, node);
+        ManagedChannel channel =
+                channels.channel(context.cluster().endpoint(node, port), role, node);
         channel.resetConnectBackoff();
         return channel;
     }

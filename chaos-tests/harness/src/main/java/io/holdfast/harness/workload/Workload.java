@@ -52,17 +52,17 @@ public enum Workload {
         return all;
     }
 
-    public Generator generator(RunContext run) throws IOException {
+    public Generator generator(RunContext context) throws IOException {
         return switch (this) {
-            case REGISTER -> new ResourceGenerators(run)::registers;
-            case APPEND -> new ResourceGenerators(run)::lists;
-            case FORK -> new ResourceGenerators(run)::edits;
-            case BACKUPS -> new BackupGenerator(run);
-            case CATALOG -> new CatalogReader(run);
-            case GC -> new GcObserver(run);
+            case REGISTER -> new ResourceGenerators(context)::registerClients;
+            case APPEND -> new ResourceGenerators(context)::appendClients;
+            case FORK -> new ResourceGenerators(context)::editClients;
+            case BACKUPS -> new BackupGenerator(context);
+            case CATALOG -> new CatalogReader(context);
+            case GC -> new GcObserver(context);
             case EPOCHS -> List::of; // every run polls the nodes
-            case FENCING -> new StaleOrderGenerator(run);
-            case RECOVERY -> new RecoveryProbe(run);
+            case FENCING -> new StaleOrderGenerator(context);
+            case RECOVERY -> new RecoveryProbe(context);
         };
     }
 

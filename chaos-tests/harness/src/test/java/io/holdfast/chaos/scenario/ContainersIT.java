@@ -29,7 +29,7 @@ class ContainersIT {
             assertThat(cluster.awaitWell("dr").epoch()).isEqualTo(epoch);
             if (cluster.await(
                             "the reconciliation",
-                            cluster.holdfast::reconcile,
+                            cluster.holdfast::reconcileReport,
                             report -> report.state().equals("DONE"))
                     .needsSignature()) {
                 cluster.holdfast.signReconcile();

@@ -315,7 +315,7 @@ class CheckersTest {
         expect(INVALID, RecoveryChecker.check(history.ops));
         expect(VALID, RecoveryChecker.check(history.ok(OperationType.RESTORE).ops));
         RecoveryTimes times = RecoveryTimes.of(history.ops).getFirst();
-        assertThat(times.write()).hasValue(13e-6);
+        assertThat(times.writeRto()).hasValue(13e-6);
         assertThat(times.rpo()).isEqualTo(15e-6);
     }
 
@@ -343,14 +343,14 @@ class CheckersTest {
     void aFaultWithoutEffectAndAnUnexplainedExitAreNoPass() {
         expect(
                 UNKNOWN,
-                RunChecker.faults(register().add(OperationType.FAULT, Outcome.UNKNOWN).ops));
+                RunChecker.checkFaults(register().add(OperationType.FAULT, Outcome.UNKNOWN).ops));
         for (boolean mayExit : List.of(true, false)) {
             TestHistory history =
                     register()
                             .ok(OperationType.FAULT, "mayExit", mayExit, "machines", List.of("l1"))
                             .ok(OperationType.EXIT, "code", 70)
                             .ok(OperationType.RECOVER);
-            expect(mayExit ? VALID : INVALID, RunChecker.liveness(history.ops));
+            expect(mayExit ? VALID : INVALID, RunChecker.checkLiveness(history.ops));
         }
     }
 }

@@ -20,8 +20,8 @@ class FaultScheduleTest {
                         seed,
                         8);
         List<Round> rounds = new ArrayList<>();
-        while (!schedule.isCovered()) {
-            rounds.add(schedule.next());
+        while (!schedule.hasCoveredAllFaults()) {
+            rounds.add(schedule.nextRound());
         }
         return rounds;
     }

@@ -150,8 +150,9 @@ public final class AccountSupport {
                                                         .getNotBefore()
                                                         .toInstant()
                                                         .plusSeconds(1))))
-                        .orElse(now.minus(CertificateAuthority.EARLY));
-        Instant begin = RevokeSupport.fetchRevocations(cluster).begin(subject(name), wanted);
+                        .orElse(now.minus(CertificateAuthority.BACKDATE));
+        Instant begin =
+                RevokeSupport.fetchRevocations(cluster).earliestNotBefore(subject(name), wanted);
         if (begin.isAfter(now)) {
             LockSupport.parkNanos(
                     TimeUnit.SECONDS.toNanos(1)); // wait until the new certificate is valid
@@ -181,7 +182,7 @@ public final class AccountSupport {
                         now.plus(validity),
                         List.of());
         return new Fresh(
-                UserAccount.begin(
+                UserAccount.create(
                         old.map(AccountView::id).orElseGet(JobCommandSupport::newId),
                         name,
                         chain,
@@ -233,7 +234,8 @@ public final class AccountSupport {
     }
 
     private static UserAccount withChain(AccountView old, List<X509Certificate> chain) {
-        return new UserAccount(old.id(), old.name(), Map.of(UserAccount.CHAIN, Pem.text(chain)));
+        return new UserAccount(
+                old.id(), old.name(), Map.of(UserAccount.CHAIN_FIELD, Pem.text(chain)));
     }
 
     /** Renews the certificates of all users who are not revoked, and returns their subjects. Tokens keep their expiry. */
@@ -241,7 +243,7 @@ public final class AccountSupport {
         List<String> renewed = new ArrayList<>();
         for (AccountView user : users()) {
             if (!UserAccount.REVOKED.equals(user.problem())
-                    && !user.name().startsWith(UserAccount.TOKEN_PREFIX)) {
+                    && !user.name().startsWith(UserAccount.TOKEN_NAME_PREFIX)) {
                 var _ =
                         put(
                                 withChain(
@@ -265,7 +267,7 @@ public final class AccountSupport {
         List<String> tokens = new ArrayList<>();
         for (AccountView account : allAccounts.get()) {
             if (account.way() == AccountView.Way.TOKEN
-                    || account.name().startsWith(UserAccount.TOKEN_PREFIX)) {
+                    || account.name().startsWith(UserAccount.TOKEN_NAME_PREFIX)) {
                 tokens.add(subject(account.name()));
             } else if (isValid(account, revoked)) {
                 var _ =
@@ -286,7 +288,7 @@ public final class AccountSupport {
             revoked.check(
                     IssuerIdentity.from(chain.getLast()).subject(),
                     chain.getLast().getNotBefore().toInstant());
-            return cluster.identity().judge(chain).subject().equals(subject(account.name()));
+            return cluster.identity().verifyPeer(chain).subject().equals(subject(account.name()));
         } catch (CertificateException e) {
             return false;
         }
@@ -311,7 +313,7 @@ public final class AccountSupport {
         Saved<AccountView> saved = put(next, old.chain());
         Instant before = next.chain().getFirst().getNotBefore().toInstant().minusSeconds(1);
         if (RevokeSupport.fetchRevocations(cluster)
-                .until(subject(old.name()))
+                .revokedUntil(subject(old.name()))
                 .filter(until -> !until.isBefore(before))
                 .isEmpty()) {
             String signed =

@@ -93,8 +93,11 @@ public final class DownloadsCommand extends ApiCommand {
             ResourceView changed =
                     ResourceView.of(
                             old.withOptional(
-                                    DownloadPermit.CONSENT,
-                                    on ? DownloadPermit.consent(old.id(), cluster.identity()) : ""),
+                                    DownloadPermit.CONSENT_KEY,
+                                    on
+                                            ? DownloadPermit.signConsent(
+                                                    old.id(), cluster.identity())
+                                            : ""),
                             client.version());
             if (cluster.write(api -> api.putResource(changed)).level() != Level.PROTECTED) {
                 output.note("The change of " + client.name() + " is saved at one site only.");

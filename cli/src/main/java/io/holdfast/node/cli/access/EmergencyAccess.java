@@ -39,18 +39,20 @@ public record EmergencyAccess(NodeConfig node, Path home, CertificateAuthority m
         UnreadableFileExplainer.requireReadable(file);
         NodeConfig node = NodeConfig.load(file);
         Path home = node.file().resolveSibling("");
-        if (!Files.isDirectory(ClusterFolderLayout.members(home))) {
+        if (!Files.isDirectory(ClusterFolderLayout.memberCaFolder(home))) {
             throw new CliException(
                     ExitCode.FAILED,
                     "Node "
                             + node.node()
                             + " has no encrypted issuer in "
-                            + ClusterFolderLayout.members(home)
+                            + ClusterFolderLayout.memberCaFolder(home)
                             + ": it is a witness, or was made before version 0.2.",
                     "Use another node, or copy the folder ca there from any operator or node.");
         }
         return new EmergencyAccess(
-                node, home, MemberCaOptions.open(ClusterFolderLayout.members(home), passphrase));
+                node,
+                home,
+                MemberCaOptions.open(ClusterFolderLayout.memberCaFolder(home), passphrase));
     }
 
     /** Connects to the cluster in the node's MBR as operator {@code passphrase@NODE}, whose key exists only in memory. */

@@ -120,7 +120,7 @@ public final class OperatorCommand {
             String subject = PeerIdentity.OPERATOR + "/" + name;
             InvitationIssuer invitations = new InvitationIssuer(cluster, validity);
             if (before.isPresent()
-                    && revocations.until(subject).isEmpty()
+                    && revocations.revokedUntil(subject).isEmpty()
                     && invitations.findUnused(subject).isEmpty()) {
                 throw new CliException(
                         ExitCode.FAILED,
@@ -137,7 +137,7 @@ public final class OperatorCommand {
             }
             Path dir = caOptions.clusterDir(context.clusterDir());
             Path home = folder;
-            CertificateAuthority issuer = caOptions.open(cluster).giving(rights);
+            CertificateAuthority issuer = caOptions.open(cluster).withRights(rights);
             UUID id = before.map(ResourceView::id).orElseGet(JobCommandSupport::newId);
             if (home == null) {
                 Saved<JoinShellSnippet> invited =
@@ -150,14 +150,14 @@ public final class OperatorCommand {
                     issuer.enrol(
                             PeerIdentity.OPERATOR,
                             name,
-                            revocations.begin(
+                            revocations.earliestNotBefore(
                                     subject,
                                     InstantSource.system()
                                             .instant()
-                                            .minus(CertificateAuthority.EARLY)),
+                                            .minus(CertificateAuthority.BACKDATE)),
                             ClusterFolderCreator.MEMBER_VALIDITY,
                             List.of());
-            Path file = OperatorFolder.write(home, context, name, credentials, dir);
+            Path file = OperatorFolder.create(home, context, name, credentials, dir);
             Saved<ResourceView> saved;
             try {
                 saved =

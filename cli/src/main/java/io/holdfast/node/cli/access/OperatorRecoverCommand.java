@@ -101,9 +101,11 @@ final class OperatorRecoverCommand implements Callable<Integer> {
             throws IOException {
         Instant begin =
                 RevokeSupport.fetchRevocations(cluster)
-                        .begin(
+                        .earliestNotBefore(
                                 PeerIdentity.OPERATOR + "/" + name,
-                                InstantSource.system().instant().minus(CertificateAuthority.EARLY));
+                                InstantSource.system()
+                                        .instant()
+                                        .minus(CertificateAuthority.BACKDATE));
         MemberCredentials temporary =
                 access.memberCa()
                         .enrol(
@@ -113,13 +115,13 @@ final class OperatorRecoverCommand implements Callable<Integer> {
                                 UNREGISTERED_VALIDITY,
                                 List.of());
         Path context =
-                OperatorFolder.fill(
+                OperatorFolder.writeFiles(
                         folder.toAbsolutePath().normalize(),
                         cluster.context().name(),
                         cluster.context().nodes(),
                         name,
                         temporary,
-                        EscrowedFiles.issuer(access.home()));
+                        EscrowedFiles.readMemberCa(access.home()));
         Path identity = OperatorContext.read(context).identity();
         DomainKeyOpener keys = DomainKeySupport.opener(cluster, passphrase);
         for (ResourceView view :

@@ -265,7 +265,7 @@ public final class OwnerCommand {
                             ? null
                             : caOptions
                                     .open(cluster)
-                                    .giving(Rights.of(Rights.Role.RESTORE_OPERATOR));
+                                    .withRights(Rights.of(Rights.Role.RESTORE_OPERATOR));
             Map<String, List<String>> done = new TreeMap<>();
             Saved<?> saved = null;
             for (ResourceView owner : owners) {
@@ -300,11 +300,11 @@ public final class OwnerCommand {
                 List<Resource> clients,
                 @Nullable CertificateAuthority issuer)
                 throws CertificateException {
-            String signer = OwnerPermitCrypto.SIGNER + owner.id();
+            String signer = OwnerPermitCrypto.SIGNER_ID_PREFIX + owner.id();
             String subject = PeerIdentity.OPERATOR + "/" + signer;
             Map<UUID, List<PublicKey>> keys =
                     clients.stream().collect(Collectors.toMap(Resource::id, AgentPublicKey::all));
-            if (OwnerPermitCrypto.isWider(OwnerPermitCrypto.of(owner.toResource()), keys)) {
+            if (OwnerPermitCrypto.exceeds(OwnerPermitCrypto.of(owner.toResource()), keys)) {
                 var _ =
                         RevokeSupport.revoke(
                                 cluster,
@@ -315,11 +315,11 @@ public final class OwnerCommand {
             if (issuer != null) {
                 Instant begin =
                         RevokeSupport.fetchRevocations(cluster)
-                                .begin(
+                                .earliestNotBefore(
                                         subject,
                                         InstantSource.system()
                                                 .instant()
-                                                .minus(CertificateAuthority.EARLY));
+                                                .minus(CertificateAuthority.BACKDATE));
                 // The key is thrown away: it signs nothing else.
                 MemberCredentials key =
                         issuer.enrol(
@@ -331,7 +331,7 @@ public final class OwnerCommand {
                 permit =
                         Base64.getEncoder()
                                 .encodeToString(
-                                        OwnerPermitCrypto.make(
+                                        OwnerPermitCrypto.sign(
                                                         keys,
                                                         TlsMaterial.of(
                                                                 key, InstantSource.fixed(begin)))

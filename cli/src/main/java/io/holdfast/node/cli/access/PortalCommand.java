@@ -72,7 +72,7 @@ public final class PortalCommand implements Callable<Integer> {
         }
         UnreadableFileExplainer.requireReadable(config);
         PortalConfig read = PortalConfig.load(config);
-        LegacyIdentityDetector.refuse(read.identity(), "The identity " + read.identity());
+        LegacyIdentityDetector.requireNotLegacy(read.identity(), "The identity " + read.identity());
         ServiceLoader.load(PortalRunner.class)
                 .findFirst()
                 .orElseThrow(() ->
@@ -150,7 +150,7 @@ public final class PortalCommand implements Callable<Integer> {
         @Override
         public int run(ClusterClient cluster, CommandOutput output) throws IOException {
             Endpoint given = Endpoint.parse(address);
-            Endpoint at = Endpoint.of(given.host(), given.port().orElse(PortalConfig.PORT));
+            Endpoint at = Endpoint.of(given.host(), given.port().orElse(PortalConfig.DEFAULT_PORT));
             Path home = Objects.requireNonNull(folder);
             List<Endpoint> nodes =
                     cluster.context().nodes().stream().map(OperatorContext.Node::rest).toList();
@@ -190,11 +190,11 @@ public final class PortalCommand implements Callable<Integer> {
                                     PeerIdentity.PORTAL,
                                     name,
                                     RevokeSupport.fetchRevocations(cluster)
-                                            .begin(
+                                            .earliestNotBefore(
                                                     PeerIdentity.PORTAL + "/" + name,
                                                     InstantSource.system()
                                                             .instant()
-                                                            .minus(CertificateAuthority.EARLY)),
+                                                            .minus(CertificateAuthority.BACKDATE)),
                                     ClusterFolderCreator.MEMBER_VALIDITY,
                                     List.of(at.host()));
             Map<String, String> info =
@@ -218,7 +218,8 @@ public final class PortalCommand implements Callable<Integer> {
             Saved<ResourceView> saved = cluster.write(api -> api.putResource(listed));
             Path file = home.resolve("portal.yml");
             own.save(home.resolve("identity"));
-            DurableFile.write(file, PortalConfig.print(at, nodes).getBytes(StandardCharsets.UTF_8));
+            DurableFile.write(
+                    file, PortalConfig.initialYaml(at, nodes).getBytes(StandardCharsets.UTF_8));
             output.printSaved(
                     saved.with(
                             new TreeMap<>(

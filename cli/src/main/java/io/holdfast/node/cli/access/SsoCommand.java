@@ -43,7 +43,7 @@ public final class SsoCommand {
 
     private static Optional<ResourceView> findConfig(ClusterClient cluster, boolean portal) {
         return cluster.read(api -> api.resources(Resource.Type.SIGN_ON.word())).stream()
-                .filter(r -> r.name().equals(SsoConfig.name(portal)))
+                .filter(r -> r.name().equals(SsoConfig.resourceName(portal)))
                 .findFirst();
     }
 
@@ -63,12 +63,12 @@ public final class SsoCommand {
                 portal
                         ? PortalCommand.urls(cluster).stream()
                         : cluster.context().nodes().stream()
-                                .map(n -> AccountToken.console(n.rest()));
+                                .map(n -> AccountToken.consoleUrl(n.rest()));
         return "Users sign in at %s, where this cluster is client %s. They are identified by the claim %s.%nAllow these redirect addresses there, under the names that browsers use:%n"
                         .formatted(provider.issuer(), provider.client(), provider.nameClaim())
-                + baseUrls.map(baseUrl -> "  " + baseUrl + SsoConfig.WAY_BACK + "\n")
+                + baseUrls.map(baseUrl -> "  " + baseUrl + SsoConfig.CALLBACK_PATH + "\n")
                         .collect(Collectors.joining())
-                + (provider.knowsByMail()
+                + (provider.identifiesByEmail()
                         ? "The provider must mark addresses as verified. By default, Entra ID and authentik do not: use --name-claim oid for the first, sub for the second.\n"
                         : "")
                 + "Add a user: holdfast user add NAME --role ROLE --sso WHO\n";
@@ -162,10 +162,13 @@ public final class SsoCommand {
                             -1);
             Saved<ResourceView> saved = cluster.write(api -> api.putResource(view));
             boolean another =
-                    old.filter(o -> !SsoConfig.of(o.info()).binding().equals(next.binding()))
+                    old.filter(o ->
+                                    !SsoConfig.of(o.info())
+                                            .providerBinding()
+                                            .equals(next.providerBinding()))
                             .isPresent();
             output.printSaved(
-                    saved.with(saved.result().without(SsoConfig.SECRET)),
+                    saved.with(saved.result().without(SsoConfig.SECRET_FIELD)),
                     describe(next, cluster, audience.portal)
                             + (another
                                     ? "Users of the previous provider cannot sign in until: holdfast user set NAME --sso WHO"

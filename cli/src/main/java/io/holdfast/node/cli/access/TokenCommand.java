@@ -41,7 +41,9 @@ import picocli.CommandLine.Parameters;
         footer = {"", "Example: holdfast token add grafana --role viewer"})
 public final class TokenCommand {
     private static String accountName(String name) {
-        return name.startsWith(UserAccount.TOKEN_PREFIX) ? name : UserAccount.TOKEN_PREFIX + name;
+        return name.startsWith(UserAccount.TOKEN_NAME_PREFIX)
+                ? name
+                : UserAccount.TOKEN_NAME_PREFIX + name;
     }
 
     /** Adds a token. */
@@ -92,16 +94,17 @@ public final class TokenCommand {
                     accounts.createWithNewKey(
                             accountName(name),
                             Optional.empty(),
-                            caOptions.open(cluster).giving(rights),
+                            caOptions.open(cluster).withRights(rights),
                             validity);
             SecureRandom random = new SecureRandom();
             AccountToken token = new AccountToken(fresh.account().id(), SealingKey.random(random));
             Saved<AccountView> saved =
                     accounts.add(
                             fresh.account()
-                                    .underToken(token, fresh.secrets().withoutShares(), random));
+                                    .withApiToken(
+                                            token, fresh.secrets().withoutEnrolmentKeys(), random));
             Moment until = saved.result().until();
-            String api = AccountToken.console(accounts.preferredEndpoint()) + "/api/v1";
+            String api = AccountToken.consoleUrl(accounts.preferredEndpoint()) + "/api/v1";
             output.printSaved(
                     saved.with(
                             new TreeMap<>(

@@ -74,12 +74,12 @@ public final class UserCommand {
                 throws IOException {
             SecureRandom random = new SecureRandom();
             UserAccount account = fresh.account();
-            boolean isOwner = account.isOwner();
+            boolean isOwner = account.isDataOwner();
 
             String signInUrl =
                     isOwner
                             ? PortalCommand.defaultUrl(cluster)
-                            : AccountToken.console(accounts.preferredEndpoint());
+                            : AccountToken.consoleUrl(accounts.preferredEndpoint());
             Map<String, Object> result = new LinkedHashMap<>();
             result.put("user", account.name());
             result.put(isOwner ? "portal" : "console", signInUrl);
@@ -90,7 +90,7 @@ public final class UserCommand {
                         requireProvider(cluster, accounts, account.name(), person, isOwner);
                 if (provider.keyClaim().isEmpty()) {
                     account =
-                            provider.lock(
+                            provider.sealAccount(
                                     account,
                                     person,
                                     fresh.secrets(),
@@ -100,7 +100,8 @@ public final class UserCommand {
                             "\nThe nodes can open this account: whoever steals one can act as this user. See --key-claim in: holdfast sso set --help";
                 } else {
                     SealingKey claimed = SealingKey.random(random);
-                    account = provider.lock(account, person, fresh.secrets(), claimed, random);
+                    account =
+                            provider.sealAccount(account, person, fresh.secrets(), claimed, random);
                     result.put("claim", claimed.print());
                     text +=
                             " once the provider sends this as the user's claim "
@@ -111,28 +112,28 @@ public final class UserCommand {
                 }
             } else if (passwordFile != null) {
                 String password = AccountSupport.readSecret(passwordFile);
-                UserAccount.weakness(account.name(), password)
+                UserAccount.passwordWeakness(account.name(), password)
                         .ifPresent(why -> {
                             throw new CliException(
                                     ExitCode.USAGE, why, "Choose another one; nothing was done.");
                         });
                 account =
-                        account.underPassword(
+                        account.withPassword(
                                 password, fresh.secrets(), SealingKey.random(random), random);
             } else {
                 AccountToken token = new AccountToken(account.id(), SealingKey.random(random));
                 account =
-                        account.underLink(
+                        account.withInvitationLink(
                                 token,
                                 accounts.now().plus(validity.duration()),
                                 fresh.secrets(),
                                 random);
-                result.put("link", token.link(signInUrl));
+                result.put("link", token.invitationLink(signInUrl));
                 text =
                         "Give this link to that person alone, to choose a password. It works once, within "
                                 + TimeSpan.of(validity.duration())
                                 + ":\n\n  "
-                                + token.link(signInUrl)
+                                + token.invitationLink(signInUrl)
                                 + "\n\n";
             }
             Saved<AccountView> saved = write.apply(account);
@@ -200,7 +201,7 @@ public final class UserCommand {
             OperatorCommand.warnOfEmptyScopes(cluster, rights, output);
             AccountSupport accounts = new AccountSupport(cluster);
             accounts.requireAvailableName(name);
-            CertificateAuthority issuer = caOptions.open(cluster).giving(rights);
+            CertificateAuthority issuer = caOptions.open(cluster).withRights(rights);
             return credentialOptions.saveWithCredential(
                     accounts.createWithNewKey(
                             name, Optional.empty(), issuer, ClusterFolderCreator.MEMBER_VALIDITY),
@@ -255,9 +256,9 @@ public final class UserCommand {
                             name);
             CertificateAuthority opened = caOptions.open(cluster);
             CertificateAuthority issuer =
-                    opened.giving(
+                    opened.withRights(
                             wanted.orElseGet(() ->
-                                    CertifiedRights.orNone(
+                                    CertifiedRights.ofOrNone(
                                             AccountSupport.verifiedCertificate(old, opened))));
             if (needsNewKey) {
                 return credentialOptions.saveWithCredential(
@@ -274,7 +275,7 @@ public final class UserCommand {
             // A portal has seen an owner's password and sessions, so these must never gain console
             // rights.
             if (wanted.orElseThrow().isOwner()
-                    != CertifiedRights.orNone(AccountSupport.verifiedCertificate(old, opened))
+                    != CertifiedRights.ofOrNone(AccountSupport.verifiedCertificate(old, opened))
                             .isOwner()) {
                 throw new CliException(
                         ExitCode.USAGE,

@@ -84,7 +84,7 @@ abstract class BackupReadCommand implements Callable<Integer> {
                 warnings.add("The backup lacks " + lost + ", or most of it");
             }
         }
-        if (report.recorded() == 0) {
+        if (report.totalCount() == 0) {
             CatalogOmissions counted = new CatalogOmissions(backup.type(), backup.optional());
             counted.warning().ifPresent(warnings::add);
             counted.note().ifPresent(output::note);

@@ -41,7 +41,7 @@ final class BucketOptions {
     BucketSettings settings(String location) {
         return new BucketSettings(
                 BucketLocation.parse(location),
-                Optional.ofNullable(endpoint).map(BucketSettings::endpoint),
+                Optional.ofNullable(endpoint).map(BucketSettings::parseEndpoint),
                 region,
                 Optional.ofNullable(credentials).map(Path::toAbsolutePath),
                 Optional.ofNullable(caFile).map(Path::toAbsolutePath),

@@ -96,7 +96,7 @@ final class ClusterBackups implements BackupSource {
     @Override
     public synchronized RecoveryKey unlock(UUID domain, char[] passphrase)
             throws IOException, WrongPassphrase {
-        List<DomainKeyResource> all = cluster.read(ReadGrantInputs::domains);
+        List<DomainKeyResource> all = cluster.read(ReadGrantInputs::fetchDomainKeys);
         DomainKeyResource key =
                 all.stream()
                         .filter(one -> one.domain().equals(domain))

@@ -204,7 +204,7 @@ public final class DiffCommand extends BackupReadCommand {
         }
 
         @Override
-        public void damaged(byte[] folder, String why) {
+        public void onDamaged(byte[] folder, String why) {
             damaged.add(path(folder));
             output.note("The rest of " + damaged.getLast() + " is not compared: " + why);
         }

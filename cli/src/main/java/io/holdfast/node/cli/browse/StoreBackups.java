@@ -113,7 +113,7 @@ final class StoreBackups implements BackupSource {
         Path folder = Files.createTempDirectory("holdfast-store-");
         tempFolders.add(folder);
         damageReports.addAll(
-                BucketRecovery.into(folder, settings, Instant.MAX, Bucket.Opener.INSTALLED)
+                BucketRecovery.fetchInto(folder, settings, Instant.MAX, Bucket.Opener.INSTALLED)
                         .problems());
         return folder;
     }
@@ -274,7 +274,7 @@ final class StoreBackups implements BackupSource {
             Optional<byte[]> sealed = file.flatMap(keys -> keys.recoveryKey(domain));
             if (sealed.isPresent()) {
                 return new DomainKeyOpener(file.flatMap(StoreKeysFile::keyring), passphrase)
-                        .recoveryKey(domain, sealed.get());
+                        .openRecoveryKey(domain, sealed.get());
             }
         }
         if (mbr == null) {
@@ -295,7 +295,7 @@ final class StoreBackups implements BackupSource {
             for (Path folder : folders) {
                 for (DomainKeyResource key : runner.domainKeys(keys, folder, output::note)) {
                     if (key.domain().equals(domain)) {
-                        return keys.open(key).recoveryKey();
+                        return keys.openDomain(key).recoveryKey();
                     }
                 }
             }
@@ -308,7 +308,7 @@ final class StoreBackups implements BackupSource {
 
     private void deleteTemporary() throws IOException {
         for (Path folder : tempFolders) {
-            ClusterFolderLayout.delete(folder);
+            ClusterFolderLayout.deleteRecursively(folder);
         }
     }
 

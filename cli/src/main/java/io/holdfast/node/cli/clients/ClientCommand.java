@@ -83,7 +83,7 @@ public final class ClientCommand {
             Map<String, String> fields, String name, ClusterClient cluster) {
         fields.putIfAbsent("address", name);
         fields.putIfAbsent("owner", cluster.context().operator());
-        fields.putIfAbsent("group", ClusterFolderCreator.GROUP);
+        fields.putIfAbsent("group", ClusterFolderCreator.DEFAULT_GROUP);
         return fields;
     }
 
@@ -225,7 +225,7 @@ public final class ClientCommand {
                 DedupDomainAssigner.putPrivateKeyField(fields, name);
             }
             return ClientResource.of(
-                    ApplyPlan.change(
+                    ApplyPlan.diff(
                                     new ResourceYamlFile.Entry(
                                             EditableResourceType.CLIENT, name, fields, "", 1),
                                     Optional.empty(),

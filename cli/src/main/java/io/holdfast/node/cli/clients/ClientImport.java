@@ -195,7 +195,7 @@ final class ClientImport {
 
     private Map<String, String> fieldsWithDefaults(ResourceYamlFile.Entry row) {
         Map<String, String> given = new HashMap<>(options.defaults());
-        given.putAll(row.words());
+        given.putAll(row.values());
         return given;
     }
 
@@ -256,7 +256,7 @@ final class ClientImport {
     private ClientKeys generateKeys(ResourceView client) {
         return Objects.requireNonNull(
                         enrolmentKeys.get(ClientResource.of(client.toResource()).domainKey()))
-                .newClient(client.id(), random);
+                .createClientKeys(client.id(), random);
     }
 
     /** Runs in parallel, since key generation is most of the work. */
@@ -339,23 +339,23 @@ final class ClientImport {
         try {
             for (ResourceView client : clients) {
                 all.add(
-                        enrolment.begin(
+                        enrolment.createFolders(
                                 client.id(),
                                 ClientResource.of(client.toResource()),
                                 AgentEnroller.dialInEndpoints(cluster)));
-                all.getLast().seal(Objects.requireNonNull(keys.get(client.id())));
-                writes.add(ResourceView.of(all.getLast().recorded(client.toResource(), now), 0));
+                all.getLast().saveClientKeys(Objects.requireNonNull(keys.get(client.id())));
+                writes.add(ResourceView.of(all.getLast().addKeysTo(client.toResource(), now), 0));
             }
             saved = cluster.write(api -> api.change(new Requests.Changes(writes, List.of())));
         } catch (ApiException | IOException e) {
             // The folders are useless without certificates; 'client enrol' creates new ones.
             for (AgentFolderCreator.Agents agents : all) {
-                agents.undo();
+                agents.deleteFolders();
             }
             throw e;
         }
         List<CertificateApi.AgentToCertify> wanted =
-                all.stream().flatMap(agents -> agents.toCertify().stream()).toList();
+                all.stream().flatMap(agents -> agents.certificateRequests().stream()).toList();
         List<String> chains =
                 cluster.poll(api ->
                         wanted.stream()

@@ -60,7 +60,7 @@ public final class CatalogCommand {
             }
             fields.put(
                     "address",
-                    Endpoint.of(Endpoint.parse(member.address()).host(), ClusterPlan.CATALOG)
+                    Endpoint.of(Endpoint.parse(member.address()).host(), ClusterPlan.CATALOG_PORT)
                             .toString());
         }
 
@@ -110,7 +110,7 @@ public final class CatalogCommand {
                                         + " does not serve catalog "
                                         + catalog
                                         + " yet. Give it no client before it does: start the node, and open port "
-                                        + ClusterPlan.CATALOG
+                                        + ClusterPlan.CATALOG_PORT
                                         + " between the nodes. Then see: holdfast catalog list");
                         return false;
                     }

@@ -201,7 +201,7 @@ public final class InitCommand implements Callable<Integer> {
         } finally {
             Arrays.fill(passphrase, '\0');
         }
-        Path context = ClusterFolderLayout.context(folder).toAbsolutePath().normalize();
+        Path context = ClusterFolderLayout.contextFile(folder).toAbsolutePath().normalize();
         Map<String, Object> result = new LinkedHashMap<>();
         result.put("cluster", mbr.cluster());
         result.put("name", mbr.name());
@@ -209,8 +209,8 @@ public final class InitCommand implements Callable<Integer> {
         result.put("epoch", mbr.epoch().toString());
         result.put("lineage", mbr.lineage());
         result.put("context", context.toString());
-        String link = first.link(mbr.nodes(Site.LOCAL).getFirst().rest());
-        result.put("user", ClusterFolderCreator.firstUser(operator));
+        String link = first.invitationLink(mbr.nodes(Site.LOCAL).getFirst().rest());
+        result.put("user", ClusterFolderCreator.firstUserName(operator));
         result.put("link", link);
         StringBuilder text = new StringBuilder();
         text.append("Cluster ").append(mbr.name()).append(' ').append(mbr.cluster());
@@ -236,17 +236,18 @@ public final class InitCommand implements Callable<Integer> {
         text.append(
                 "\nOnce the nodes run, choose the password of user %s in a browser. This link works once, within %d hours; keep it secret:\n  %s\n"
                         .formatted(
-                                ClusterFolderCreator.firstUser(operator),
-                                ClusterFolderCreator.FIRST_LINK.toHours(),
+                                ClusterFolderCreator.firstUserName(operator),
+                                ClusterFolderCreator.FIRST_USER_LINK_TTL.toHours(),
                                 link));
         text.append("\nThen: export HOLDFAST_CONTEXT=").append(context);
-        text.append("\nMove offline: ").append(ClusterFolderLayout.rootAuthority(folder));
+        text.append("\nMove offline: ").append(ClusterFolderLayout.rootCaFolder(folder));
         text.append(", to a safe place, and delete it here: daily operation does not need it.");
         text.append(
                 "\nKeep safe: the passphrase. It decrypts every backup, and cannot be recovered.\n");
         text.append("Keep off-site, away from the passphrase: a copy of ")
                 .append(
-                        ClusterFolderLayout.node(folder, mbr.nodes(Site.LOCAL).getFirst().id())
+                        ClusterFolderLayout.nodeFolder(
+                                        folder, mbr.nodes(Site.LOCAL).getFirst().id())
                                 .resolve("mbr.json"))
                 .append(
                         " (the Master Backup Record). With the passphrase and one site's backup data, it recovers the cluster. Copy it after the node's first start, which adds the keys, and again when sites or passphrases change.\n");

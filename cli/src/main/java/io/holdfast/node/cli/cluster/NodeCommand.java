@@ -115,7 +115,7 @@ public final class NodeCommand {
                             requireMember(status, node),
                             cluster.read(api -> api.certificates()).stream()
                                     .filter(c ->
-                                            NodeCredentialIssuer.subjects(node)
+                                            NodeCredentialIssuer.revocationSubjects(node)
                                                     .contains(c.identity()))
                                     .toList(),
                             status.needs().stream()
@@ -153,7 +153,7 @@ public final class NodeCommand {
                     cluster,
                     output,
                     confirmation,
-                    NodeCredentialIssuer.subjects(node),
+                    NodeCredentialIssuer.revocationSubjects(node),
                     "Node " + node,
                     "holdfast node enrol " + node);
         }
@@ -187,7 +187,9 @@ public final class NodeCommand {
                 boolean neverRan =
                         !member.reachable()
                                 && issuer.findUnused("node/" + node)
-                                        .filter(i -> i.more().containsKey(Invitation.FIRST))
+                                        .filter(i ->
+                                                i.extraFields()
+                                                        .containsKey(Invitation.FIRST_START_KEY))
                                         .isPresent();
                 Saved<JoinShellSnippet> invited =
                         issuer.inviteNode(
@@ -201,7 +203,8 @@ public final class NodeCommand {
                 return ExitCode.DONE;
             }
             Path file =
-                    ClusterFolderLayout.node(caOptions.clusterDir(dir), node).resolve("node.yml");
+                    ClusterFolderLayout.nodeFolder(caOptions.clusterDir(dir), node)
+                            .resolve("node.yml");
             UnreadableFileExplainer.requireReadable(file);
             if (!Files.isRegularFile(file)) {
                 throw new CliException(
@@ -214,7 +217,7 @@ public final class NodeCommand {
                                     caOptions.open(cluster),
                                     RevokeSupport.fetchRevocations(cluster),
                                     InstantSource.system())
-                            .again(file);
+                            .reissue(file);
             output.result(
                     written.stream().map(Path::toString).toList(),
                     "Node "

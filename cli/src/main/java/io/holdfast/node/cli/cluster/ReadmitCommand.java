@@ -58,7 +58,7 @@ public final class ReadmitCommand extends ApiCommand {
     @Override
     public int run(ClusterClient cluster, CommandOutput output) throws Exception {
         NodeConfig config = NodeConfig.load(configFile);
-        Optional<String> damage = NodeReadmission.damage(config);
+        Optional<String> damage = NodeReadmission.findDamage(config);
         if (damage.isEmpty()) {
             throw refusal(
                     config,
@@ -86,7 +86,7 @@ public final class ReadmitCommand extends ApiCommand {
                         .max(Epoch::compareTo)
                         .orElseThrow();
         NodeReadmission.Done done =
-                NodeReadmission.apply(
+                NodeReadmission.readmit(
                         config,
                         Epoch.parse(status.epoch()),
                         status.lineage(),

@@ -55,7 +55,7 @@ public final class RecoveryCommands {
         // A name may resolve to the external address of a NAT.
         if (at.isUnresolved()
                 || at.getAddress().isAnyLocalAddress()
-                || !MbrNodeBootstrap.canBind(BindAddressChooser.host(named.host()))) {
+                || !MbrNodeBootstrap.canBind(BindAddressChooser.bindHost(named.host()))) {
             throw new CliException(
                     ExitCode.USAGE,
                     given + " is not a name or address of this machine; nothing was done.",
@@ -114,7 +114,7 @@ public final class RecoveryCommands {
         /** @param store the store that the command will read; rejected up front if it has format 1 */
         UnlockedMbr open(@Nullable Path store) throws IOException {
             if (store != null) {
-                LegacyStoreDetector.refuse(store);
+                LegacyStoreDetector.requireNotLegacy(store);
             }
             Path from;
             String text;
@@ -123,7 +123,7 @@ public final class RecoveryCommands {
                 from = mbrFile;
                 text = TextFiles.decode(InputFiles.read(mbrFile));
             } else if (store != null) {
-                from = StoreKeysFile.copies(store).getFirst();
+                from = StoreKeysFile.copyPaths(store).getFirst();
                 text = readMbrFromStore(store);
             } else {
                 throw new CliException(
@@ -306,7 +306,7 @@ public final class RecoveryCommands {
             Path yaml =
                     configFile != null
                             ? configFile
-                            : ClusterFolderLayout.node(folder, node).resolve("node.yml");
+                            : ClusterFolderLayout.nodeFolder(folder, node).resolve("node.yml");
             UnreadableFileExplainer.requireReadable(yaml);
             NodeConfig config = Files.isRegularFile(yaml) ? NodeConfig.load(yaml) : null;
             if (config == null || !config.node().equals(node)) {
@@ -404,8 +404,8 @@ public final class RecoveryCommands {
         void run(RecoveryRunner runner, RecoveryReport report, CommandOutput output)
                 throws Exception {
             NodeConfig node = NodeConfig.load(configFile);
-            Path folder = store == null ? new NodeStoreBinding(node).folder() : store;
-            LegacyStoreDetector.refuse(folder);
+            Path folder = store == null ? new NodeStoreBinding(node).storeFolder() : store;
+            LegacyStoreDetector.requireNotLegacy(folder);
             runner.rebuildCatalog(node, folder, recreate, report);
         }
     }

@@ -85,7 +85,7 @@ public final class ServerCommand implements Callable<Integer> {
                                         "This build of holdfast has no server in it.",
                                         "Use the distribution folder of cluster-node."));
         if (lostStore != null) {
-            new NodeStoreBinding(complete).giveUp(lostStore);
+            new NodeStoreBinding(complete).unbindLost(lostStore);
         }
         return runner.run(complete);
     }

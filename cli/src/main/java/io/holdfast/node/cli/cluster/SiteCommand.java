@@ -106,7 +106,7 @@ public final class SiteCommand {
         static Path writeNodeFolder(
                 Path dir, String node, JoinShellSnippet line, CommandOutput output)
                 throws IOException, ConfigException {
-            Path home = ClusterFolderLayout.node(dir, node);
+            Path home = ClusterFolderLayout.nodeFolder(dir, node);
             if (Files.exists(home)) {
                 Files.move(
                         home, home.resolveSibling(node + ".before-" + System.currentTimeMillis()));
@@ -115,8 +115,8 @@ public final class SiteCommand {
             Path config =
                     new InvitedMemberFolderCreator(
                                     client.claim(), InstantSource.system(), new SecureRandom())
-                            .node(dir);
-            client.done().ifPresent(output::note);
+                            .writeNodeFolder(dir);
+            client.confirm().ifPresent(output::note);
             return config;
         }
 
@@ -217,7 +217,9 @@ public final class SiteCommand {
                             .toList();
             RevokeSupport.revoke(
                     cluster,
-                    nodes.stream().flatMap(n -> NodeCredentialIssuer.subjects(n).stream()).toList(),
+                    nodes.stream()
+                            .flatMap(n -> NodeCredentialIssuer.revocationSubjects(n).stream())
+                            .toList(),
                     "site removed: " + confirmation.reason());
             StringBuilder text =
                     new StringBuilder(

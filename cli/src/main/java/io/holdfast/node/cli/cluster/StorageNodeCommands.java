@@ -139,7 +139,7 @@ final class StorageNodeCommands {
                             cluster, new SiteApi.SiteChange(member.site(), List.of(), node));
             RevokeSupport.revoke(
                     cluster,
-                    NodeCredentialIssuer.subjects(node),
+                    NodeCredentialIssuer.revocationSubjects(node),
                     "node removed: " + confirmation.reason());
             output.printSaved(
                     saved.with(new Changed(node, member.site(), List.of())),

@@ -93,7 +93,7 @@ public final class FailoverCommand extends ApiCommand {
         Site to = Site.ofWord(site);
         if (host != null) {
             Endpoint given = Endpoint.parse(host);
-            Endpoint rest = Endpoint.of(given.host(), given.port().orElse(ClusterPlan.REST));
+            Endpoint rest = Endpoint.of(given.host(), given.port().orElse(ClusterPlan.REST_PORT));
             Optional.ofNullable(
                             cluster.rankByHealth(List.of(new OperatorContext.Node(host, to, rest)))
                                     .getFirst()

@@ -65,7 +65,7 @@ final class ReconcileKeysCommand extends KeyCommand.WithPassphrase {
                 returnedKeys.stream()
                         .map(ResourceView::toResource)
                         .filter(key -> !known.contains(DomainKeyResource.of(key).domain()))
-                        .map(key -> ReturnedDomainKeys.copy(key, existing))
+                        .map(key -> ReturnedDomainKeys.copyForMerge(key, existing))
                         .toList();
         if (missing.isEmpty()) {
             output.result(List.of(), "No key is missing; nothing was changed.");

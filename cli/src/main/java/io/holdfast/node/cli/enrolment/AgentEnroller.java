@@ -54,7 +54,7 @@ public final class AgentEnroller {
                 DomainEnrolmentKey.load(
                         cluster.context().identity(), DomainKeyResource.of(domainKey).domain());
         return passphraseFile == null && share.isPresent()
-                ? share.get().newClient(client.id(), new SecureRandom())
+                ? share.get().createClientKeys(client.id(), new SecureRandom())
                 : keysFromPassphrase(cluster, client, passphraseFile, true);
     }
 
@@ -143,7 +143,7 @@ public final class AgentEnroller {
                     former.add(keys.open(other).recoveryKey());
                 }
             }
-            return EscrowedClientSecrets.open(
+            return EscrowedClientSecrets.recoverKeys(
                     client, key.domain(), keys.open(key), former, rotate, new SecureRandom());
         } catch (WrongPassphrase e) {
             throw new CliException(
@@ -171,20 +171,21 @@ public final class AgentEnroller {
         Instant now = InstantSource.system().instant().truncatedTo(ChronoUnit.SECONDS);
         Instant since =
                 RevokeSupport.fetchRevocations(cluster)
-                        .begin(PeerIdentity.AGENT + "/" + client.id(), now);
+                        .earliestNotBefore(PeerIdentity.AGENT + "/" + client.id(), now);
         AgentFolderCreator.Agents agents =
                 new AgentFolderCreator(
                                 clusterDir == null ? cluster.context().clusterDir() : clusterDir,
                                 cluster.identity().root(),
                                 new SecureRandom())
-                        .begin(client.id(), ClientResource.of(client), dialInEndpoints(cluster));
+                        .createFolders(
+                                client.id(), ClientResource.of(client), dialInEndpoints(cluster));
         boolean isNew = false;
         try {
-            agents.seal(keys);
+            agents.saveClientKeys(keys);
             isNew =
                     cluster.read(api -> api.resources(Resource.Type.CLIENT.word())).stream()
                             .noneMatch(r -> r.id().equals(client.id()));
-            ResourceView view = ResourceView.of(agents.recorded(client, since), current.version());
+            ResourceView view = ResourceView.of(agents.addKeysTo(client, since), current.version());
             Saved<ResourceView> stored = cluster.write(api -> api.putResource(view));
             agents.certify((id, site) ->
                     Pem.certificates(
@@ -193,11 +194,11 @@ public final class AgentEnroller {
                                             new CertificateApi.AgentToCertify(id, site.word())))));
             return new Enrolled(stored, agents.folders());
         } catch (CliException e) {
-            agents.undo();
+            agents.deleteFolders();
             throw e;
         } catch (ApiException e) {
             if (e.kind() != ApiException.Kind.UNKNOWN) {
-                agents.undo();
+                agents.deleteFolders();
                 if (isNew) {
                     deleteQuietly(cluster, client.id());
                 }

@@ -97,7 +97,7 @@ public final class DedupDomainAssigner {
                                                 .collect(Collectors.joining(", "))
                                         + (keys.size() > 12 ? ", ..." : ".")
                                         + " To create it: holdfast key add "
-                                        + TerminalEscaper.quoted(name)));
+                                        + TerminalEscaper.shellQuote(name)));
     }
 
     /** Sets the {@code domainKey} field to the name of the client's private domain key. */
@@ -128,7 +128,8 @@ public final class DedupDomainAssigner {
                 DomainKeyOpener keys = DomainKeySupport.opener(cluster, passphrase);
                 var _ =
                         DomainKeySupport.unlock(
-                                DomainKeyResource.of(requireKey(ClusterFolderCreator.DOMAIN_KEY)),
+                                DomainKeyResource.of(
+                                        requireKey(ClusterFolderCreator.DEFAULT_DOMAIN_KEY)),
                                 keys);
                 var _ = DomainKeySupport.createKey(cluster, name, keys);
                 return;
@@ -154,7 +155,7 @@ public final class DedupDomainAssigner {
     }
 
     private void requireAdministrator(String action) {
-        if (!CertifiedRights.orNone(cluster.identity().chain().getFirst())
+        if (!CertifiedRights.ofOrNone(cluster.identity().chain().getFirst())
                 .may(Permission.ADMINISTER)) {
             throw new CliException(
                     ExitCode.REFUSED,
@@ -188,7 +189,7 @@ public final class DedupDomainAssigner {
         String to = ClientResource.of(client).domainKey();
         String from =
                 move.get().before().isEmpty()
-                        ? ClusterFolderCreator.DOMAIN_KEY
+                        ? ClusterFolderCreator.DEFAULT_DOMAIN_KEY
                         : move.get().before();
         DomainEnrolmentKey share = enrolmentKeys.get(to);
         if (share == null) {
@@ -196,10 +197,10 @@ public final class DedupDomainAssigner {
             enrolmentKeys.put(to, share);
         }
         Resource moved =
-                DedupDomainMoveFields.moved(
+                DedupDomainMoveFields.withMoveFrom(
                         client,
                         DomainKeyResource.of(requireKey(from)).domain(),
-                        share.move(
+                        share.createMoveOrder(
                                 client,
                                 agentPublicKeys(client, RevokeSupport.fetchRevocations(cluster)),
                                 Optional.empty(),
@@ -240,7 +241,8 @@ public final class DedupDomainAssigner {
             if (AgentPublicKey.of(client, site)
                     .flatMap(key ->
                             DomainMoveOrderCrypto.slotFor(
-                                    DedupDomainMoveFields.move(client).orElseThrow(), key.key()))
+                                    DedupDomainMoveFields.latestMove(client).orElseThrow(),
+                                    key.key()))
                     .isEmpty()) {
                 lines.add(
                         "Its agent at "

@@ -46,11 +46,12 @@ public final class InvitationCommand {
                             .map(i ->
                                     new Shown(
                                             i.name(),
-                                            i.by(),
+                                            i.invitedBy(),
                                             i.until().toString(),
-                                            i.isTaken()
+                                            i.isClaimed()
                                                     ? "used, not finished"
-                                                    : i.ended(now, revocations).orElse("open")))
+                                                    : i.invalidReason(now, revocations)
+                                                            .orElse("open")))
                             .toList();
             CliFormat.Table table = new CliFormat.Table("INVITATION", "BY", "UNTIL", "STATE");
             shown.forEach(s -> table.row(s.invitation(), s.by(), s.until(), s.state()));
@@ -87,7 +88,7 @@ public final class InvitationCommand {
                     "Invitation "
                             + name
                             + " is withdrawn."
-                            + (Invitation.of(found.toResource()).isTaken()
+                            + (Invitation.of(found.toResource()).isClaimed()
                                     ? " It was already used: whoever joined keeps access until revoked."
                                     : ""));
             return ExitCode.DONE;

@@ -75,7 +75,9 @@ public final class InvitationIssuer {
 
     /** Returns the invitation with this name, if it has not been used. */
     public Optional<Invitation> findUnused(String name) {
-        return findExisting(name).map(r -> Invitation.of(r.toResource())).filter(i -> !i.isTaken());
+        return findExisting(name)
+                .map(r -> Invitation.of(r.toResource()))
+                .filter(i -> !i.isClaimed());
     }
 
     private JoinToken createToken(String role, String name) {
@@ -85,7 +87,7 @@ public final class InvitationIssuer {
                 cluster.identity().root(),
                 cluster.context().nodes().stream()
                         .filter(n -> n.site() != Site.WITNESS)
-                        .map(n -> Invitation.door(n.rest()))
+                        .map(n -> Invitation.joinEndpoint(n.rest()))
                         .toList(),
                 random);
     }
@@ -96,11 +98,11 @@ public final class InvitationIssuer {
                 name,
                 subject,
                 JoinToken.digest(token.proof()),
-                revocations.begin(subject, now),
+                revocations.earliestNotBefore(subject, now),
                 now.plus(validFor),
                 cluster.identity().identity().id(),
                 Map.of(
-                        Invitation.PARCEL,
+                        Invitation.PAYLOAD_KEY,
                         token.seal(
                                 payload.put("root", Pem.text(List.of(cluster.identity().root())))
                                         .build(),
@@ -115,7 +117,7 @@ public final class InvitationIssuer {
 
     private static JoinShellSnippet joinCommand(
             Invitation invitation, JoinToken token, String where) {
-        String script = invitation.field(Invitation.SCRIPT);
+        String script = invitation.field(Invitation.SCRIPT_KEY);
         return new JoinShellSnippet(
                 invitation.name(),
                 where,
@@ -160,7 +162,8 @@ public final class InvitationIssuer {
                 new ArrayList<>(
                         List.of(
                                 ResourceView.of(
-                                        EscrowedClientSecrets.recorded(current.toResource(), keys),
+                                        EscrowedClientSecrets.withCurrentSecret(
+                                                current.toResource(), keys),
                                         current.version())));
         List<JoinShellSnippet> lines = new ArrayList<>();
         Optional<Path> archive = Invitation.agentArchive();
@@ -178,7 +181,7 @@ public final class InvitationIssuer {
                                     name,
                                     PeerIdentity.AGENT + "/" + current.id(),
                                     token,
-                                    AgentJoinCommand.parcel(
+                                    AgentJoinCommand.buildPayload(
                                             client.name(),
                                             site,
                                             address.get(),
@@ -186,11 +189,11 @@ public final class InvitationIssuer {
                                                     ? AgentEnroller.dialInEndpoints(cluster)
                                                     : List.of(),
                                             keys))
-                            .with(Invitation.SITE, site.word());
+                            .withField(Invitation.SITE_KEY, site.word());
             if (archive.isPresent()) {
                 invitation =
-                        invitation.with(
-                                Invitation.SCRIPT,
+                        invitation.withField(
+                                Invitation.SCRIPT_KEY,
                                 JoinShellSnippet.downloadScript(
                                         token, archive.get(), digest(archive.get())));
             }
@@ -283,21 +286,21 @@ public final class InvitationIssuer {
                         .filter(s -> hosts.contains(s.getKey().host()))
                         .min(Comparator.comparing(s -> !s.getKey().host().equals(host)))
                         .map(s -> Endpoint.of(s.getValue(), s.getKey().requirePort()))
-                        .orElse(Endpoint.of(host, EditableResourceType.AGENT_PORT));
+                        .orElse(Endpoint.of(host, EditableResourceType.DEFAULT_AGENT_PORT));
         Invitation invitation =
                 createInvitation(
                         subject,
                         subject,
                         token,
-                        InvitedMemberFolderCreator.forNode(
+                        InvitedMemberFolderCreator.nodePayload(
                                 id,
                                 createDeputyCa(memberCa, IssuerIdentity.Scope.NODE, id),
-                                issuer.at(site),
+                                issuer.forSite(site),
                                 media,
                                 isNew));
         return saveInvitation(
-                (isNew ? invitation.with(Invitation.FIRST, "true") : invitation)
-                        .vouchedBy(memberCa),
+                (isNew ? invitation.withField(Invitation.FIRST_START_KEY, "true") : invitation)
+                        .signedBy(memberCa),
                 token,
                 host + ", as root, with the server installed");
     }
@@ -315,10 +318,13 @@ public final class InvitationIssuer {
                         subject,
                         subject,
                         token,
-                        InvitedMemberFolderCreator.forOperator(
-                                name, deputy, issuer.withShares(context.identity()), context));
+                        InvitedMemberFolderCreator.operatorPayload(
+                                name,
+                                deputy,
+                                issuer.withEnrolmentKeys(context.identity()),
+                                context));
         var _ = OperatorRegistration.register(cluster, id, name, deputy.chain().getFirst());
-        return saveInvitation(invitation.vouchedBy(memberCa), token, "the machine of " + name);
+        return saveInvitation(invitation.signedBy(memberCa), token, "the machine of " + name);
     }
 
     private CertificateAuthority createDeputyCa(
@@ -326,7 +332,8 @@ public final class InvitationIssuer {
         return memberCa.createDeputy(
                 scope,
                 id,
-                revocations.begin(scope.word() + "/" + id, now.minus(CertificateAuthority.EARLY)),
+                revocations.earliestNotBefore(
+                        scope.word() + "/" + id, now.minus(CertificateAuthority.BACKDATE)),
                 ClusterFolderCreator.MEMBER_VALIDITY);
     }
 

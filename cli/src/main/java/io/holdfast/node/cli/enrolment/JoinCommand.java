@@ -85,10 +85,10 @@ public final class JoinCommand implements Callable<Integer> {
                 AgentJoinCommand.Joined joined =
                         AgentJoinCommand.join(
                                 token,
-                                dirOrDefault(AgentJoinCommand.usualFolder()),
+                                dirOrDefault(AgentJoinCommand.defaultAgentsDir()),
                                 !noStart,
                                 output::note);
-                output.result(joined.fields(), joined.text());
+                output.result(joined.toJsonFields(), joined.toDisplayText());
                 return joined.exitCode();
             }
             boolean isNode = token.role().equals(PeerIdentity.NODE);
@@ -97,16 +97,20 @@ public final class JoinCommand implements Callable<Integer> {
             InvitedMemberFolderCreator join =
                     new InvitedMemberFolderCreator(
                             client.claim(), InstantSource.system(), new SecureRandom());
-            Path file = isNode ? join.node(folder) : join.operator(folder);
+            Path file = isNode ? join.writeNodeFolder(folder) : join.writeOperatorFolder(folder);
             String next =
                     isNode
                             ? startInstructions(folder, NodeConfig.load(file))
                             : CommonOptions.usageHint(file);
-            client.done().ifPresent(output::note);
+            client.confirm().ifPresent(output::note);
             output.result(
-                    Map.of(token.role(), join.id(), isNode ? "config" : "context", file.toString()),
+                    Map.of(
+                            token.role(),
+                            join.memberId(),
+                            isNode ? "config" : "context",
+                            file.toString()),
                     (isNode ? "Node " : "Operator ")
-                            + join.id()
+                            + join.memberId()
                             + " has joined, with keys that were made here.\n"
                             + next);
             return ExitCode.DONE;

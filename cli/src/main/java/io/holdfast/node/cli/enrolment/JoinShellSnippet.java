@@ -41,7 +41,7 @@ public record JoinShellSnippet(
      */
     static String downloadingCommand(JoinToken token, String script) {
         return "f=$(mktemp) && { "
-                + token.doors().stream()
+                + token.endpoints().stream()
                         .map(endpoint ->
                                 "curl -fsSgkm9 --noproxy '*' -o \"$f\" '"
                                         + url(token, endpoint)
@@ -60,7 +60,7 @@ public record JoinShellSnippet(
         return withInstallScript("join.sh", digest)
                 .replace(
                         "{{urls}}",
-                        token.doors().stream()
+                        token.endpoints().stream()
                                 .map(endpoint -> "'" + url(token, endpoint) + "/agent'")
                                 .collect(Collectors.joining(" ")))
                 .replace("{{bytes}}", Long.toString(2 * Files.size(archive)));

@@ -21,7 +21,7 @@ public final class OperatorRegistration {
                                 name,
                                 certificate.getNotAfter().toInstant().toString(),
                                 cluster.context().operator(),
-                                CertifiedRights.orNone(certificate))
+                                CertifiedRights.ofOrNone(certificate))
                         .toResource(id);
         return cluster.write(api -> api.putResource(ResourceView.of(resource, -1)));
     }

@@ -78,7 +78,7 @@ public final class FilledCommandForm {
             boolean clearsField =
                     command.editsResource()
                             && command.resourceType().orElseThrow().fields().stream()
-                                    .anyMatch(f -> f.option().equals(input.option()));
+                                    .anyMatch(f -> f.optionName().equals(input.option()));
             return clearsField ? List.of("") : List.of();
         }
         return switch (input.form()) {
@@ -158,7 +158,7 @@ public final class FilledCommandForm {
     public String shellCommand() {
         return "holdfast "
                 + arguments(List.of(), true).stream()
-                        .map(TerminalEscaper::quoted)
+                        .map(TerminalEscaper::shellQuote)
                         .collect(Collectors.joining(" "));
     }
 

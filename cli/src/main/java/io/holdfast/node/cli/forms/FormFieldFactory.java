@@ -140,7 +140,7 @@ final class FormFieldFactory {
         if (arg.arity().max() == 0) {
             return FormField.Form.FLAG;
         }
-        if (arg.paramLabel().equals(ResourceField.TRUTH)) {
+        if (arg.paramLabel().equals(ResourceField.BOOLEAN_LABEL)) {
             return FormField.Form.TRUTH;
         }
         return arg.isMultiValue() ? FormField.Form.LINES : FormField.Form.TEXT;

@@ -41,7 +41,8 @@ public final class InServerCommandRunner implements AutoCloseable {
 
     private final FilledCommandForm form;
     private final String typedConfirmation;
-    private final FileSystem scratchFileSystem = OperatorFolder.inMemory(SCRATCH_BYTES);
+    private final FileSystem scratchFileSystem =
+            OperatorFolder.newInMemoryFileSystem(SCRATCH_BYTES);
     private final Path context;
     private final String clusterName;
     private boolean unconfirmed;

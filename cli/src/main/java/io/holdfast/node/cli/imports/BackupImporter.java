@@ -158,7 +158,7 @@ final class BackupImporter {
     private ClientKeys keysOf(Resource client) throws IOException {
         ClientKeys own = keysByClient.get(client.id());
         if (own == null) {
-            if (EscrowedClientSecrets.fields(client).isEmpty()) {
+            if (EscrowedClientSecrets.secretFields(client).isEmpty()) {
                 throw new CliException(
                         ExitCode.FAILED,
                         "Client " + client.name() + " has no keys yet.",

@@ -76,7 +76,7 @@ final class Format1Configuration {
         EditableResourceType type = EditableResourceType.of(old.type()).orElseThrow();
         boolean taken =
                 findByName(old.type(), old.name())
-                        .filter(ours -> !type.words(ours).equals(type.words(wanted)))
+                        .filter(ours -> !type.fieldValues(ours).equals(type.fieldValues(wanted)))
                         .isPresent();
         String name = taken ? old.name() + CONFLICT_SUFFIX : old.name();
         newNames.put(old.type().word() + " " + old.name(), name);
@@ -85,7 +85,7 @@ final class Format1Configuration {
             var _ = cluster.write(api -> api.putResource(view));
             output.note(
                     "Added "
-                            + type.called(name)
+                            + type.qualifiedName(name)
                             + (taken ? ", because " + old.name() + " differs here." : "."));
         }
     }
@@ -96,7 +96,7 @@ final class Format1Configuration {
         if (client == null) {
             ResourceView view =
                     ResourceView.of(
-                            EscrowedClientSecrets.recorded(
+                            EscrowedClientSecrets.withCurrentSecret(
                                     wanted,
                                     AgentEnroller.unlockKeys(
                                             cluster,

@@ -92,7 +92,7 @@ public final class ImportCommand {
                             spec.commandLine().getErr(),
                             options.json());
             try (ClusterClient cluster = ClusterClient.open(options.context(), output::note)) {
-                if (!CertifiedRights.orNone(cluster.identity().chain().getFirst())
+                if (!CertifiedRights.ofOrNone(cluster.identity().chain().getFirst())
                         .isAdministrator()) {
                     throw new CliException(
                             ExitCode.REFUSED,

@@ -72,7 +72,7 @@ final class ImportJobDriver {
                         backup.sources(),
                         keepUntilMicros,
                         expiryMicros,
-                        EcKeys.print(key.getPublic()));
+                        EcKeys.toBase64(key.getPublic()));
         ImportApi.ImportJob begun = cluster.write(api -> api.startImport(request));
         FutureTask<Outcome> upload =
                 new FutureTask<>(() ->

@@ -363,7 +363,7 @@ public final class GroupRestoreCommand extends ApiCommand {
             ClusterClient cluster, List<PieceView> pieces, CommandOutput output)
             throws IOException {
         List<ReadGrantInputs> sealed =
-                new ArrayList<>(cluster.read(api -> ReadGrantInputs.prepare(api, pieces)));
+                new ArrayList<>(cluster.read(api -> ReadGrantInputs.fetch(api, pieces)));
         List<GroupRestore> jobs = cluster.read(NodeApi::groupRestores);
         for (PieceView piece : pieces) {
             lastRestoredBackup(jobs, targetGroup, piece.clientName())
@@ -372,10 +372,10 @@ public final class GroupRestoreCommand extends ApiCommand {
                     .ifPresent(sealed::add);
         }
         List<Reference> roots =
-                ReadGrantInputs.roots(sealed, PassphraseReader.read(passphraseFile, false));
+                ReadGrantInputs.openRoots(sealed, PassphraseReader.read(passphraseFile, false));
         Map<UUID, SettingsDocument> before = new HashMap<>();
         for (int i = pieces.size(); i < sealed.size(); i++) {
-            before.put(sealed.get(i).piece().client(), sealed.get(i).settings(roots.get(i)));
+            before.put(sealed.get(i).piece().client(), sealed.get(i).openSettings(roots.get(i)));
         }
         boolean withLines = showLines || Terminal.of(spec).isPresent();
         List<PieceView> unconfirmed = new ArrayList<>();
@@ -384,7 +384,7 @@ public final class GroupRestoreCommand extends ApiCommand {
             SettingsDiff changes =
                     new SettingsDiff(
                             Optional.ofNullable(before.get(piece.client())),
-                            sealed.get(i).settings(roots.get(i)));
+                            sealed.get(i).openSettings(roots.get(i)));
             boolean isNew = changes.hasChanges() && !confirmedBackups.contains(piece.piece());
             output.note(
                     piece.clientName()
@@ -439,7 +439,7 @@ public final class GroupRestoreCommand extends ApiCommand {
             return Optional.of(cluster.read(api -> api.piece(piece)))
                     .filter(BackupSelection::exists)
                     .map(view ->
-                            cluster.read(api -> ReadGrantInputs.prepare(api, List.of(view)))
+                            cluster.read(api -> ReadGrantInputs.fetch(api, List.of(view)))
                                     .getFirst());
         } catch (ApiException e) {
             return Optional.empty();

@@ -226,7 +226,7 @@ public final class JobIdentifierCommand {
         private static IdentifierView resolve(
                 Identifier identifier, String site, AddressMap table) {
             return switch (AddressResolver.resolve(
-                    identifier, EndpointSiteMap.at(Site.ofWord(site)), table)) {
+                    identifier, EndpointSiteMap.allAt(Site.ofWord(site)), table)) {
                 case AddressResolution.Resolved(var physical, var rewrites) ->
                         new IdentifierView(
                                 identifier.toString(),

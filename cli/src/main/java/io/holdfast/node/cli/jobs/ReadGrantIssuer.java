@@ -37,7 +37,7 @@ public final class ReadGrantIssuer {
             CommandOutput output)
             throws IOException {
         Optional<ReadGrantInputs> needed =
-                cluster.read(api -> ReadGrantInputs.prepare(api, piece, reader));
+                cluster.read(api -> ReadGrantInputs.fetch(api, piece, reader));
         if (needed.isPresent()
                 && RevokeSupport.isRevoked(
                         cluster,
@@ -58,6 +58,7 @@ public final class ReadGrantIssuer {
         return needed.isEmpty()
                 ? null
                 : needed.get()
-                        .make(PassphraseReader.read(passphraseFile, false), cluster.identity());
+                        .createGrant(
+                                PassphraseReader.read(passphraseFile, false), cluster.identity());
     }
 }

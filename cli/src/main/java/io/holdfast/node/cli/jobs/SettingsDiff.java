@@ -124,6 +124,6 @@ record SettingsDiff(Optional<SettingsDocument> before, SettingsDocument after) {
     }
 
     private static String escape(String text) {
-        return TerminalEscaper.harmless(text).replace("\n", "\\x0a");
+        return TerminalEscaper.escape(text).replace("\n", "\\x0a");
     }
 }

@@ -67,7 +67,7 @@ final class DomainRotation {
             Resource named = keys.get(ClientResource.of(client).domainKey());
             if (named != null && retired.containsKey(named.id())) {
                 DomainKeyResource key = DomainKeyResource.of(named);
-                if (!ClientRotation.isIn(client, key.domain(), unlock(key))) {
+                if (!ClientRotation.isInDomain(client, key.domain(), unlock(key))) {
                     pending.add(
                             new Pending(view, key, retired.getOrDefault(named.id(), List.of())));
                 }
@@ -94,7 +94,7 @@ final class DomainRotation {
             for (Pending one : batch) {
                 Resource client = one.client().toResource();
                 Resource rotated =
-                        rotation.rotated(
+                        rotation.rotate(
                                 client,
                                 one.retired(),
                                 one.key().domain(),

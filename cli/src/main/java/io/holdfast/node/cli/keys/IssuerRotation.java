@@ -46,7 +46,7 @@ final class IssuerRotation {
 
     /** Creates the next member CA, which expires with the root CA. */
     static CertificateAuthority successor(CertificateAuthority root, CertificateAuthority current) {
-        return root.createIssuing(
+        return root.createMemberIssuer(
                 caName(generationOf(current) + 1),
                 Duration.between(now(), root.root().getNotAfter().toInstant()));
     }
@@ -74,7 +74,7 @@ final class IssuerRotation {
         RevocationLookup revoked = RevokeSupport.fetchRevocations(cluster);
         return IntStream.range(1, generationOf(memberCa))
                 .mapToObj(generation -> "issuer/" + caName(generation))
-                .filter(subject -> revoked.until(subject).isEmpty())
+                .filter(subject -> revoked.revokedUntil(subject).isEmpty())
                 .toList();
     }
 

@@ -239,7 +239,7 @@ public final class KeyCommand {
         @Override
         public int run(ClusterClient cluster, CommandOutput output) {
             UUID id = requireKey(cluster, name).id();
-            if (name.equals(ClusterFolderCreator.DOMAIN_KEY)) {
+            if (name.equals(ClusterFolderCreator.DEFAULT_DOMAIN_KEY)) {
                 throw new CliException(
                         ExitCode.REFUSED,
                         "Key " + name + " cannot be removed: it is the default for clients.",

@@ -195,7 +195,7 @@ final class KeyRotateCommand extends ApiCommand {
             throws IOException {
         Path home = cluster.context().clusterDir();
         Path rootFolder =
-                rootCaFolder == null ? ClusterFolderLayout.rootAuthority(home) : rootCaFolder;
+                rootCaFolder == null ? ClusterFolderLayout.rootCaFolder(home) : rootCaFolder;
         Optional<CertificateAuthority> rootCa = Optional.empty();
         if (!keepCa) {
             rootCa = Optional.of(openRoot(cluster, rootFolder, passphrase));

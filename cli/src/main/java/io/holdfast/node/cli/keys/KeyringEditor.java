@@ -66,11 +66,11 @@ final class KeyringEditor {
         this.cluster = cluster;
         this.passphrase = passphrase;
         Path home = cluster.context().clusterDir();
-        if (!new KeyringFolder(home).hasIssuer()) {
+        if (!new KeyringFolder(home).hasMemberCa()) {
             throw new CliException(
                     ExitCode.REFUSED,
                     "Only an administrator can change passphrases, and there is no issuing CA in "
-                            + ClusterFolderLayout.members(home)
+                            + ClusterFolderLayout.memberCaFolder(home)
                             + ".",
                     "Use an administrator's context: --context FILE.");
         }
@@ -83,14 +83,14 @@ final class KeyringEditor {
         opener = DomainKeyOpener.of(DomainKeySupport.toDomainKeys(keys), passphrase);
         Optional<Keyring.Unlocked> found;
         try {
-            found = opener.unlocked();
+            found = opener.unlockKeyring();
         } catch (WrongPassphrase e) {
             throw new CliException(
                     ExitCode.FAILED,
                     "The passphrase is none of the cluster's; nothing was changed.",
                     "If a change was interrupted, it may have been made: try the new passphrase.");
         }
-        memberCa = MemberCaOptions.open(ClusterFolderLayout.members(home), passphrase);
+        memberCa = MemberCaOptions.open(ClusterFolderLayout.memberCaFolder(home), passphrase);
         keyring =
                 found.orElseGet(() ->
                         Keyring.create(
@@ -107,13 +107,13 @@ final class KeyringEditor {
 
     private ResourceView keyringHolder() {
         return keys.stream()
-                .filter(view -> view.name().equals(ClusterFolderCreator.DOMAIN_KEY))
+                .filter(view -> view.name().equals(ClusterFolderCreator.DEFAULT_DOMAIN_KEY))
                 .findFirst()
                 .orElseThrow(() ->
                         new CliException(
                                 ExitCode.FAILED,
                                 "There is no key "
-                                        + ClusterFolderCreator.DOMAIN_KEY
+                                        + ClusterFolderCreator.DEFAULT_DOMAIN_KEY
                                         + "; nothing was changed.",
                                 "See: holdfast key list."));
     }
@@ -184,13 +184,14 @@ final class KeyringEditor {
         for (List<ResourceView> batch : Lists.partition(keysToReplace(), BATCH_SIZE)) {
             List<ResourceView> writes = new ArrayList<>();
             for (ResourceView view : batch) {
-                String retired = RetiredDomainKeys.name(toDomainKey(view));
+                String retired = RetiredDomainKeys.retiredName(toDomainKey(view));
                 if (!names.contains(retired)) {
                     Resource copy =
-                            KeyringSlots.signed(
-                                            KeyringSlots.copy(toDomainKey(view), retired), memberCa)
+                            KeyringSlots.sign(
+                                            KeyringSlots.copyAs(toDomainKey(view), retired),
+                                            memberCa)
                                     .toResource(JobCommandSupport.newId());
-                    writes.add(ResourceView.of(RetiredDomainKeys.retired(copy, view.id()), 0));
+                    writes.add(ResourceView.of(RetiredDomainKeys.markRetired(copy, view.id()), 0));
                 }
                 DomainKeyResource fresh =
                         UnlockedDomainKeys.create(view.name(), UUID.randomUUID(), keyring, random);
@@ -198,7 +199,7 @@ final class KeyringEditor {
                         signedUpdate(
                                 view,
                                 view.id().equals(keyringHolder().id())
-                                        ? KeyringSlots.with(fresh, keyring.keyring())
+                                        ? KeyringSlots.withKeyring(fresh, keyring.keyring())
                                         : fresh));
             }
             saved = Optional.of(write(writes));
@@ -209,12 +210,12 @@ final class KeyringEditor {
     /** Returns the keyring's next revision, with a passphrase added or replaced. */
     Keyring.Unlocked withPassphrase(String name, char[] newPassphrase) {
         requireUnused(newPassphrase);
-        return keyring.with(name, newPassphrase, author, random);
+        return keyring.withPassphrase(name, newPassphrase, author, random);
     }
 
     /** Returns the keyring's next revision, with a passphrase removed. */
     Keyring.Unlocked withoutPassphrase(String name) {
-        return keyring.without(name, author);
+        return keyring.withoutPassphrase(name, author);
     }
 
     /** Rejects a passphrase that is in use: if it had two names, removing one would not withdraw it. */
@@ -251,7 +252,7 @@ final class KeyringEditor {
                 List.of(
                         signedUpdate(
                                 keyringHolder(),
-                                KeyringSlots.with(
+                                KeyringSlots.withKeyring(
                                         toDomainKey(keyringHolder()), keyring.keyring()))));
     }
 
@@ -267,7 +268,8 @@ final class KeyringEditor {
                 DomainKeyResource resealed = unlock(key).resealed(key, keyring, random);
                 if (view.equals(keyringHolder())) {
                     converted.addFirst(
-                            signedUpdate(view, KeyringSlots.with(resealed, keyring.keyring())));
+                            signedUpdate(
+                                    view, KeyringSlots.withKeyring(resealed, keyring.keyring())));
                 } else {
                     converted.add(signedUpdate(view, resealed));
                 }
@@ -281,7 +283,7 @@ final class KeyringEditor {
 
     private ResourceView signedUpdate(ResourceView old, DomainKeyResource next) {
         return ResourceView.of(
-                KeyringSlots.signed(next, memberCa).toResource(old.id()), old.version());
+                KeyringSlots.sign(next, memberCa).toResource(old.id()), old.version());
     }
 
     private Saved<List<ResourceView>> write(List<ResourceView> views) throws IOException {

@@ -156,7 +156,7 @@ final class PassphraseCommand {
 
         @Override
         Edit edit(KeyringEditor editor) throws IOException {
-            if (!Keyring.NAME.matcher(name).matches()) {
+            if (!Keyring.NAME_PATTERN.matcher(name).matches()) {
                 throw new CliException(
                         ExitCode.USAGE,
                         "A passphrase cannot be named '" + name + "'; nothing was changed.",
@@ -219,11 +219,14 @@ final class PassphraseCommand {
     static final class Listing extends ApiCommand {
         @Override
         public int run(ClusterClient cluster, CommandOutput output) {
-            List<DomainKeyResource> keys = cluster.read(ReadGrantInputs::domains);
+            List<DomainKeyResource> keys = cluster.read(ReadGrantInputs::fetchDomainKeys);
             Optional<Keyring> keyring = KeyringSlots.keyring(keys);
             List<Named> all =
                     keyring.map(Listing::entriesOf)
-                            .orElse(List.of(new Named(Keyring.FIRST, null, null)));
+                            .orElse(
+                                    List.of(
+                                            new Named(
+                                                    Keyring.INITIAL_PASSPHRASE_NAME, null, null)));
             List<String> behind =
                     keyring.map(ring ->
                                     KeyringEditor.nodeIds(

@@ -126,7 +126,7 @@ final class MethodEditCommands {
                             + " of "
                             + manifest.vendor()
                             + ". It may access: "
-                            + manifest.reach()
+                            + manifest.describeAccess()
                             + ".\n"
                             + describe(rollout)
                             + lacking.stream()
@@ -172,7 +172,8 @@ final class MethodEditCommands {
             if (before.packages().contains(item)) {
                 return before; // already listed; only upload it again
             }
-            if (item.platforms().stream().anyMatch(p -> before.item(version, p).isPresent())) {
+            if (item.platforms().stream()
+                    .anyMatch(p -> before.findPackage(version, p).isPresent())) {
                 throw new CliException(
                         ExitCode.REFUSED,
                         "The repository has another package of "
@@ -182,7 +183,7 @@ final class MethodEditCommands {
                                 + " for that platform.",
                         "A changed package needs a higher version.");
             }
-            if (before.packages().size() >= MethodRollout.MOST_PACKAGES) {
+            if (before.packages().size() >= MethodRollout.MAX_PACKAGES) {
                 throw new CliException(
                         ExitCode.REFUSED,
                         "Method "
@@ -192,7 +193,7 @@ final class MethodEditCommands {
                                 + " packages already.",
                         "Remove an old one: holdfast method remove " + name + " VERSION");
             }
-            MethodRollout rollout = before.with(item);
+            MethodRollout rollout = before.withPackage(item);
             if (!isNewerThan(
                     version, before.next().map(MethodRollout.Stage::version).or(before::current))) {
                 return rollout; // for another platform, or for a future rollback
@@ -257,7 +258,7 @@ final class MethodEditCommands {
                                 + " of "
                                 + CliFormat.bytes(item.bytes()));
                 String content =
-                        Base64.getEncoder().encodeToString(PackageFileStore.part(path, offset));
+                        Base64.getEncoder().encodeToString(PackageFileStore.readPart(path, offset));
                 long next =
                         node.api()
                                 .uploadPackage(
@@ -354,7 +355,7 @@ final class MethodEditCommands {
             MethodRollout rollout = repository.rollout(name);
             Optional<Release> to =
                     version == null
-                            ? rollout.previous()
+                            ? rollout.previousVersion()
                             : Optional.of(requireVersion(rollout, version));
             if (to.isEmpty() && !BUILT_IN_METHODS.contains(name)) {
                 throw new CliException(
@@ -412,11 +413,12 @@ final class MethodEditCommands {
                                                 + repository.clientsUsing(name).size()
                                                 + ". Its old backups can then be restored only as files."),
                         output);
-                return publishAndPrint(repository, rollout.without(rollout.versions()), output, "");
+                return publishAndPrint(
+                        repository, rollout.withoutVersions(rollout.versions()), output, "");
             }
             MethodRollout rollout = repository.rollout(name);
             Release gone = requireVersion(rollout, version);
-            MethodRollout rest = rollout.without(List.of(gone));
+            MethodRollout rest = rollout.withoutVersions(List.of(gone));
             if (!rest.current().equals(rollout.current()) || !rest.next().equals(rollout.next())) {
                 throw new CliException(
                         ExitCode.REFUSED,

@@ -40,7 +40,7 @@ public final class MethodStatementClient {
 
     public MethodStatementClient(ClusterClient cluster) {
         this.cluster = cluster;
-        cluster.identity().obey(RevokeSupport.fetchRevocations(cluster));
+        cluster.identity().setRevocations(RevokeSupport.fetchRevocations(cluster));
         for (Resource.Type type : List.of(Resource.Type.VENDOR, Resource.Type.METHOD)) {
             for (ResourceView view : cluster.read(api -> api.resources(type.word()))) {
                 SignedAdminStatement one = SignedAdminStatement.of(view.toResource());
@@ -151,7 +151,7 @@ public final class MethodStatementClient {
 
     /** Signs and saves a method's rollout. */
     Saved<MethodRollout> publish(MethodRollout rollout) {
-        return write(rollout.at(nextTimestamp(Resource.Type.METHOD, rollout.name())));
+        return write(rollout.withTimestamp(nextTimestamp(Resource.Type.METHOD, rollout.name())));
     }
 
     /** Returns the current time, advanced if needed past that of the existing, validly signed statement. */

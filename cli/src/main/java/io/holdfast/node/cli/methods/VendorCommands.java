@@ -49,7 +49,7 @@ final class VendorCommands {
     private VendorCommands() {}
 
     private static String requireValidName(String name) {
-        return PackageManifest.name(new JsonView(Json.of(name), "vendor " + name));
+        return PackageManifest.parseName(new JsonView(Json.of(name), "vendor " + name));
     }
 
     /** Parses a file's public keys. If it is the private key file from {@code keygen}, the error names the right file. */
@@ -242,7 +242,7 @@ final class VendorCommands {
 
         @Override
         public Integer call() throws IOException {
-            byte[] saved = InputFiles.read(dir.resolve(PackageManifest.FILE));
+            byte[] saved = InputFiles.read(dir.resolve(PackageManifest.FILE_NAME));
             String text = TextFiles.decode(saved);
             if (!text.lines()
                     .toList()
@@ -250,7 +250,7 @@ final class VendorCommands {
                 // The file is signed as it is, and agents read it as UTF-8.
                 throw new CliException(
                         ExitCode.USAGE,
-                        dir.resolve(PackageManifest.FILE) + " is not plain UTF-8.",
+                        dir.resolve(PackageManifest.FILE_NAME) + " is not plain UTF-8.",
                         "Save it as UTF-8 without a byte order mark.");
             }
             PackageManifest manifest = PackageManifest.parse(text);
@@ -296,7 +296,7 @@ final class VendorCommands {
                             + ", "
                             + CliFormat.bytes(Files.size(file))
                             + ". It may access: "
-                            + manifest.reach()
+                            + manifest.describeAccess()
                             + ".");
         }
     }

@@ -71,7 +71,7 @@ public final class AlertCommand {
                         AlertResource.word(alert.severity()),
                         alert.owner().orElse("-"),
                         alert.group().orElse("-"),
-                        AlertSecretCipher.isMissing(view.toResource())
+                        AlertSecretCipher.isSecretMissing(view.toResource())
                                 ? "MISSING"
                                 : alert.needsSecret() ? "sealed" : "-");
             }
@@ -130,11 +130,11 @@ public final class AlertCommand {
     /** Returns the user's next steps after an alert was saved. */
     public static List<String> nextSteps(ResourceView alert) {
         return List.of(
-                AlertSecretCipher.isMissing(alert.toResource())
+                AlertSecretCipher.isSecretMissing(alert.toResource())
                         ? "Alert "
                                 + alert.name()
                                 + " cannot be sent until it has its password or URL: "
-                                + AlertSecretCipher.advice(alert.name())
+                                + AlertSecretCipher.setSecretCommand(alert.name())
                         : "Try it: holdfast alert test " + alert.name());
     }
 
@@ -166,7 +166,7 @@ public final class AlertCommand {
                                     "No client has the owner '"
                                             + owner
                                             + "' yet: until one has, this alert sends nothing."));
-            if (!isGiven() && !AlertSecretCipher.isMissing(resource)) {
+            if (!isGiven() && !AlertSecretCipher.isSecretMissing(resource)) {
                 return change;
             }
             if (!alert.needsSecret()) {
@@ -185,7 +185,7 @@ public final class AlertCommand {
             fields.add(
                     new ApplyPlan.Difference(
                             "secret",
-                            AlertSecretCipher.isMissing(resource) ? "" : "the old one",
+                            AlertSecretCipher.isSecretMissing(resource) ? "" : "the old one",
                             "sealed"));
             return new ApplyPlan.Change(
                     change.verb(),
@@ -242,13 +242,13 @@ public final class AlertCommand {
                             "Node "
                                     + view.holder()
                                     + " does not answer and did not get the secret. When it is back: "
-                                    + AlertSecretCipher.advice(alert));
+                                    + AlertSecretCipher.setSecretCommand(alert));
                     continue;
                 }
                 List<X509Certificate> chain = Pem.certificates(view.chain());
                 try {
                     keys.put(
-                            cluster.identity().signer(chain, PeerIdentity.NODE).id(),
+                            cluster.identity().verifySigner(chain, PeerIdentity.NODE).id(),
                             chain.getFirst().getPublicKey());
                 } catch (CertificateException e) {
                     throw new IOException(

@@ -125,7 +125,7 @@ public final class ApplyCommand extends ApiCommand {
                             + describeUnlisted(plan));
             return ExitCode.DONE;
         }
-        ChangeImpactPrinter impact = ChangeImpactPrinter.of(cluster, plan.request());
+        ChangeImpactPrinter impact = ChangeImpactPrinter.of(cluster, plan.toRequest());
         String shown = formatChanges(plan) + describeUnlisted(plan);
         if (dryRun) {
             boolean refused = !impact.forecast().refused().isEmpty();
@@ -176,7 +176,7 @@ public final class ApplyCommand extends ApiCommand {
             ClusterClient cluster, ApplyPlan plan, CommandOutput output, List<Path> folders)
             throws IOException {
         List<Change> clients =
-                plan.of(Verb.ADD).stream()
+                plan.changesOf(Verb.ADD).stream()
                         .filter(c -> c.kind() == EditableResourceType.CLIENT)
                         .toList();
         List<ResourceView> put =
@@ -217,7 +217,7 @@ public final class ApplyCommand extends ApiCommand {
     }
 
     private static List<java.util.UUID> removedIds(ApplyPlan plan, boolean clients) {
-        return plan.of(Verb.REMOVE).stream()
+        return plan.changesOf(Verb.REMOVE).stream()
                 .filter(c -> clients == (c.kind() == EditableResourceType.CLIENT))
                 .map(c -> c.resource().id())
                 .toList();
@@ -260,7 +260,7 @@ public final class ApplyCommand extends ApiCommand {
                         .collect(Collectors.joining(", "));
         return change.verb().sign()
                 + " "
-                + change.kind().called(change.resource().name())
+                + change.kind().qualifiedName(change.resource().name())
                 + (fields.isEmpty() ? "" : ": " + fields);
     }
 
@@ -338,7 +338,7 @@ public final class ApplyCommand extends ApiCommand {
     }
 
     private static String keyName(String value) {
-        return value.isEmpty() ? ClusterFolderCreator.DOMAIN_KEY : value;
+        return value.isEmpty() ? ClusterFolderCreator.DEFAULT_DOMAIN_KEY : value;
     }
 
     private static String formatValue(String value) {
@@ -372,11 +372,11 @@ public final class ApplyCommand extends ApiCommand {
 
     private static String formatTotals(ApplyPlan plan, String prefix) {
         return prefix
-                + CliFormat.count(plan.of(Verb.ADD).size())
+                + CliFormat.count(plan.changesOf(Verb.ADD).size())
                 + " added, "
-                + CliFormat.count(plan.of(Verb.CHANGE).size())
+                + CliFormat.count(plan.changesOf(Verb.CHANGE).size())
                 + " changed, "
-                + CliFormat.count(plan.of(Verb.REMOVE).size())
+                + CliFormat.count(plan.changesOf(Verb.REMOVE).size())
                 + " removed.";
     }
 }

@@ -35,8 +35,8 @@ public final class ExportCommand extends ApiCommand {
     public int run(ClusterClient cluster, CommandOutput output) {
         if (printSchema) {
             output.result(
-                    ResourceFileSchema.of(),
-                    io.holdfast.node.client.ApiJson.pretty(ResourceFileSchema.of()));
+                    ResourceFileSchema.build(),
+                    io.holdfast.node.client.ApiJson.pretty(ResourceFileSchema.build()));
             return ExitCode.DONE;
         }
         List<ResourceView> resources =

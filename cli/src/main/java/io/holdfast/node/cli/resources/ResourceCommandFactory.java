@@ -224,7 +224,7 @@ public final class ResourceCommandFactory {
                     .orElseThrow(() ->
                             new CliException(
                                     ExitCode.FAILED,
-                                    "There is no " + kind.called(name) + ".",
+                                    "There is no " + kind.qualifiedName(name) + ".",
                                     all.isEmpty()
                                             ? "None exist."
                                             : "Available: "
@@ -299,7 +299,7 @@ public final class ResourceCommandFactory {
                         "To change it: holdfast " + kind.type().word() + " set " + name + " ...");
             }
             ApplyPlan.Change change =
-                    ApplyPlan.change(
+                    ApplyPlan.diff(
                                     new ResourceYamlFile.Entry(
                                             kind,
                                             name,
@@ -361,7 +361,7 @@ public final class ResourceCommandFactory {
             if (given.isEmpty() && !secret.isGiven() && !domainOptions.isPrivate) {
                 throw new CliException(
                         ExitCode.USAGE,
-                        "Nothing to set for " + kind.called(name) + ".",
+                        "Nothing to set for " + kind.qualifiedName(name) + ".",
                         "See: " + spec.qualifiedName() + " --help");
             }
             boolean mayCreate =
@@ -376,7 +376,7 @@ public final class ResourceCommandFactory {
                         cluster,
                         output,
                         confirmation,
-                        ApplyPlan.change(
+                        ApplyPlan.diff(
                                         new ResourceYamlFile.Entry(kind, name, given, "", 1),
                                         Optional.empty(),
                                         JobCommandSupport::newId)
@@ -386,16 +386,16 @@ public final class ResourceCommandFactory {
             if (domainOptions.isPrivate) {
                 DedupDomainAssigner.putPrivateKeyField(given, old.name());
             }
-            Map<String, String> words = new LinkedHashMap<>(kind.words(old.toResource()));
+            Map<String, String> words = new LinkedHashMap<>(kind.fieldValues(old.toResource()));
             words.putAll(given);
             Optional<ApplyPlan.Change> change =
-                    ApplyPlan.change(
+                    ApplyPlan.diff(
                             new ResourceYamlFile.Entry(
                                     kind, old.name(), words, ResourceYamlFile.comment(old), 1),
                             Optional.of(old),
                             JobCommandSupport::newId);
             if (change.isEmpty() && !secret.isGiven()) {
-                output.result(old, "Nothing to change: " + kind.called(old.name()) + ".");
+                output.result(old, "Nothing to change: " + kind.qualifiedName(old.name()) + ".");
                 return ExitCode.DONE;
             }
             boolean moves = change.filter(DedupDomainAssigner::isMove).isPresent();
@@ -440,7 +440,7 @@ public final class ResourceCommandFactory {
             CliFormat.Table table = new CliFormat.Table(header.toArray(String[]::new));
             List<ResourceView> all = fetchAll(cluster);
             for (ResourceView view : all) {
-                Map<String, String> words = kind.words(view.toResource());
+                Map<String, String> words = kind.fieldValues(view.toResource());
                 List<String> row = new ArrayList<>();
                 row.add(view.name());
                 kind.fields()
@@ -453,7 +453,10 @@ public final class ResourceCommandFactory {
         }
 
         private static String heading(ResourceField field) {
-            return field.option().substring(2).replace('-', ' ').toUpperCase(java.util.Locale.ROOT);
+            return field.optionName()
+                    .substring(2)
+                    .replace('-', ' ')
+                    .toUpperCase(java.util.Locale.ROOT);
         }
     }
 
@@ -509,10 +512,11 @@ public final class ResourceCommandFactory {
             if (!comment.isEmpty()) {
                 table.row("comment", comment.replace("\n", " "));
             }
-            Map<String, String> words = new LinkedHashMap<>(kind.words(view.toResource()));
+            Map<String, String> words = new LinkedHashMap<>(kind.fieldValues(view.toResource()));
             if (kind == EditableResourceType.CLIENT) {
                 words.putIfAbsent(
-                        DedupDomainAssigner.DOMAIN_KEY_FIELD, ClusterFolderCreator.DOMAIN_KEY);
+                        DedupDomainAssigner.DOMAIN_KEY_FIELD,
+                        ClusterFolderCreator.DEFAULT_DOMAIN_KEY);
             }
             words.forEach((key, value) -> table.row(key, value.replace("\n", ", ")));
             backups.ifPresent(b -> {
@@ -572,9 +576,10 @@ public final class ResourceCommandFactory {
             return EditableResourceType.of(other.type())
                     .filter(k ->
                             k.fields().stream()
-                                    .filter(f -> f.names().equals(Optional.of(kind.type())))
+                                    .filter(f ->
+                                            f.referencedType().equals(Optional.of(kind.type())))
                                     .anyMatch(f ->
-                                            k.words(other)
+                                            k.fieldValues(other)
                                                     .getOrDefault(f.key(), "")
                                                     .equals(wanted)))
                     .isPresent();
@@ -608,7 +613,7 @@ public final class ResourceCommandFactory {
                     .requireAccepted(cluster, confirmation, output);
             output.printSaved(
                     cluster.write(api -> api.deleteResource(old.id())),
-                    "Removed: " + kind.called(old.name()));
+                    "Removed: " + kind.qualifiedName(old.name()));
             return ExitCode.DONE;
         }
     }

@@ -106,7 +106,7 @@ final class BucketCommands {
         BucketSettings settings(Optional<BucketSettings> previous) {
             return new BucketSettings(
                     BucketLocation.parse(location),
-                    mapOption(endpoint, BucketSettings::endpoint)
+                    mapOption(endpoint, BucketSettings::parseEndpoint)
                             .or(() -> previous.flatMap(BucketSettings::endpoint)),
                     Optional.ofNullable(region)
                             .or(() -> previous.map(BucketSettings::region))
@@ -184,7 +184,7 @@ final class BucketCommands {
         @Override
         int run(CommandOutput output) throws IOException, ConfigException {
             NodeConfig config = NodeConfig.load(configFile);
-            if (!config.is(NodeConfig.STORAGE)) {
+            if (!config.hasRole(NodeConfig.STORAGE)) {
                 throw new CliException(
                         ExitCode.USAGE,
                         "Node " + config.node() + " has no storage.",
@@ -192,11 +192,12 @@ final class BucketCommands {
             }
             NodeStoreBinding binding = new NodeStoreBinding(config);
             binding.requirePresent();
-            Optional<BucketSettings> previous = previousSettings(binding.folder());
+            Optional<BucketSettings> previous = previousSettings(binding.storeFolder());
             BucketSettings settings = settings(previous);
             AccessKeySource key = checkKey(settings, output);
             Bucket.Capabilities server =
-                    BucketSettingsFile.attach(binding.folder(), settings, Bucket.Opener.INSTALLED);
+                    BucketSettingsFile.attach(
+                            binding.storeFolder(), settings, Bucket.Opener.INSTALLED);
             boolean changed = !previous.equals(Optional.of(settings));
             output.result(
                     Map.of(
@@ -254,7 +255,7 @@ final class BucketCommands {
         /** Treats corrupt settings as absent, since this command is the way to rewrite them. */
         private static Optional<BucketSettings> previousSettings(Path store) throws IOException {
             try {
-                return BucketSettingsFile.settings(store);
+                return BucketSettingsFile.read(store);
             } catch (StoreException.Corrupt e) {
                 return Optional.empty();
             }
@@ -300,7 +301,7 @@ final class BucketCommands {
                             ? Instant.MAX
                             : TimeOptions.parse(asOf, Instant.now(), ZoneId.systemDefault());
             BucketRecovery.Result found =
-                    BucketRecovery.into(folder, settings, until, Bucket.Opener.INSTALLED);
+                    BucketRecovery.fetchInto(folder, settings, until, Bucket.Opener.INSTALLED);
             List<String> problems = found.problems();
             problems.forEach(output::note);
             output.result(

@@ -22,7 +22,7 @@ final class KeyFileAccessCheck {
      * @throws CliException if the key is the caller's and the node runs as another user
      */
     static Optional<String> check(AccessKeySource source, String caller, String nodeUser) {
-        if (!source.isOfProcess()) {
+        if (!source.isProcessSpecific()) {
             return Optional.empty();
         }
         if (!caller.equals(nodeUser)) {

@@ -96,7 +96,7 @@ public final class StorageCommand {
         public Integer call() throws IOException, ConfigException {
             NodeConfig config = NodeConfig.load(configFile);
             NodeStoreBinding binding = new NodeStoreBinding(config);
-            binding.giveUp(store);
+            binding.unbindLost(store);
             // If the id was wrong, this fails and reports the right one.
             binding.requirePresent();
             new CommandOutput(spec.commandLine().getOut(), spec.commandLine().getErr(), json)

@@ -120,7 +120,7 @@ public final class CliFormat {
             }
             String[] shown = new String[cells.length];
             for (int i = 0; i < shown.length; i++) {
-                shown[i] = TerminalEscaper.harmless(cells[i]).replace("\n", "\\x0a");
+                shown[i] = TerminalEscaper.escape(cells[i]).replace("\n", "\\x0a");
             }
             rows.add(new ArrayList<>(Arrays.asList(shown)));
         }

@@ -110,7 +110,7 @@ public final class ClusterClient implements AutoCloseable {
         this.notices = notices;
         this.context = context;
         this.tls = tls;
-        this.httpClient = TlsIdentity.pool(tls);
+        this.httpClient = TlsIdentity.newHttpClient(tls);
     }
 
     /**
@@ -275,7 +275,7 @@ public final class ClusterClient implements AutoCloseable {
                         .map(n ->
                                 new OperatorContext.Node(
                                         n.id(), n.site(), reported.current(n.rest())))
-                        .allMatch(context.with(reported).nodes()::contains);
+                        .allMatch(context.withNodes(reported).nodes()::contains);
     }
 
     /** Returns the current address of a storage service or catalog whose node may have moved, as of the last call. */
@@ -286,7 +286,7 @@ public final class ClusterClient implements AutoCloseable {
     /** Saves the node list in the context, so that DR can be found once the local site is lost. */
     public void updateSites(SitesView sites) {
         this.sites = sites;
-        OperatorContext now = context.with(sites);
+        OperatorContext now = context.withNodes(sites);
         if (now.equals(context) || now.nodes().isEmpty()) {
             return;
         }
@@ -490,7 +490,9 @@ public final class ClusterClient implements AutoCloseable {
                                             .map(n -> n.rest().toString())
                                             .toList())
                             + ".",
-                    "Start it there: " + NodeStartHint.command(nodes.getFirst().node().id()) + ".");
+                    "Start it there: "
+                            + NodeStartHint.startCommand(nodes.getFirst().node().id())
+                            + ".");
         }
         return nodes.stream().filter(NodeHealth::answered).toList();
     }
@@ -554,7 +556,7 @@ public final class ClusterClient implements AutoCloseable {
                                     + context.operator()
                                     + "; or name another --context."
                             : "Start one: "
-                                    + NodeStartHint.command(nodes.getFirst().node().id())
+                                    + NodeStartHint.startCommand(nodes.getFirst().node().id())
                                     + "; or name another --context. A start takes some seconds.");
         }
         throw isActiveSiteUnreachable(best, nodes)

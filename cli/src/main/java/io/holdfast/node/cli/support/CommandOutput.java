@@ -31,14 +31,14 @@ public final class CommandOutput {
 
     /** Prints the result: {@code value} as JSON, or else {@code text}. */
     public void result(Object value, String text) {
-        String shown = json ? ApiJson.pretty(value) : TerminalEscaper.harmless(text);
+        String shown = json ? ApiJson.pretty(value) : TerminalEscaper.escape(text);
         out.print(shown.endsWith("\n") ? shown : shown + "\n");
         out.flush();
     }
 
     /** Prints one line of a long text result. Finish with {@link #result}. */
     public void printLine(String text) {
-        out.print(TerminalEscaper.harmless(text) + "\n");
+        out.print(TerminalEscaper.escape(text) + "\n");
     }
 
     /** Prints the result of a write: as JSON, or as the text followed by its protection level. */
@@ -55,7 +55,7 @@ public final class CommandOutput {
 
     /** Prints a message for the user to stderr. */
     public void note(String line) {
-        err.println(TerminalEscaper.harmless(line));
+        err.println(TerminalEscaper.escape(line));
         err.flush();
     }
 
@@ -79,7 +79,7 @@ public final class CommandOutput {
         public synchronized void show(String line) {
             if (isTerminal) {
                 String cut = line.length() > MAX_WIDTH ? line.substring(0, MAX_WIDTH) : line;
-                err.print("\r" + TerminalEscaper.harmless(cut) + "\u001b[K");
+                err.print("\r" + TerminalEscaper.escape(cut) + "\u001b[K");
                 err.flush();
                 shown = true;
             }
@@ -88,7 +88,7 @@ public final class CommandOutput {
         /** Replaces the progress line with a permanent message. */
         public synchronized void note(String line) {
             close();
-            err.println(TerminalEscaper.harmless(line));
+            err.println(TerminalEscaper.escape(line));
             err.flush();
         }
 

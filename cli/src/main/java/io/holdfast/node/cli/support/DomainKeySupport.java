@@ -46,7 +46,7 @@ public final class DomainKeySupport {
             ClusterClient cluster, String name, DomainKeyOpener keys) throws IOException {
         DomainKeyResource key;
         try {
-            key = keys.create(name, JobCommandSupport.newId(), new SecureRandom());
+            key = keys.createDomainKey(name, JobCommandSupport.newId(), new SecureRandom());
         } catch (WrongPassphrase e) {
             throw new IllegalStateException("The passphrase was not checked", e);
         }

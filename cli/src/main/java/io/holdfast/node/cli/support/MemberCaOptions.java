@@ -35,7 +35,7 @@ public final class MemberCaOptions {
 
     /** Returns the member CA's files, still encrypted, for passing to a new member. */
     public EscrowedFiles encryptedFiles(Path contextDir) throws IOException {
-        return EscrowedFiles.issuer(clusterDir(contextDir));
+        return EscrowedFiles.readMemberCa(clusterDir(contextDir));
     }
 
     /** Updates the operator's folder to the cluster's current passphrases, then unlocks the member CA. */
@@ -46,7 +46,7 @@ public final class MemberCaOptions {
 
     /** Reads the passphrase and unlocks the member CA, without contacting the cluster. */
     CertificateAuthority open(Path contextDir) throws IOException {
-        Path folder = ClusterFolderLayout.members(clusterDir(contextDir));
+        Path folder = ClusterFolderLayout.memberCaFolder(clusterDir(contextDir));
         UnreadableFileExplainer.requireReadable(folder);
         if (!Files.isDirectory(folder)) {
             throw new CliException(

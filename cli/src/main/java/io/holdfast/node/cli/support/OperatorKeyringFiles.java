@@ -47,13 +47,13 @@ public final class OperatorKeyringFiles {
             OperatorContext context, ClusterClient.NodeHealth leader, Consumer<String> notes) {
         HealthView health = leader.health();
         KeyringFolder folder = new KeyringFolder(context.clusterDir());
-        if (health == null || health.keyring() == null || !folder.hasIssuer()) {
+        if (health == null || health.keyring() == null || !folder.hasMemberCa()) {
             return;
         }
         try {
             if (!folder.keyring().map(Keyring::fingerprint).equals(Optional.of(health.keyring()))) {
                 Optional<DomainKeyResource> holder =
-                        KeyringSlots.holder(
+                        KeyringSlots.keyringHolder(
                                         DomainKeySupport.toDomainKeys(
                                                 leader.api()
                                                         .resources(
@@ -79,11 +79,11 @@ public final class OperatorKeyringFiles {
         KeyringFolder folder = new KeyringFolder(context.clusterDir());
         Keyring next = KeyringSlots.keyring(holder).orElse(null);
         if (next == null
-                || !folder.hasIssuer()
+                || !folder.hasMemberCa()
                 || folder.keyring().filter(own -> !next.supersedes(own, epoch)).isPresent()) {
             return;
         }
-        Path root = ClusterFolderLayout.members(folder.home()).resolve("ca.pem");
+        Path root = ClusterFolderLayout.memberCaFolder(folder.home()).resolve("ca.pem");
         if (!KeyringSlots.isSigned(
                 holder, Pem.readCertificates(root).getFirst(), RevocationLookup.NONE)) {
             throw new IOException("this cluster's CA has not signed the change");
@@ -91,11 +91,11 @@ public final class OperatorKeyringFiles {
         // Write the ca folder last, so that an interrupted update is retried.
         updateRootKey(folder.home(), next);
         updateMbr(folder.home(), holder);
-        folder.adopt(holder, epoch);
+        folder.updateFrom(holder, epoch);
     }
 
     private static Path rootKeyFile(Path home) {
-        return ClusterFolderLayout.rootAuthority(home).resolve(SEALED_KEY_FILE);
+        return ClusterFolderLayout.rootCaFolder(home).resolve(SEALED_KEY_FILE);
     }
 
     private static Optional<Keyring> keyringIn(Path file) throws IOException {
@@ -107,12 +107,13 @@ public final class OperatorKeyringFiles {
     private static void updateRootKey(Path home, Keyring next) throws IOException {
         Path file = rootKeyFile(home);
         if (keyringIn(file).filter(next::hasSecretsOf).isPresent()) {
-            DurableFile.writePrivate(file, EncryptedKeyFile.revised(file, next).getBytes(UTF_8));
+            DurableFile.writePrivate(
+                    file, EncryptedKeyFile.withKeyring(file, next).getBytes(UTF_8));
         }
     }
 
     private static void updateMbr(Path home, DomainKeyResource holder) throws IOException {
-        Optional<MbrRecoveryKeys> next = mbrKeys(home).flatMap(old -> old.revised(holder));
+        Optional<MbrRecoveryKeys> next = mbrKeys(home).flatMap(old -> old.withKeyringOf(holder));
         if (next.isPresent()) {
             writeMbrKeys(home, next.get());
         }
@@ -121,14 +122,14 @@ public final class OperatorKeyringFiles {
     private static Optional<MbrRecoveryKeys> mbrKeys(Path home) throws IOException {
         Path file = home.resolve(MBR_FILE);
         return Files.isRegularFile(file)
-                ? MbrRecoveryKeys.in(TextFiles.decode(InputFiles.read(file)))
+                ? MbrRecoveryKeys.fromMbrText(TextFiles.decode(InputFiles.read(file)))
                 : Optional.empty();
     }
 
     private static void writeMbrKeys(Path home, MbrRecoveryKeys next) throws IOException {
         Path file = home.resolve(MBR_FILE);
         String text = TextFiles.decode(InputFiles.read(file));
-        String line = MbrFormat.keysLine(MbrRecoveryKeys.in(text).orElseThrow().toJson());
+        String line = MbrFormat.keysLine(MbrRecoveryKeys.fromMbrText(text).orElseThrow().toJson());
         DurableFile.writePrivate(
                 file, text.replace(line, MbrFormat.keysLine(next.toJson())).getBytes(UTF_8));
     }
@@ -141,7 +142,9 @@ public final class OperatorKeyringFiles {
             return keys.isEmpty()
                     ? Optional.empty()
                     : Optional.of(
-                            keys.get().open(memberCa.credentials().key(), memberCa.cluster()));
+                            keys.get()
+                                    .openClusterKey(
+                                            memberCa.credentials().key(), memberCa.cluster()));
         } catch (WrongKey e) {
             return Optional.empty();
         }
@@ -153,7 +156,7 @@ public final class OperatorKeyringFiles {
         writeMbrKeys(
                 home,
                 MbrRecoveryKeys.of(
-                        EscrowedFiles.issuer(home),
+                        EscrowedFiles.readMemberCa(home),
                         context.cluster(),
                         clusterKey,
                         new SecureRandom()));

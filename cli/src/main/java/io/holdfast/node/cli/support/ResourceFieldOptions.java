@@ -54,7 +54,7 @@ public final class ResourceFieldOptions {
         for (ResourceField field : kind.fields()) {
 
             OptionSpec.Builder option =
-                    OptionSpec.builder(field.option())
+                    OptionSpec.builder(field.optionName())
                             .type(field.isList() ? String[].class : String.class)
                             .paramLabel(field.label().replace("...", ""))
                             .required(
@@ -63,7 +63,7 @@ public final class ResourceFieldOptions {
                                             && !optionalKeys.contains(field.key()))
                             .description(field.description());
             command.addOption(
-                    field.isTruth()
+                    field.isBoolean()
                             ? option.arity("0..1").preprocessor(new BooleanArgument()).build()
                             : option.build());
         }
@@ -74,23 +74,23 @@ public final class ResourceFieldOptions {
         ParseResult parsed = command.commandLine().getParseResult();
         Map<String, String> given = new LinkedHashMap<>();
         for (ResourceField field : kind.fields()) {
-            if (parsed.hasMatchedOption(field.option())) {
+            if (parsed.hasMatchedOption(field.optionName())) {
                 given.put(
                         field.key(),
                         field.isList()
                                 ? joinListValues(field, parsed)
-                                : parsed.matchedOptionValue(field.option(), ""));
+                                : parsed.matchedOptionValue(field.optionName(), ""));
             }
         }
         return given;
     }
 
     private static String joinListValues(ResourceField field, ParseResult parsed) {
-        String[] values = parsed.matchedOptionValue(field.option(), new String[0]);
+        String[] values = parsed.matchedOptionValue(field.optionName(), new String[0]);
         if (values.length > 1 && Arrays.stream(values).anyMatch(String::isBlank)) {
             throw new CliException(
                     ExitCode.USAGE,
-                    "One " + field.option() + " is empty, and others are not.",
+                    "One " + field.optionName() + " is empty, and others are not.",
                     "An empty value clears the list and cannot be combined"
                             + " with others. Is a variable in your script unset?");
         }

@@ -71,7 +71,8 @@ public final class RevokeSupport {
             try {
                 Revocation one =
                         cluster.identity()
-                                .revocation(RevocationResource.of(view.toResource()).signed());
+                                .verifyRevocation(
+                                        RevocationResource.of(view.toResource()).signed());
                 one.subjects()
                         .forEach(s -> until.merge(s, one.until(), (a, b) -> a.isAfter(b) ? a : b));
             } catch (CertificateException e) {
@@ -89,8 +90,8 @@ public final class RevokeSupport {
     /** Whether a client was revoked, and none of its agents has joined since. */
     public static boolean isRevoked(ClusterClient cluster, Resource client) {
         return RevokeSupport.fetchRevocations(cluster)
-                .until(PeerIdentity.AGENT + "/" + client.id())
-                .filter(until -> AgentPublicKey.areEnded(client, until))
+                .revokedUntil(PeerIdentity.AGENT + "/" + client.id())
+                .filter(until -> AgentPublicKey.areAllRevoked(client, until))
                 .isPresent();
     }
 }

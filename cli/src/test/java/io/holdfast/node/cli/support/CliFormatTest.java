@@ -8,9 +8,7 @@ import org.junit.jupiter.api.Test;
 class CliFormatTest {
     @Test
     void whatATerminalWouldObeyIsShown() {
-        assertThat(
-                        TerminalEscaper.harmless(
-                                "a\u001b[2J\r\u009b1m\u202egpj.exe\n\u00e9 \ud83d\ude00"))
+        assertThat(TerminalEscaper.escape("a\u001b[2J\r\u009b1m\u202egpj.exe\n\u00e9 \ud83d\ude00"))
                 .isEqualTo("a\\x1b[2J\\x0d\\x9b1m\\u202egpj.exe\n\u00e9 \ud83d\ude00");
     }
 

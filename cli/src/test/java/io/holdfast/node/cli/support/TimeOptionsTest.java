@@ -86,7 +86,7 @@ class TimeOptionsTest {
             Moment at = Moment.of(ChronoUnit.MICROS.between(Instant.EPOCH, backup));
             assertThat(TimeOptions.latestBackupMicros(CliFormat.time(at)))
                     .isEqualTo(at.micros() + 876_543);
-            assertThat(TimeOptions.latestBackupMicros(PageFormat.exact(at)))
+            assertThat(TimeOptions.latestBackupMicros(PageFormat.timestamp(at)))
                     .isEqualTo(at.micros() + 876_543);
             assertThat(TimeOptions.latestBackupMicros(backup.toString())).isEqualTo(at.micros());
             for (Dates language : Dates.values()) {

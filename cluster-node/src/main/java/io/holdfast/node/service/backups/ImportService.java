@@ -63,7 +63,8 @@ public final class ImportService implements ImportApi {
         String chain =
                 certificates.certifyImport(client.id(), EcKeys.publicKey(request.publicKey()));
         cancelEarlierImport(client.id(), request.origin());
-        jobService.open(new StateCommand.JobOpened(job, "backup", client.id(), JobRecord.IMPORT));
+        jobService.open(
+                new StateCommand.JobOpened(job, "backup", client.id(), JobRecord.IMPORT_LEVEL));
         try {
             StateQueries now = state.get();
             return new ImportJob(

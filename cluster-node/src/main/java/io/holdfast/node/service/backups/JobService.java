@@ -162,7 +162,9 @@ public final class JobService {
         boolean justAdded =
                 BackupFreshness.addedMicros(client.id())
                         > clock.instant().minus(AGENT_SETUP_GRACE).toEpochMilli() * 1000;
-        if (!scheduled && !justAdded && queries.state().backedMicros(client.id()).isEmpty()) {
+        if (!scheduled
+                && !justAdded
+                && queries.state().lastGoodBackupMicros(client.id()).isEmpty()) {
             jobRunner.failFast(id);
         }
         return job(id);

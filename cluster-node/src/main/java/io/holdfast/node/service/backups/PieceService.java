@@ -105,7 +105,7 @@ public final class PieceService implements PieceApi, CatalogApi {
         CatalogFilter whose =
                 client == null
                         ? CatalogFilter.all()
-                        : CatalogFilter.all().ofClient(queries.client(client).id());
+                        : CatalogFilter.all().withClient(queries.client(client).id());
         Long until = filter.until();
         return until == null || until == Long.MAX_VALUE
                 ? whose
@@ -188,7 +188,7 @@ public final class PieceService implements PieceApi, CatalogApi {
             }
             return rpcClients
                     .storage(storage)
-                    .piece(row.header())
+                    .findPiece(row.header())
                     .map(stored ->
                             new SealedPiece(
                                     id, base64.encodeToString(stored.header().frame()), null))
@@ -336,7 +336,7 @@ public final class PieceService implements PieceApi, CatalogApi {
                                 default -> ApiException.Kind.REFUSED;
                             },
                             what + ": " + refused.getMessage(),
-                            refused.next());
+                            refused.advice());
             case RemoteException.Unavailable _, RemoteException.Unknown _ ->
                     new ApiException(
                             ApiException.Kind.UNAVAILABLE,

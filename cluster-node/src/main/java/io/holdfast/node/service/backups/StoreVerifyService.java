@@ -77,7 +77,7 @@ public final class StoreVerifyService {
     private static boolean shouldHave(ClusterState state, CatalogRow row, Site site) {
         boolean expired =
                 state.expiries().stream()
-                        .anyMatch(e -> e.header().equals(row.header()) && e.isAt(site));
+                        .anyMatch(e -> e.header().equals(row.header()) && e.isExpiredAt(site));
         Optional<JobRecord> unprotected =
                 state.jobs().stream()
                         .filter(j -> j.pieceHeader().equals(Optional.of(row.header())))
@@ -127,7 +127,7 @@ public final class StoreVerifyService {
         String site = store.site().word();
         String endpoint = store.endpoint().toString();
         try {
-            Optional<StoreVerifier.Progress> inGrid = task.verified(store.endpoint());
+            Optional<StoreVerifier.Progress> inGrid = task.verifyProgress(store.endpoint());
             StoreVerifier.Progress now =
                     inGrid.isPresent()
                             ? inGrid.get()

@@ -69,7 +69,7 @@ public final class AgentCredentialUpdater {
             RevocationList revocations,
             Supplier<ClusterState> state,
             InstantSource clock) {
-        this.lifetime = config.certificates().life();
+        this.lifetime = config.certificates().validity();
         this.tls = tls;
         this.issuer = issuer;
         this.revocations = revocations;
@@ -133,7 +133,7 @@ public final class AgentCredentialUpdater {
         try {
             var agent =
                     CertificatesGrpc.newBlockingStub(channel)
-                            .withMaxInboundMessageSize(CertificateChainParser.MAX_ANSWER)
+                            .withMaxInboundMessageSize(CertificateChainParser.MAX_RESPONSE_BYTES)
                             .withDeadlineAfter(RPC_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
             TellReply before = agent.tell(TellRequest.getDefaultInstance());
             TellRequest lacking = missingUpdates(client, site, before);
@@ -162,7 +162,7 @@ public final class AgentCredentialUpdater {
             throws CertificateException {
         TellRequest.Builder request = TellRequest.newBuilder();
         if (!agent.getRevocationsDigest().equals(revocations.digest())) {
-            request.addAllRevocations(revocations.texts());
+            request.addAllRevocations(revocations.signedLines());
         }
         if (needsRenewal(client, CertificateChainParser.read(agent.getChainList()))) {
             for (X509Certificate issued : issuer.orElseThrow().issue(client, site, revocations)) {
@@ -177,7 +177,8 @@ public final class AgentCredentialUpdater {
     /** An agent could show any member's certificate, so the subject is checked too. */
     private boolean isValidFor(Resource client, List<X509Certificate> chain) {
         try {
-            return !chain.isEmpty() && tls.judge(chain).subject().equals("agent/" + client.id());
+            return !chain.isEmpty()
+                    && tls.verifyPeer(chain).subject().equals("agent/" + client.id());
         } catch (CertificateException e) {
             return false;
         }

@@ -183,7 +183,7 @@ public final class CertificateManager implements AutoCloseable {
         boolean settled = STABLE_ROLES.contains(role.get());
         List<VersionedResource> revoked = state.resources(Resource.Type.REVOCATION);
         if (!revoked.equals(appliedRevocations)) {
-            revocations.learn(
+            revocations.addAll(
                     revoked.stream()
                             .map(r -> RevocationResource.of(r.resource()).signed())
                             .toList());
@@ -191,10 +191,10 @@ public final class CertificateManager implements AutoCloseable {
         }
         List<VersionedResource> clients = state.resources(Resource.Type.CLIENT);
         if (wasClientRemoved(clients)) {
-            revocations.clients(this::isClient);
+            revocations.setClientFilter(this::isClient);
         }
         if (settled && !revocations.isCurrent()) {
-            revocations.current(true);
+            revocations.setCurrent(true);
         }
         if (config.site() == Site.WITNESS || issuer.isEmpty()) {
             return;
@@ -235,7 +235,7 @@ public final class CertificateManager implements AutoCloseable {
 
     /** Returns a value that changes whenever there is a revocation or domain move to deliver to the client's agent. */
     private static String updateDigest(String revocationsDigest, Resource client) {
-        String move = client.optional().get(DedupDomainMoveFields.MOVE);
+        String move = client.optional().get(DedupDomainMoveFields.MOVE_KEY);
         return move == null || DedupDomainMoveFields.isPending(client)
                 ? revocationsDigest
                 : revocationsDigest + " " + move.hashCode();
@@ -259,12 +259,12 @@ public final class CertificateManager implements AutoCloseable {
             // The cluster state is briefly empty while a node changes its lineage.
             return !state.isSeeded() || state.resource(UUID.fromString(id)).isPresent();
         } catch (IllegalArgumentException e) {
-            return id.equals(AgentCertIssuer.PROBE);
+            return id.equals(AgentCertIssuer.PROBE_AGENT_ID);
         }
     }
 
     private boolean hasKey(Resource client) {
-        return client.optional().containsKey(AgentPublicKey.field(keySite(client)));
+        return client.optional().containsKey(AgentPublicKey.fieldName(keySite(client)));
     }
 
     private boolean isPollDue(Resource client, long nowNanos) {
@@ -357,7 +357,7 @@ public final class CertificateManager implements AutoCloseable {
                 result.certificate().map(Validity::of).orElse(null),
                 digest,
                 false,
-                System.nanoTime() + config.certificates().every().toNanos(),
+                System.nanoTime() + config.certificates().checkInterval().toNanos(),
                 result.problem().orElse(null),
                 result.certificate().isPresent());
     }
@@ -438,7 +438,7 @@ public final class CertificateManager implements AutoCloseable {
     ResourceView revoke(CertificateApi.Revoke request, UUID id) {
         Revocation revocation;
         try {
-            revocation = tls.revocation(request.signed());
+            revocation = tls.verifyRevocation(request.signed());
         } catch (CertificateException | FormatException e) {
             throw new ApiException(
                     ApiException.Kind.USAGE,
@@ -478,7 +478,7 @@ public final class CertificateManager implements AutoCloseable {
                                                 line.subjects().containsAll(revocation.subjects()))
                                         .isPresent());
         if (same.isEmpty()) {
-            submit.accept(new StateCommand.PutResource(resource, StateCommand.NEW), id);
+            submit.accept(new StateCommand.PutResource(resource, StateCommand.MUST_NOT_EXIST), id);
         }
         submit.accept(
                 new StateCommand.AuditNote(
@@ -487,7 +487,7 @@ public final class CertificateManager implements AutoCloseable {
                         String.join(", ", revocation.subjects())),
                 UUID.randomUUID());
         try {
-            revocations.learn(List.of(revocation.text()));
+            revocations.addAll(List.of(revocation.text()));
         } catch (IOException e) {
             LOG.warn("Revocations are not kept at {}: {}", config.data(), e.toString());
         }
@@ -539,7 +539,7 @@ public final class CertificateManager implements AutoCloseable {
 
     private boolean isRevoked(String subject, Instant until) {
         return revocations
-                .until(subject)
+                .revokedUntil(subject)
                 .filter(r -> !until.minus(ClusterFolderCreator.MEMBER_VALIDITY).isAfter(r))
                 .isPresent();
     }

@@ -112,11 +112,11 @@ public final class JoinAdmissionService implements JoinHandler {
     }
 
     @Override
-    public Optional<String> script(UUID invitation) {
+    public Optional<String> installScript(UUID invitation) {
         return findInvitation(invitation)
                 .map(r -> Invitation.of(r.resource()))
-                .filter(i -> i.ended(clock.instant(), tls.revocations()).isEmpty())
-                .map(i -> i.field(Invitation.SCRIPT))
+                .filter(i -> i.invalidReason(clock.instant(), tls.revocations()).isEmpty())
+                .map(i -> i.field(Invitation.SCRIPT_KEY))
                 .filter(script -> !script.isEmpty());
     }
 
@@ -127,7 +127,7 @@ public final class JoinAdmissionService implements JoinHandler {
         }
         VersionedResource stored =
                 findInvitation(request.invitation())
-                        .filter(r -> Invitation.of(r.resource()).isProvedBy(request.proof()))
+                        .filter(r -> Invitation.of(r.resource()).matchesProof(request.proof()))
                         .orElseThrow(() ->
                                 refused(
                                         "it was used, withdrawn or replaced, or is invalid",
@@ -149,31 +149,31 @@ public final class JoinAdmissionService implements JoinHandler {
     }
 
     private Json claim(JoinRequest request, String from, Invitation invitation, long version) {
-        Optional<String> ended = invitation.ended(clock.instant(), tls.revocations());
+        Optional<String> ended = invitation.invalidReason(clock.instant(), tls.revocations());
         if (ended.isPresent()) {
             throw refused("it " + ended.get());
         }
         List<StateCommand> writes = new ArrayList<>();
-        if (!invitation.isTaken()) {
+        if (!invitation.isClaimed()) {
             writes.add(
                     new StateCommand.PutResource(
                             invitation
-                                    .with(Invitation.CLAIM, request.claim())
+                                    .withField(Invitation.CLAIM_KEY, request.claimantId())
                                     .toResource(request.invitation()),
                             version));
             writes.add(
                     new StateCommand.AuditNote(
-                            invitation.by(),
+                            invitation.invitedBy(),
                             "invitation was taken from " + from,
                             invitation.name()));
-        } else if (!invitation.field(Invitation.CLAIM).equals(request.claim())) {
+        } else if (!invitation.field(Invitation.CLAIM_KEY).equals(request.claimantId())) {
             alarms.raise(
                     "invitation " + invitation.name(),
                     SecurityAlarmSink.REQUEST,
                     "A second machine came with its token, from " + from);
             throw refused("another machine has used it. If that was not yours, have it revoked");
         }
-        Json.Builder answer = Json.object().put("parcel", invitation.field(Invitation.PARCEL));
+        Json.Builder answer = Json.object().put("parcel", invitation.field(Invitation.PAYLOAD_KEY));
         if (isAgent(invitation)) {
             VersionedResource client = client(invitation);
             recordKeyCommand(invitation, client, request.key()).ifPresent(writes::add);
@@ -183,10 +183,10 @@ public final class JoinAdmissionService implements JoinHandler {
                             certifier.apply(
                                     new CertificateApi.AgentToCertify(
                                             client.resource().id(),
-                                            invitation.field(Invitation.SITE))))
+                                            invitation.field(Invitation.SITE_KEY))))
                     .build();
         }
-        if (!invitation.isVouchedBy(tls.chain().getLast().getPublicKey())) {
+        if (!invitation.isSignedBy(tls.chain().getLast().getPublicKey())) {
             throw refused("its invitation was made without the passphrase");
         }
         if (invitation.subject().startsWith(PeerIdentity.NODE + "/")) {
@@ -226,7 +226,7 @@ public final class JoinAdmissionService implements JoinHandler {
     /** Returns the command that records the agent's key, or empty if it is already recorded. */
     private static Optional<StateCommand> recordKeyCommand(
             Invitation invitation, VersionedResource client, PublicKey key) {
-        Site site = Site.ofWord(invitation.field(Invitation.SITE));
+        Site site = Site.ofWord(invitation.field(Invitation.SITE_KEY));
         AgentPublicKey wanted = new AgentPublicKey(invitation.since(), key);
         Optional<AgentPublicKey> before = AgentPublicKey.of(client.resource(), site);
         if (before.filter(k -> k.since().isAfter(wanted.since())).isPresent()) {
@@ -237,7 +237,9 @@ public final class JoinAdmissionService implements JoinHandler {
                 : Optional.of(
                         new StateCommand.PutResource(
                                 client.resource()
-                                        .withOptional(AgentPublicKey.field(site), wanted.print()),
+                                        .withOptional(
+                                                AgentPublicKey.fieldName(site),
+                                                wanted.toFieldValue()),
                                 client.version()));
     }
 
@@ -253,10 +255,11 @@ public final class JoinAdmissionService implements JoinHandler {
             answer.put("mbr", MbrFormat.toJson(mbr))
                     .put(
                             "clusterKey",
-                            EcKeys.print(Pem.readKey(self.identity().resolve("cluster-key.pem"))))
+                            EcKeys.toBase64(
+                                    Pem.readKey(self.identity().resolve("cluster-key.pem"))))
                     .put(
                             "clusterPublicKey",
-                            EcKeys.print(
+                            EcKeys.toBase64(
                                     ClusterFolderLayout.readPublicKey(
                                             self.identity().resolve("cluster-pub.pem"))));
         } catch (IOException e) {
@@ -266,11 +269,11 @@ public final class JoinAdmissionService implements JoinHandler {
     }
 
     @Override
-    public Json done(JoinRequest request) {
+    public Json completeJoin(JoinRequest request) {
         return withVerifiedToken(
                 request,
                 (invitation, version) -> {
-                    if (!invitation.field(Invitation.CLAIM).equals(request.claim())) {
+                    if (!invitation.field(Invitation.CLAIM_KEY).equals(request.claimantId())) {
                         throw refused("this machine has not taken it");
                     }
                     write(List.of(new StateCommand.DeleteResource(request.invitation(), version)));
@@ -280,7 +283,8 @@ public final class JoinAdmissionService implements JoinHandler {
 
     /** Connects to a new agent of this site, to report a firewall problem while the installer is still present. */
     private Optional<String> connectivityProblem(Invitation invitation) {
-        if (!isAgent(invitation) || !invitation.field(Invitation.SITE).equals(self.site().word())) {
+        if (!isAgent(invitation)
+                || !invitation.field(Invitation.SITE_KEY).equals(self.site().word())) {
             return Optional.empty();
         }
         ClientResource client = ClientResource.of(client(invitation).resource());

@@ -177,7 +177,7 @@ final class OwnerNotifications {
                                 "/"));
             }
             if (!client.view().retired()
-                    && state.backedMicros(client.id()).isPresent()
+                    && state.lastGoodBackupMicros(client.id()).isPresent()
                     && RestoreTestVerdicts.isTestDue(state, client, now)) {
                 items.add(
                         new Item(

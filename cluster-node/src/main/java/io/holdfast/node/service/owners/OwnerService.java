@@ -95,7 +95,7 @@ public final class OwnerService implements OwnerApi {
         Map<UUID, List<JobRecord>> jobs =
                 visible.stream()
                         .flatMap(id -> state.jobsOf(id).stream())
-                        .filter(job -> !JobPlanner.isDryRun(job.job()) && !job.isLog())
+                        .filter(job -> !JobPlanner.isDryRun(job.job()) && !job.isLogShipping())
                         .collect(Collectors.groupingBy(ClientOwnership::sourceClientOf));
         return queries.restrictedTo(visible).clients().stream()
                 .sorted(Comparator.comparing(client -> client.view().name()))
@@ -219,7 +219,7 @@ public final class OwnerService implements OwnerApi {
                 piece.backupTime(),
                 piece.dataPiece(),
                 piece.lacks().isEmpty()
-                        && Stream.of(JobRecord.PARTIAL, JobRecord.LEFT_OUT)
+                        && Stream.of(JobRecord.PARTIAL_KEY, JobRecord.LEFT_OUT_KEY)
                                 .noneMatch(piece.optional()::containsKey),
                 piece.optional().getOrDefault("root", ""),
                 OwnerRestoreParams.targetFolder(job),

@@ -191,9 +191,7 @@ final class OwnerSubmissionService {
                         account.id(),
                         new OwnerPortalData.Preferences(
                                 requested.sentTo(isUrl ? place + Settings.HIDDEN : to),
-                                isUrl
-                                        ? sealingKey.close("webhook " + account.id(), to, random)
-                                        : "",
+                                isUrl ? sealingKey.seal("webhook " + account.id(), to, random) : "",
                                 saved)));
         return currentSettings();
     }

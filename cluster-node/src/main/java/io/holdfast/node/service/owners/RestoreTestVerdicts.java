@@ -214,7 +214,7 @@ public final class RestoreTestVerdicts {
             }
             try {
                 var _ =
-                        verifiedCache.of(
+                        verifiedCache.get(
                                 own.getLast(),
                                 verdict -> {
                                     OwnerApi.Verdict summary = withoutProof(verdict);
@@ -230,7 +230,7 @@ public final class RestoreTestVerdicts {
 
     /** Returns the verified verdict without its proof. Cached. */
     OwnerApi.Verdict summary(Resource verdict) {
-        return verifiedCache.of(verdict, this::withoutProof);
+        return verifiedCache.get(verdict, this::withoutProof);
     }
 
     private OwnerApi.Verdict withoutProof(Resource verdict) {
@@ -282,11 +282,11 @@ public final class RestoreTestVerdicts {
                     TlsMaterial.of(
                                     new MemberCredentials(tls.root(), tls.chain(), tls.key()),
                                     InstantSource.fixed(signed.time()))
-                            .signer(signed.chain(), PeerIdentity.OPERATOR);
+                            .verifySigner(signed.chain(), PeerIdentity.OPERATOR);
         } catch (CertificateException e) {
             return "This cluster has not given its signer that certificate";
         }
-        if (!CertifiedRights.orNone(signed.chain().getFirst()).isOwner()) {
+        if (!CertifiedRights.ofOrNone(signed.chain().getFirst()).isOwner()) {
             return "Its signer is not a data owner";
         }
         return signed.isSignedFor(tls.identity().cluster())

@@ -225,16 +225,17 @@ public final class DestructiveChanges {
         Resource from = resource(before, was);
         Resource to = resource(after, now);
         boolean moves = !was.view().domainKey().equals(now.view().domainKey());
-        if (!EscrowedClientSecrets.fields(to)
+        if (!EscrowedClientSecrets.secretFields(to)
                         .entrySet()
-                        .containsAll(EscrowedClientSecrets.fields(from).entrySet())
-                || !DedupDomainMoveFields.former(to).containsAll(DedupDomainMoveFields.former(from))
+                        .containsAll(EscrowedClientSecrets.secretFields(from).entrySet())
+                || !DedupDomainMoveFields.formerDomains(to)
+                        .containsAll(DedupDomainMoveFields.formerDomains(from))
                 || (moves && !DedupDomainMoveFields.hasLeft(to, before.domainKey(was).domain()))) {
             found.add("The record would lose keys of");
         } else if (moves
                 || !Objects.equals(
-                        from.optional().get(DedupDomainMoveFields.MOVE),
-                        to.optional().get(DedupDomainMoveFields.MOVE))) {
+                        from.optional().get(DedupDomainMoveFields.MOVE_KEY),
+                        to.optional().get(DedupDomainMoveFields.MOVE_KEY))) {
             found.add("Moved to another dedup domain");
         }
         return found;

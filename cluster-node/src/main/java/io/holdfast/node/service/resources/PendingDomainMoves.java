@@ -35,7 +35,7 @@ public final class PendingDomainMoves {
                 state.resources(Resource.Type.CLIENT).stream()
                         .filter(client -> DedupDomainMoveFields.isPending(client.resource()))
                         .toList();
-        if (pending.isEmpty() || state.draining().isPresent()) {
+        if (pending.isEmpty() || state.pendingSwitchover().isPresent()) {
             return;
         }
         try {
@@ -93,7 +93,7 @@ public final class PendingDomainMoves {
     /** Reports the clients that wait for DR, except in SYNC, where the wait is only a round trip. */
     public static Stream<Fact> healthFacts(ClusterState state) {
         List<String> clients =
-                state.repl().mode() == ReplicationStatus.Mode.SYNC
+                state.replicationStatus().mode() == ReplicationStatus.Mode.SYNC
                         ? List.of()
                         : waitingClients(state);
         if (clients.isEmpty()) {

@@ -109,7 +109,7 @@ public final class ResourceService implements ResourceApi {
                 .sorted(
                         Comparator.comparing((VersionedResource r) -> r.resource().type())
                                 .thenComparing(r -> r.resource().name()))
-                .map(r -> Invitation.shown(r.resource(), r.version()))
+                .map(r -> Invitation.redactedView(r.resource(), r.version()))
                 .toList();
     }
 
@@ -205,7 +205,7 @@ public final class ResourceService implements ResourceApi {
         Optional<String> refusal;
         try {
             refusal =
-                    DomainKeyRules.refusal(
+                    DomainKeyRules.refusalReason(
                             findResource(state, resource.id())
                                     .filter(old -> old.type() == resource.type())
                                     .map(DomainKeyResource::of),
@@ -281,7 +281,7 @@ public final class ResourceService implements ResourceApi {
             Resource read = ResourceFields.canonical(resource);
             if (read.type() == Resource.Type.CLIENT) {
                 requireValidExcludes(ClientResource.of(read));
-                var _ = DedupDomainMoveFields.move(read).map(DomainMoveOrderCrypto::terms);
+                var _ = DedupDomainMoveFields.latestMove(read).map(DomainMoveOrderCrypto::terms);
             }
             // Older nodes read only the canonical form of what people type.
             return EditableResourceType.of(read.type()).isPresent() ? read : resource;
@@ -330,7 +330,7 @@ public final class ResourceService implements ResourceApi {
         try {
             var _ =
                     new FileScanner(FileScanner.Rules.of(client.rules().exclude()))
-                            .excludesAnything();
+                            .hasExcludePatterns();
         } catch (IllegalArgumentException e) {
             throw new ApiException(
                     ApiException.Kind.USAGE,

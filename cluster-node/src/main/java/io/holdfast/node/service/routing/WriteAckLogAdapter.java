@@ -39,7 +39,7 @@ public record WriteAckLogAdapter(
     public ReplicationState replication() {
         return controller.state().mayCommand()
                 ? controller.state().replication()
-                : ReplicationState.valueOf(stateStore.state().repl().mode().name());
+                : ReplicationState.valueOf(stateStore.state().replicationStatus().mode().name());
     }
 
     @Override

@@ -290,7 +290,7 @@ public final class FileSearchService implements FindApi {
      */
     private List<CatalogRow> restorableBackups(
             StateQueries queries, Client client, long untilMicros, Consumer<String> leftOut) {
-        CatalogFilter own = CatalogFilter.all().ofClient(client.id());
+        CatalogFilter own = CatalogFilter.all().withClient(client.id());
         CatalogFilter filter =
                 untilMicros == Long.MAX_VALUE ? own : own.between(Long.MIN_VALUE, untilMicros + 1);
         CatalogResponses<CatalogPiece> asked =
@@ -299,7 +299,7 @@ public final class FileSearchService implements FindApi {
                         server ->
                                 rpcClients
                                         .catalog(server)
-                                        .newest(filter, 2 * JobTickets.MAX_PIECES));
+                                        .listNewest(filter, 2 * JobTickets.MAX_PIECES));
         asked.failures()
                 .keySet()
                 .forEach(server ->

@@ -82,7 +82,7 @@ public final class SearchIndexScheduler implements Runnable {
         Map<UUID, Long> due = new HashMap<>();
         for (JobRecord job : now.jobs()) {
             if (job.row().isPresent()
-                    && !job.isLog()
+                    && !job.isLogShipping()
                     && job.epoch().equals(now.epoch())
                     && job.endedMicros() <= quietSince
                     && job.endedMicros()
@@ -91,7 +91,7 @@ public final class SearchIndexScheduler implements Runnable {
             }
         }
         now.openJobs().stream()
-                .filter(job -> !job.isLog())
+                .filter(job -> !job.isLogShipping())
                 .forEach(job -> due.remove(job.client()));
         return due;
     }

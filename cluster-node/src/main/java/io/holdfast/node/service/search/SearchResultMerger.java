@@ -75,7 +75,7 @@ final class SearchResultMerger {
             if (search.exact() && !search.pattern().startsWith("/")) {
                 throw new FormatException("path", search.pattern(), 0, "an absolute one");
             }
-            this.matcher = FileNameSearchPattern.judge(search.pattern(), search.exact());
+            this.matcher = FileNameSearchPattern.matcher(search.pattern(), search.exact());
         } catch (FormatException e) {
             throw new ApiException(
                     ApiException.Kind.USAGE,

@@ -82,9 +82,9 @@ public final class DrStatusService implements DisasterApi {
                 SiteSwitchViews.lastActivation(state.epochs(), active).orElse(null),
                 state.isSeeded()
                         && state.epoch().equals(epoch)
-                        && state.repl().mode() == ReplicationStatus.Mode.SYNC,
+                        && state.replicationStatus().mode() == ReplicationStatus.Mode.SYNC,
                 state.unprotectedPieces().size(),
-                state.reports().stream().anyMatch(DivergenceReport::isOpen),
+                state.divergenceReports().stream().anyMatch(DivergenceReport::isOpen),
                 state.autoFailover() && mbr.get().has(Site.WITNESS),
                 state.isAbandoned(active.peer()),
                 clients.size() - waiting,

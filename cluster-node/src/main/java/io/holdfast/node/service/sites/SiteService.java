@@ -242,7 +242,7 @@ public record SiteService(
             if (!Boolean.TRUE.equals(request.dropRevocations())) {
                 status.reconcile().requireRevocationsApplied();
             }
-            stateStore.state().reports().stream()
+            stateStore.state().divergenceReports().stream()
                     .filter(DivergenceReport::isOpen)
                     .forEach(r ->
                             stateStore.submit(

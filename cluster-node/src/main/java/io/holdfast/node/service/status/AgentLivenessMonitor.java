@@ -124,7 +124,7 @@ public final class AgentLivenessMonitor implements AutoCloseable {
             due.add(clients.get(cursor++).resource().id());
         }
         reachedNewClients.removeIf(client ->
-                state.backedMicros(client).isPresent() || state.resource(client).isEmpty());
+                state.lastGoodBackupMicros(client).isPresent() || state.resource(client).isEmpty());
         probeAll(due, state);
     }
 
@@ -146,7 +146,7 @@ public final class AgentLivenessMonitor implements AutoCloseable {
     }
 
     private boolean isNeverReached(ClusterState state, UUID client) {
-        return state.backedMicros(client).isEmpty() && !reachedNewClients.contains(client);
+        return state.lastGoodBackupMicros(client).isEmpty() && !reachedNewClients.contains(client);
     }
 
     private void probeAll(Set<UUID> due, ClusterState state) {
@@ -182,7 +182,8 @@ public final class AgentLivenessMonitor implements AutoCloseable {
         ClusterState state = queries.state();
         return queries.client(id)
                 .filter(client -> state.epoch().site() == site && !client.view().roaming())
-                .filter(_ -> !state.revokedSince().test(id, state.backedMicros(id).orElse(0L)))
+                .filter(_ ->
+                        !state.revokedSince().test(id, state.lastGoodBackupMicros(id).orElse(0L)))
                 .filter(client -> queries.noBackupReason(client, site).isEmpty())
                 .filter(client ->
                         JobScheduler.backupScheduleOf(queries, client).isPresent()
@@ -213,7 +214,8 @@ public final class AgentLivenessMonitor implements AutoCloseable {
         return monitoredAddress(queries, id)
                 .filter(silence.address()::equals)
                 .filter(_ -> silence.triedMicros() > silence.sinceMicros())
-                .filter(_ -> queries.state().backedMicros(id).orElse(0L) < silence.triedMicros())
+                .filter(_ ->
+                        queries.state().lastGoodBackupMicros(id).orElse(0L) < silence.triedMicros())
                 .flatMap(_ -> queries.client(id))
                 .map(client ->
                         new Fact.AgentSilent(

@@ -80,7 +80,7 @@ public final class AlertService implements AutoCloseable {
             while (!executor.isShutdown()) {
                 try {
                     controller.idleBackoff().sleep(BUSY_INTERVAL, IDLE_INTERVAL);
-                    if (controller.state().config().leaves()) {
+                    if (controller.state().config().isOwnSiteLeaving()) {
                         continue; // a node that is being removed has an outdated view of the
                         // cluster
                     }
@@ -111,7 +111,7 @@ public final class AlertService implements AutoCloseable {
                         .ifPresent(d ->
                                 peers.put(
                                         node,
-                                        d.machine().mute().stream()
+                                        d.machine().unsentAlerts().stream()
                                                 .map(HostHealthReport.UnsentAlert::alert)
                                                 .collect(Collectors.toSet())));
             } else if (state.mbr()

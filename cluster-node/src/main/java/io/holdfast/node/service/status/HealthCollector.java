@@ -105,7 +105,7 @@ public final class HealthCollector {
 
     /** The alarms last reported by all nodes, since an attacker may target any of them. */
     List<SecurityAlarmLog.Alarm> alarms() {
-        return SecurityAlarmLog.sum(
+        return SecurityAlarmLog.merge(
                 Stream.concat(
                         alarms.alarms().stream(),
                         peerMonitor.all().stream()
@@ -116,7 +116,7 @@ public final class HealthCollector {
     private List<Need> needs(List<SecurityAlarmLog.Alarm> raised) {
         ClusterState state = stateStore.state();
         long now = micros(clock.instant());
-        if (controller.state().config().leaves()) {
+        if (controller.state().config().isOwnSiteLeaving()) {
             return HealthChecks.evaluate(List.of(new Fact.Leaving(site, true)), now);
         }
         List<Fact> facts = new ArrayList<>();
@@ -195,7 +195,7 @@ public final class HealthCollector {
         mbr.get().leaving().ifPresent(leaves -> facts.add(new Fact.Leaving(leaves, false)));
         if (controller.state().mayCommand()
                 && mbr.get().has(Site.DR)
-                && state.repl().mode() != ReplicationStatus.Mode.SYNC) {
+                && state.replicationStatus().mode() != ReplicationStatus.Mode.SYNC) {
             RpoAtRisk risk = ackWaiter.atRisk();
             facts.add(
                     new Fact.AtRisk(
@@ -204,7 +204,7 @@ public final class HealthCollector {
                             risk.changes(),
                             state.unprotectedPieces().size(),
                             risk.bytes(),
-                            state.bindingPolicy() == AckPolicy.PROTECTION
+                            state.effectiveAckPolicy() == AckPolicy.PROTECTION
                                     && ackWaiter.isOtherSiteAway(),
                             Optional.of(site.peer())
                                     .filter(s ->
@@ -213,7 +213,7 @@ public final class HealthCollector {
                                                             PeerMonitor.PeerStatus::reachable))));
         }
         if (Set.of(ReplicationStatus.Mode.SYNC, ReplicationStatus.Mode.CATCHUP)
-                        .contains(state.repl().mode())
+                        .contains(state.replicationStatus().mode())
                 && (active == site || peerMonitor.unreachableSinceMicros(active).isEmpty())) {
             Fact.NotShipped.of(state).ifPresent(facts::add);
         }
@@ -227,12 +227,12 @@ public final class HealthCollector {
                 && role != SiteRole.STANDBY) {
             facts.add(new Fact.Stuck(nodeId, controller.problem()));
         }
-        state.storageMoves().stream()
+        state.failedOverStorages().stream()
                 .filter(FailedOverStorage::isActive)
                 .map(m ->
                         new Fact.StorageLost(m.storage().toString(), m.sinceMicros(), m.servedAt()))
                 .forEach(facts::add);
-        state.reports().stream()
+        state.divergenceReports().stream()
                 .filter(DivergenceReport::isOpen)
                 .map(r -> new Fact.Returned(r.epoch().site(), r.resources().size()))
                 .forEach(facts::add);
@@ -315,7 +315,7 @@ public final class HealthCollector {
         List<Fact> disks = new ArrayList<>(SpaceHealthChecks.disks(nodeId, own, senders));
         mbr.get().node(nodeId).ifPresent(node -> facts.add(bucketFact(node, own, state, senders)));
         own.floods().forEach(f -> facts.add(floodFact(nodeId, f, state)));
-        own.mute().forEach(m -> facts.add(new Fact.UnsentAlert(nodeId, m)));
+        own.unsentAlerts().forEach(m -> facts.add(new Fact.UnsentAlert(nodeId, m)));
         own.certificates().forEach(c -> certificates.put(c.name(), c));
         for (PeerMonitor.PeerStatus peer : peerMonitor.all()) {
             String node = peer.node().id();
@@ -331,7 +331,7 @@ public final class HealthCollector {
             disks.addAll(SpaceHealthChecks.disks(node, theirs, senders));
             facts.add(bucketFact(peer.node(), theirs, state, senders));
             theirs.floods().forEach(f -> facts.add(floodFact(node, f, state)));
-            theirs.mute().forEach(m -> facts.add(new Fact.UnsentAlert(node, m)));
+            theirs.unsentAlerts().forEach(m -> facts.add(new Fact.UnsentAlert(node, m)));
             theirs.certificates().forEach(c -> certificates.putIfAbsent(c.name(), c));
             if (theirs.clockMicros() != 0) {
                 ahead.put(node, peer.clockOffsetMicros());

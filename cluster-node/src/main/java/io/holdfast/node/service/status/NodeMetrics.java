@@ -128,8 +128,8 @@ public final class NodeMetrics {
                                 seconds));
         shipping.status().ifPresent(s -> addShippingMetrics(samples, s));
         store.ifPresent(s -> addStoreMetrics(samples, s));
-        store.flatMap(FolderChunkStore::bucket)
-                .ifPresent(b -> addBucketMetrics(samples, b.report()));
+        store.flatMap(FolderChunkStore::bucketUploader)
+                .ifPresent(b -> addBucketMetrics(samples, b.status()));
         budgets.ifPresent(b -> addRefusalMetrics(samples, b));
         addGcMetrics(samples, state);
         alarms.alarms()
@@ -178,7 +178,7 @@ public final class NodeMetrics {
             boolean now =
                     isLeader
                             ? controller.state().replication().name().equals(mode.name())
-                            : state.repl().mode() == mode;
+                            : state.replicationStatus().mode() == mode;
             samples.gauge(
                     "holdfast_replication",
                     "1 for the state of replication to the other site; on followers, as last recorded.",
@@ -192,7 +192,7 @@ public final class NodeMetrics {
                         "policy",
                         state.ackPolicy().word(),
                         "binds",
-                        Boolean.toString(state.ackPolicy() == state.bindingPolicy())),
+                        Boolean.toString(state.ackPolicy() == state.effectiveAckPolicy())),
                 1);
     }
 
@@ -317,7 +317,7 @@ public final class NodeMetrics {
                 "Free bytes of the file system below this node's store.",
                 Map.of(),
                 usage.freeBytes());
-        var collected = store.collected();
+        var collected = store.gcStatus();
         samples.gauge(
                 "holdfast_store_damaged_chunks",
                 "Frames in this node's store that are known to be damaged, and not repaired yet.",

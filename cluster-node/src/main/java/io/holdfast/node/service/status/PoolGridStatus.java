@@ -77,7 +77,7 @@ record PoolGridStatus(
                 List<StandingReply> all =
                         pool.members().stream().flatMap(one -> reportOf(one).stream()).toList();
                 return store.inPool(
-                        PoolTopology.grid(all).contains(member.get().node()),
+                        PoolTopology.mainGrid(all).contains(member.get().node()),
                         reportOf(member.get())
                                 .filter(StandingReply::hasGrid)
                                 .map(PoolGridStatus::tasks)

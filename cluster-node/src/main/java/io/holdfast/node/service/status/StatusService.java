@@ -135,7 +135,7 @@ public final class StatusService {
         Mbr currentMbr = mbr.get();
         List<JobRecord> unprotected = state.unprotectedPieces().stream().toList();
         Optional<NodeAddress> leader = leader(currentMbr);
-        ReplicationStatus repl = state.repl();
+        ReplicationStatus repl = state.replicationStatus();
         RpoAtRisk atRisk = c.isServing() ? ackWaiter.atRiskAfterSettling() : null;
         return new StatusView(
                 healthCollector.needs(),
@@ -154,7 +154,7 @@ public final class StatusService {
                 repl.sinceMicros() == 0 ? null : Moment.of(repl.sinceMicros()),
                 peerMonitor.lastContactMicros().map(Moment::of).orElse(null),
                 state.ackPolicy().word(),
-                state.ackPolicy() == state.bindingPolicy(),
+                state.ackPolicy() == state.effectiveAckPolicy(),
                 level(atRisk),
                 atRisk == null || isNothingAtRisk(atRisk) ? null : atRisk,
                 rpoSeconds(state, unprotected),
@@ -191,7 +191,7 @@ public final class StatusService {
         if (currentMbr.nodes(PeerMonitor.counterpartOf(site)).isEmpty()) {
             return "NONE";
         }
-        return state.repl().mode().name();
+        return state.replicationStatus().mode().name();
     }
 
     private static @Nullable Level level(@Nullable RpoAtRisk atRisk) {
@@ -209,8 +209,8 @@ public final class StatusService {
         long oldest = unprotected.stream().mapToLong(JobRecord::endedMicros).min().orElse(now);
         boolean behind =
                 stateStore.isLeader() && stateStore.protectedIndex() < stateStore.appliedIndex();
-        if (behind && state.repl().mode() != ReplicationStatus.Mode.SYNC) {
-            oldest = Math.min(oldest, Math.max(1, state.repl().sinceMicros()));
+        if (behind && state.replicationStatus().mode() != ReplicationStatus.Mode.SYNC) {
+            oldest = Math.min(oldest, Math.max(1, state.replicationStatus().sinceMicros()));
         }
         Site active = controller.epoch().site();
         if (active != site && !controller.isServing()) {
@@ -453,7 +453,7 @@ public final class StatusService {
             notes.add(
                     "UNPROTECTED: this cluster has one site, and its backups are lost with it. Next: holdfast site add dr --host HOST");
         }
-        state.abandoned()
+        state.abandonedSite()
                 .ifPresent(a ->
                         notes.add(
                                 "Site "
@@ -535,7 +535,7 @@ public final class StatusService {
         if (!roles.stream().allMatch("STANDBY"::equals)) {
             return "RECONCILING";
         }
-        return state.repl().mode() == ReplicationStatus.Mode.SYNC
+        return state.replicationStatus().mode() == ReplicationStatus.Mode.SYNC
                         && catchUp.done()
                         && protectionRecorder.areAllShownProtected(state)
                 ? "DONE"

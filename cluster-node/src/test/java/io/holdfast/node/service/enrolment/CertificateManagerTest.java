@@ -97,8 +97,8 @@ class CertificateManagerTest {
     private void start() throws IOException {
         node = TlsMaterial.load(config.identity());
         revocations = RevocationList.open(config.data().resolve("revocations"), node);
-        revocations.current(false);
-        node.obey(revocations);
+        revocations.setCurrent(false);
+        node.setRevocations(revocations);
         certificates =
                 new CertificateManager(
                         config,
@@ -107,7 +107,7 @@ class CertificateManagerTest {
                         Optional.of(
                                 AgentCertIssuer.load(
                                         config.issuer().orElseThrow(),
-                                        config.certificates().life(),
+                                        config.certificates().validity(),
                                         InstantSource.system(),
                                         new SecureRandom())),
                         revocations,
@@ -137,11 +137,11 @@ class CertificateManagerTest {
         var agent = TlsMaterial.load(enrol().resolve("identity")).chain();
         certificates.start(new IdleBackoff(() -> 0, Timing.REAL));
         await(revocations::isCurrent);
-        assertThat(node.judge(agent).id()).isEqualTo(CLIENT.toString());
+        assertThat(node.verifyPeer(agent).id()).isEqualTo(CLIENT.toString());
         revocations.check("agent/probe", Instant.now());
         long before = revocations.version();
         record.apply(new StateCommand.DeleteResource(CLIENT, StateCommand.ANY_VERSION));
-        assertThatThrownBy(() -> node.judge(agent)).hasMessageContaining("has no such client");
+        assertThatThrownBy(() -> node.verifyPeer(agent)).hasMessageContaining("has no such client");
         await(() -> revocations.version() > before); // which ends its connections
     }
 
@@ -153,8 +153,8 @@ class CertificateManagerTest {
         ClientResource client = TestCluster.client("y", "127.0.0.1:" + freePort(), "");
         AgentFolderCreator.Agents agents =
                 new AgentFolderCreator(folder, node.root(), new SecureRandom())
-                        .begin(CLIENT, client, List.of());
-        Resource recorded = agents.recorded(client.toResource(CLIENT), since);
+                        .createFolders(CLIENT, client, List.of());
+        Resource recorded = agents.addKeysTo(client.toResource(CLIENT), since);
         assertThatThrownBy(() -> certify(Site.LOCAL)).isInstanceOf(ApiException.class);
         record.put(recorded);
         agents.certify((_, site) -> certify(site));
@@ -194,7 +194,7 @@ class CertificateManagerTest {
 
             certificates.revoke(
                     new CertificateApi.Revoke(signed("node/d1"), "ada", "stolen"), new UUID(7, 7));
-            assertThat(revocations.until("node/d1")).isPresent();
+            assertThat(revocations.revokedUntil("node/d1")).isPresent();
             await(() -> Files.exists(agent.resolve("data/revocations")));
             assertThat(Files.readString(agent.resolve("data/revocations"))).contains("node/d1");
             await(() ->
@@ -223,7 +223,7 @@ class CertificateManagerTest {
         start();
         assertThat(revocations.isCurrent()).isFalse();
         certificates.start(new IdleBackoff(() -> 0, Timing.REAL));
-        await(() -> revocations.until("agent/" + CLIENT).isPresent());
+        await(() -> revocations.revokedUntil("agent/" + CLIENT).isPresent());
         assertThat(revocations.isCurrent()).as("not settled yet").isFalse();
         role = "STANDBY";
         await(revocations::isCurrent);
@@ -235,15 +235,15 @@ class CertificateManagerTest {
         Instant now = Instant.now();
         enrol(now.minusSeconds(3600));
         List<X509Certificate> renewed = certify(Site.LOCAL);
-        assertThat(node.judge(renewed).id()).isEqualTo(CLIENT.toString());
-        revocations.learn(
+        assertThat(node.verifyPeer(renewed).id()).isEqualTo(CLIENT.toString());
+        revocations.addAll(
                 List.of(
                         Revocation.sign(
                                         operator,
                                         List.of("agent/" + CLIENT),
                                         InstantSource.fixed(now.minusSeconds(1800)))
                                 .text()));
-        assertThatThrownBy(() -> node.judge(renewed)).hasMessageContaining("revoked");
+        assertThatThrownBy(() -> node.verifyPeer(renewed)).hasMessageContaining("revoked");
     }
 
     @Test
@@ -271,7 +271,7 @@ class CertificateManagerTest {
     void aNodeTakesRenewedCertificatesOfItsOwnKeysAlone() throws Exception {
         CertificateAuthority members =
                 CertificateAuthority.open(
-                        ClusterFolderLayout.members(folder),
+                        ClusterFolderLayout.memberCaFolder(folder),
                         PASSPHRASE,
                         InstantSource.system(),
                         new SecureRandom());

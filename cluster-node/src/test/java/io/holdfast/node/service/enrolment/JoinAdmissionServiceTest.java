@@ -100,11 +100,11 @@ class JoinAdmissionServiceTest {
                         MADE.plusSeconds(60),
                         "ada",
                         Map.of(
-                                Invitation.SITE,
+                                Invitation.SITE_KEY,
                                 "local",
-                                Invitation.SCRIPT,
+                                Invitation.SCRIPT_KEY,
                                 "true",
-                                Invitation.PARCEL,
+                                Invitation.PAYLOAD_KEY,
                                 token.seal(Json.of("keys"), random))));
     }
 
@@ -142,14 +142,15 @@ class JoinAdmissionServiceTest {
                 new JoinRequest(first.invitation(), first.proof(), "a key is public", first.key()),
                 "another machine");
         assertThat(alarms).hasSize(2);
-        assertThatThrownBy(() -> door.done(knock(token))).hasMessageContaining("has not taken");
-        door.done(first);
+        assertThatThrownBy(() -> door.completeJoin(knock(token)))
+                .hasMessageContaining("has not taken");
+        door.completeJoin(first);
         refused(first, "it was used");
         assertThatThrownBy(() -> door.claim(first, "here"))
                 .isInstanceOfSatisfying(
                         ApiException.class,
                         e -> assertThat(e.next()).contains("has joined", "client enrol"));
-        assertThat(door.script(token.invitation())).isEmpty();
+        assertThat(door.installScript(token.invitation())).isEmpty();
     }
 
     @Test
@@ -161,31 +162,31 @@ class JoinAdmissionServiceTest {
         refused(
                 new JoinRequest(token.invitation(), invitation.verifier(), "", first.key()),
                 "is invalid");
-        assertThatThrownBy(() -> guess.open(invitation.field(Invitation.PARCEL)))
+        assertThatThrownBy(() -> guess.open(invitation.field(Invitation.PAYLOAD_KEY)))
                 .isInstanceOf(FormatException.class);
         assertThat(alarms).isEmpty();
-        assertThat(Invitation.shown(invitation.toResource(token.invitation()), 1).info())
-                .doesNotContainKey(Invitation.PARCEL);
+        assertThat(Invitation.redactedView(invitation.toResource(token.invitation()), 1).info())
+                .doesNotContainKey(Invitation.PAYLOAD_KEY);
     }
 
     @Test
     void timeRevocationsAndANewerKeyEndIt() {
         invite(AGENT);
-        assertThat(door.script(token.invitation())).isPresent();
+        assertThat(door.installScript(token.invitation())).isPresent();
         record.put(
                 client().withOptional(
-                                AgentPublicKey.field(Site.LOCAL),
+                                AgentPublicKey.fieldName(Site.LOCAL),
                                 new AgentPublicKey(MADE.plusSeconds(1), knock(token).key())
-                                        .print()));
+                                        .toFieldValue()));
         refused(first, "re-enrolled");
         for (String who : List.of(AGENT, "operator/ada")) {
-            tls.obey(subject -> Optional.of(MADE).filter(_ -> subject.equals(who)));
+            tls.setRevocations(subject -> Optional.of(MADE).filter(_ -> subject.equals(who)));
             refused(first, who + " was revoked");
         }
-        tls.obey(RevocationLookup.NONE);
+        tls.setRevocations(RevocationLookup.NONE);
         now = MADE.plusSeconds(61);
         refused(first, "expired");
-        assertThat(door.script(token.invitation())).isEmpty();
+        assertThat(door.installScript(token.invitation())).isEmpty();
         serves = false;
         refused(first, "does not lead");
     }
@@ -194,9 +195,9 @@ class JoinAdmissionServiceTest {
     void membersAreInvitedWithThePassphraseAlone() {
         Invitation node = invite("node/d1");
         refused(first, "without the passphrase");
-        put(node.vouchedBy(PKI.issuing().createAgentIssuer("l1", Duration.ofDays(1))));
+        put(node.signedBy(PKI.issuing().createAgentIssuer("l1", Duration.ofDays(1))));
         refused(first, "without the passphrase");
-        Invitation bob = invite("operator/bob").vouchedBy(PKI.issuing());
+        Invitation bob = invite("operator/bob").signedBy(PKI.issuing());
         put(
                 new Invitation(
                         "x",
@@ -204,8 +205,8 @@ class JoinAdmissionServiceTest {
                         bob.verifier(),
                         bob.since(),
                         bob.until(),
-                        bob.by(),
-                        bob.more()));
+                        bob.invitedBy(),
+                        bob.extraFields()));
         refused(first, "without the passphrase");
         put(bob);
         assertThat(door.claim(first, "here").view().entries()).containsOnlyKeys("parcel");

@@ -72,12 +72,15 @@ class OwnerSubmissionServiceTest {
                     ACCOUNTS.computeIfAbsent(
                             name,
                             _ ->
-                                    UserAccount.begin(
+                                    UserAccount.create(
                                                     UUID.randomUUID(),
                                                     name,
                                                     PKI.operator(name, "data-owner").chain(),
                                                     "root")
-                                            .with(Map.of(UserAccount.WAY, "PASSWORD"))
+                                            .withFields(
+                                                    Map.of(
+                                                            UserAccount.AUTH_METHOD_FIELD,
+                                                            "PASSWORD"))
                                             .toResource()));
         }
         owner("finance", "ada");

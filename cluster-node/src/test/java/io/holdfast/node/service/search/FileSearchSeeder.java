@@ -81,7 +81,8 @@ public final class FileSearchSeeder {
                         + device.location()
                         + "/"
                         + keys.client();
-        String catalog = MbrNodeBootstrap.read(cluster.resolve("mbr.json")).defaultCatalog();
+        String catalog =
+                MbrNodeBootstrap.readUnverified(cluster.resolve("mbr.json")).defaultCatalog();
         UUID session = UUID.randomUUID();
         Random random = new Random(1);
         try (FolderChunkStore store =
@@ -89,7 +90,7 @@ public final class FileSearchSeeder {
                                 new NodeStoreBinding(
                                                 NodeConfig.load(
                                                         cluster.resolve("nodes/l1/node.yml")))
-                                        .folder(),
+                                        .storeFolder(),
                                 FolderChunkStore.Options.DEFAULT);
                 ChunkSealer sealer = new ChunkSealer(keys)) {
             FileSearchSeeder tree =

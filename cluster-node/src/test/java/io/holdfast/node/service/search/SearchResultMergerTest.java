@@ -41,7 +41,7 @@ class SearchResultMergerTest {
                 Long.MAX_VALUE,
                 0,
                 "main",
-                source.equals("/srv") ? Map.of() : Map.of(JobRecord.PARTIAL, "true"));
+                source.equals("/srv") ? Map.of() : Map.of(JobRecord.PARTIAL_KEY, "true"));
     }
 
     private static FindSummary.Builder searched(int bits) {

@@ -25,7 +25,7 @@ class PoolGridStatusTest {
         GridStanding.Builder grid =
                 GridStanding.newBuilder()
                         .addAllMembers(List.of(members))
-                        .addTasks(TaskKind.SCRUB.at(1, 4));
+                        .addTasks(TaskKind.SCRUB.toRunningTask(1, 4));
         return CompletableFuture.completedFuture(
                 Optional.of(StandingReply.newBuilder().setGrid(grid).build()));
     }

@@ -110,7 +110,7 @@ public record AgentConfig(
     }
 
     /** Returns the configuration text of a new agent, with its folders next to the file. */
-    public static String first(UUID cluster, Endpoint listen) {
+    public static String initialJson(UUID cluster, Endpoint listen) {
         return Json.object()
                         .put("clusterId", cluster)
                         .put("dataDir", "data")
@@ -137,8 +137,8 @@ public record AgentConfig(
                 throw new Invalid(List.of(file + ": longer than " + MAX_BYTES + " bytes"));
             }
             String text = TextFiles.decode(InputFiles.read(file));
-            Path folder = file.toAbsolutePath().getParent();
-            return parse(text, folder == null ? Path.of("/") : folder, file.toString());
+            Path baseDir = file.toAbsolutePath().getParent();
+            return parse(text, baseDir == null ? Path.of("/") : baseDir, file.toString());
         } catch (NoSuchFileException e) {
             throw new Invalid(
                     List.of(file + ": no such file; write one, or name another with --config"));
@@ -157,15 +157,15 @@ public record AgentConfig(
      * @param name the file name to use in messages
      * @throws Invalid listing all problems
      */
-    public static AgentConfig parse(String text, Path folder, String name) throws Invalid {
-        return new Reader(text, name).read(folder);
+    public static AgentConfig parse(String text, Path baseDir, String name) throws Invalid {
+        return new Reader(text, name).read(baseDir);
     }
 
     /** Parses one configuration, prefixing each problem with its position: {@code agent.json:LINE:COLUMN: ...}. */
     private static final class Reader {
         private final String text;
         private final String name;
-        private final Map<String, Integer> keysAt = new HashMap<>();
+        private final Map<String, Integer> keyOffsets = new HashMap<>();
         private final List<String> problems = new ArrayList<>();
 
         Reader(String text, String name) {
@@ -173,18 +173,18 @@ public record AgentConfig(
             this.name = name;
         }
 
-        AgentConfig read(Path folder) throws Invalid {
+        AgentConfig read(Path baseDir) throws Invalid {
             JsonView root;
             try {
-                root = new JsonView(Json.parse(text, keysAt), "");
+                root = new JsonView(Json.parse(text, keyOffsets), "");
                 root.entries();
             } catch (FormatException e) {
-                problem(e.position(), "expected " + e.expected());
+                addProblem(e.position(), "expected " + e.expected());
                 throw new Invalid(problems);
             }
             Endpoint listen = required(root, "listen", v -> endpoint(v));
-            Path dataDir = required(root, "dataDir", v -> path(v, folder));
-            Path identityDir = required(root, "identityDir", v -> path(v, folder));
+            Path dataDir = required(root, "dataDir", v -> path(v, baseDir));
+            Path identityDir = required(root, "identityDir", v -> path(v, baseDir));
             Optional<UUID> clusterId = optional(root, "clusterId", JsonView::uuid);
             Optional<Integer> workers =
                     optional(
@@ -205,7 +205,8 @@ public record AgentConfig(
                             .orElse(List.of());
             for (String key : root.entries().keySet()) {
                 if (!KEYS.contains(key)) {
-                    problem(at(key), "unknown key '" + key + "'; known are " + sorted());
+                    addProblem(
+                            offsetOf(key), "unknown key '" + key + "'; known are " + sortedKeys());
                 }
             }
             if (!problems.isEmpty() || listen == null || dataDir == null || identityDir == null) {
@@ -224,7 +225,7 @@ public record AgentConfig(
             try {
                 return read.apply(root.get(key));
             } catch (FormatException e) {
-                refused(key, e);
+                addInvalidValue(key, e);
                 return null;
             }
         }
@@ -233,32 +234,34 @@ public record AgentConfig(
             try {
                 return root.optional(key).map(read);
             } catch (FormatException e) {
-                refused(key, e);
+                addInvalidValue(key, e);
                 return Optional.empty();
             }
         }
 
-        private void refused(String key, FormatException e) {
+        private void addInvalidValue(String key, FormatException e) {
             // An error from a JsonView names only the key; one from parsing the value has more
             // detail.
             boolean inside = !e.text().equals(key);
-            problem(at(key), key + ": " + (inside ? e.getMessage() : "expected " + e.expected()));
+            addProblem(
+                    offsetOf(key),
+                    key + ": " + (inside ? e.getMessage() : "expected " + e.expected()));
         }
 
         /** Returns the offset of a key or, if it is missing, of the enclosing object. */
-        private int at(String key) {
-            return keysAt.getOrDefault(key, text.indexOf('{'));
+        private int offsetOf(String key) {
+            return keyOffsets.getOrDefault(key, text.indexOf('{'));
         }
 
-        private void problem(int position, String what) {
+        private void addProblem(int position, String message) {
             String before = text.substring(0, Math.min(position, text.length()));
             long line = 1 + before.chars().filter(c -> c == '\n').count();
             int column = before.length() - before.lastIndexOf('\n');
-            problems.add(name + ":" + line + ":" + column + ": " + what);
+            problems.add(name + ":" + line + ":" + column + ": " + message);
         }
     }
 
-    private static List<String> sorted() {
+    private static List<String> sortedKeys() {
         return KEYS.stream().sorted().toList();
     }
 
@@ -270,13 +273,13 @@ public record AgentConfig(
         return endpoint;
     }
 
-    private static Path path(JsonView value, Path folder) {
+    private static Path path(JsonView value, Path baseDir) {
         String text = value.string();
         if (text.isEmpty()) {
             throw value.refuse("a folder");
         }
         try {
-            return folder.resolve(text).normalize();
+            return baseDir.resolve(text).normalize();
         } catch (InvalidPathException e) {
             throw value.refuse("a folder (" + e.getReason() + ")");
         }

@@ -53,8 +53,8 @@ public final class AgentJoinCommand {
 
             Example: holdfast-agent join < token.txt
             """;
-    private static final int WRONG_USE = 2;
-    private static final int NOT_REACHED = 6;
+    private static final int EXIT_USAGE = 2;
+    private static final int EXIT_UNREACHABLE = 6;
 
     private AgentJoinCommand() {}
 
@@ -66,25 +66,25 @@ public final class AgentJoinCommand {
      * @param runInfo tells the user how the agent runs, or how to start it
      * @param problem why the cluster cannot use the agent yet
      */
-    public record Joined(String client, Path config, String runs, Optional<String> problem) {
-        public Map<String, String> fields() {
+    public record Joined(String client, Path config, String runInfo, Optional<String> problem) {
+        public Map<String, String> toJsonFields() {
             Map<String, String> fields =
                     new TreeMap<>(
-                            Map.of("client", client, "config", config.toString(), "runs", runs));
+                            Map.of("client", client, "config", config.toString(), "runs", runInfo));
             problem.ifPresent(p -> fields.put("problem", p));
             return fields;
         }
 
-        public String text() {
+        public String toDisplayText() {
             return "The agent of client "
                     + client
                     + " has joined.\n"
-                    + runs
+                    + runInfo
                     + problem.map(p -> "\n! " + p).orElse("");
         }
 
         public int exitCode() {
-            return problem.isPresent() ? NOT_REACHED : 0;
+            return problem.isPresent() ? EXIT_UNREACHABLE : 0;
         }
     }
 
@@ -103,7 +103,7 @@ public final class AgentJoinCommand {
                         || !rest.getFirst().equals("--dir")
                         || rest.getLast().startsWith("--"))) {
             err.print(USAGE);
-            return WRONG_USE;
+            return EXIT_USAGE;
         }
         try {
             if (System.console() != null) {
@@ -112,10 +112,11 @@ public final class AgentJoinCommand {
             Joined joined =
                     join(
                             JoinToken.read(in),
-                            rest.isEmpty() ? usualFolder() : Path.of(rest.getLast()),
+                            rest.isEmpty() ? defaultAgentsDir() : Path.of(rest.getLast()),
                             start,
                             err::println);
-            out.println(json ? Json.strings(joined.fields()).pretty() : joined.text());
+            out.println(
+                    json ? Json.strings(joined.toJsonFields()).pretty() : joined.toDisplayText());
             return joined.exitCode();
         } catch (IOException | FormatException e) {
             String message =
@@ -126,19 +127,19 @@ public final class AgentJoinCommand {
             if (json) {
                 out.println(Json.object().put("message", message).build().pretty());
             }
-            return e instanceof JoinException not
-                    ? not.exitCode()
-                    : e instanceof FormatException ? WRONG_USE : JoinException.FAILED;
+            return e instanceof JoinException failure
+                    ? failure.exitCode()
+                    : e instanceof FormatException ? EXIT_USAGE : JoinException.FAILED;
         }
     }
 
-    public static Path usualFolder() {
+    public static Path defaultAgentsDir() {
         String named = System.getenv("HOLDFAST_AGENT_DIR");
         if (named != null && !named.isBlank()) {
             return Path.of(named);
         }
         return UnreadableFileExplainer.isRoot()
-                ? JoinedAgentStarter.OF_UNITS
+                ? JoinedAgentStarter.SYSTEMD_AGENTS_DIR
                 : UnreadableFileExplainer.home().resolve(".local/state/holdfast-agent");
     }
 
@@ -147,7 +148,7 @@ public final class AgentJoinCommand {
      *
      * @param servers the nodes that a roaming agent connects to; otherwise empty
      */
-    public static Json.Builder parcel(
+    public static Json.Builder buildPayload(
             String client, Site site, Endpoint address, List<Endpoint> servers, ClientKeys keys) {
         return Json.object()
                 .put(
@@ -168,54 +169,57 @@ public final class AgentJoinCommand {
      * @param agentsDir the parent of the agent's folder
      * @param notes receives progress messages for the user
      */
-    public static Joined join(JoinToken token, Path agents, boolean start, Consumer<String> notes)
+    public static Joined join(
+            JoinToken token, Path agentsDir, boolean start, Consumer<String> notes)
             throws IOException {
         if (!token.role().equals(PeerIdentity.AGENT)) {
             throw new FormatException(
                     "role of the token", token.role(), 0, "agent; give this one to: holdfast join");
         }
-        JoinClient joiner = new JoinClient(token, agents, notes);
-        JoinClient.Response welcome = joiner.claim();
-        JsonView parcel = welcome.parcel();
-        Path home = agents.toAbsolutePath().normalize().resolve(parcel.string("instance"));
-        Path identity = home.resolve("identity");
-        ClientKeys keys = ClientKeys.parse(Base64.getDecoder().decode(parcel.string("keys")));
+        JoinClient joinClient = new JoinClient(token, agentsDir, notes);
+        JoinClient.Response response = joinClient.claim();
+        JsonView payload = response.payload();
+        Path agentDir = agentsDir.toAbsolutePath().normalize().resolve(payload.string("instance"));
+        Path identity = agentDir.resolve("identity");
+        ClientKeys keys = ClientKeys.parse(Base64.getDecoder().decode(payload.string("keys")));
         if (Files.exists(identity.resolve("client-keys"))
                 && !ClientKeysFile.load(identity).client().equals(keys.client())) {
             throw new IOException(
                     "Folder "
-                            + home
+                            + agentDir
                             + " has the keys of another client of that name. Stop its agent, move the folder away, and run the same command here again.");
         }
         new MemberCredentials(
-                        welcome.root(),
-                        Pem.certificates(welcome.answer().string("chain")),
-                        joiner.key())
+                        response.root(),
+                        Pem.certificates(response.answer().string("chain")),
+                        joinClient.key())
                 .save(identity);
         ClientKeysFile.save(keys, identity);
         TlsMaterial tls = TlsMaterial.load(identity);
-        Path config = home.resolve("agent.json");
-        Endpoint listen = listen(Endpoint.parse(parcel.string("address")), joiner.door());
+        Path config = agentDir.resolve("agent.json");
+        Endpoint listen =
+                chooseListenAddress(
+                        Endpoint.parse(payload.string("address")), joinClient.lastEndpoint());
         if (Files.notExists(config)) {
             DurableFile.write(
                     config,
-                    AgentConfig.first(tls.identity().cluster(), listen)
+                    AgentConfig.initialJson(tls.identity().cluster(), listen)
                             .getBytes(StandardCharsets.UTF_8));
         }
-        setServers(config, servers(parcel));
-        DurableFile.syncParent(home);
-        JoinedAgentStarter program = new JoinedAgentStarter(home, tls);
-        String runs = start ? program.start() : "Start it: " + program.byHand();
+        setServers(config, parseServers(payload));
+        DurableFile.syncParent(agentDir);
+        JoinedAgentStarter starter = new JoinedAgentStarter(agentDir, tls);
+        String runInfo = start ? starter.start() : "Start it: " + starter.manualStartCommand();
         return new Joined(
-                parcel.string("client"),
+                payload.string("client"),
                 config,
-                runs,
-                joiner.done().filter(_ -> start).or(() -> otherPort(config, listen)));
+                runInfo,
+                joinClient.confirm().filter(_ -> start).or(() -> findPortMismatch(config, listen)));
     }
 
-    private static List<Endpoint> servers(JsonView parcel) {
+    private static List<Endpoint> parseServers(JsonView payload) {
         return Arrays.stream(
-                        parcel.optional("servers").map(JsonView::string).orElse("").split(" ", -1))
+                        payload.optional("servers").map(JsonView::string).orElse("").split(" ", -1))
                 .filter(word -> !word.isEmpty())
                 .map(Endpoint::parse)
                 .toList();
@@ -236,7 +240,7 @@ public final class AgentJoinCommand {
     }
 
     /** Returns a warning if the existing configuration, which a join keeps, has a different port than the nodes connect to. */
-    private static Optional<String> otherPort(Path config, Endpoint wanted) {
+    private static Optional<String> findPortMismatch(Path config, Endpoint wanted) {
         try {
             return Optional.of(AgentConfig.load(config).listen())
                     .filter(at -> !at.port().equals(wanted.port()))
@@ -257,18 +261,18 @@ public final class AgentJoinCommand {
      * Returns the advertised address if it is certainly local, otherwise the wildcard address. A host name may resolve
      * differently later, or to a loopback address (Debian's 127.0.1.1), and an IP address may belong to a router.
      */
-    static Endpoint listen(Endpoint dialled, Endpoint door) {
-        boolean own;
+    static Endpoint chooseListenAddress(Endpoint advertised, Endpoint joinEndpoint) {
+        boolean isLocal;
         try {
-            InetAddress address = InetAddress.getByName(dialled.host());
-            own =
+            InetAddress address = InetAddress.getByName(advertised.host());
+            isLocal =
                     address.isLoopbackAddress()
-                            ? InetAddress.getByName(door.host()).isLoopbackAddress()
-                            : dialled.isAddress()
+                            ? InetAddress.getByName(joinEndpoint.host()).isLoopbackAddress()
+                            : advertised.isAddress()
                                     && NetworkInterface.getByInetAddress(address) != null;
         } catch (IOException e) {
-            own = false;
+            isLocal = false;
         }
-        return own ? dialled : Endpoint.of("0.0.0.0", dialled.requirePort());
+        return isLocal ? advertised : Endpoint.of("0.0.0.0", advertised.requirePort());
     }
 }

@@ -21,19 +21,20 @@ import java.util.stream.Stream;
 /** Starts a newly joined agent: as a systemd service if possible, otherwise as a detached process. */
 final class JoinedAgentStarter {
     /** The parent of the folders of agents that systemd runs. */
-    static final Path OF_UNITS = Path.of("/var/lib/holdfast-agent");
+    static final Path SYSTEMD_AGENTS_DIR = Path.of("/var/lib/holdfast-agent");
 
-    private static final Duration PATIENCE = Duration.ofSeconds(90);
-    private static final Duration HANDSHAKE = Duration.ofSeconds(GrpcTls.HANDSHAKE_SECONDS);
-    private static final Duration PAUSE = Duration.ofMillis(300);
+    private static final Duration START_STOP_TIMEOUT = Duration.ofSeconds(90);
+    private static final Duration HANDSHAKE_TIMEOUT =
+            Duration.ofSeconds(GrpcTls.HANDSHAKE_TIMEOUT_SECONDS);
+    private static final Duration POLL_INTERVAL = Duration.ofMillis(300);
 
-    private final Path home;
-    private final Path config;
+    private final Path agentDir;
+    private final Path configFile;
     private final TlsMaterial tls;
 
-    JoinedAgentStarter(Path home, TlsMaterial tls) {
-        this.home = home;
-        this.config = home.resolve("agent.json");
+    JoinedAgentStarter(Path agentDir, TlsMaterial tls) {
+        this.agentDir = agentDir;
+        this.configFile = agentDir.resolve("agent.json");
         this.tls = tls;
     }
 
@@ -58,11 +59,11 @@ final class JoinedAgentStarter {
                                                 "-cp",
                                                 System.getProperty("java.class.path", ""),
                                                 "io.holdfast.agent.AgentMain")));
-        command.addAll(List.of("--config", config.toString()));
+        command.addAll(List.of("--config", configFile.toString()));
         return command;
     }
 
-    String byHand() {
+    String manualStartCommand() {
         return String.join(" ", command());
     }
 
@@ -73,36 +74,37 @@ final class JoinedAgentStarter {
      */
     String start() throws IOException {
         try {
-            stopEarlier();
-            String unit = "holdfast-agent@" + home.getFileName();
-            Optional<String> obstacle = whyNotSystemd(unit);
-            return obstacle.isPresent() ? alone(obstacle.get()) : bySystemd(unit);
+            stopPreviousAgent();
+            String unit = "holdfast-agent@" + agentDir.getFileName();
+            Optional<String> obstacle = findSystemdObstacle(unit);
+            return obstacle.isPresent() ? startDetached(obstacle.get()) : startWithSystemd(unit);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             throw new IOException("Interrupted while the agent was started", e);
         }
     }
 
-    private Optional<String> whyNotSystemd(String unit) throws IOException, InterruptedException {
+    private Optional<String> findSystemdObstacle(String unit)
+            throws IOException, InterruptedException {
         if (!Files.isDirectory(Path.of("/run/systemd/system"))) {
             return Optional.of("no systemd runs here");
         }
         if (!UnreadableFileExplainer.isRoot()) {
             return Optional.of("only root can install services");
         }
-        if (!OF_UNITS.equals(home.getParent())) {
-            return Optional.of("services have their folders in " + OF_UNITS);
+        if (!SYSTEMD_AGENTS_DIR.equals(agentDir.getParent())) {
+            return Optional.of("services have their folders in " + SYSTEMD_AGENTS_DIR);
         }
         return systemctl("cat", unit)
                 ? Optional.empty()
                 : Optional.of("systemd has no unit " + unit);
     }
 
-    private String bySystemd(String unit) throws IOException, InterruptedException {
+    private String startWithSystemd(String unit) throws IOException, InterruptedException {
         if (!systemctl("enable", unit)
                 || !systemctl("restart", unit)
-                || !answers(() -> systemctl("is-active", unit))) {
-            throw notStarted("journalctl -u " + unit);
+                || !awaitReady(() -> systemctl("is-active", unit))) {
+            throw startFailure("journalctl -u " + unit);
         }
         return "It runs as service "
                 + unit
@@ -120,8 +122,8 @@ final class JoinedAgentStarter {
                 == 0;
     }
 
-    private String alone(String why) throws IOException, InterruptedException {
-        Path log = home.resolve("agent.log");
+    private String startDetached(String noSystemdReason) throws IOException, InterruptedException {
+        Path log = agentDir.resolve("agent.log");
         List<String> command = command();
         // Detach the agent so that it outlives the terminal.
         command.addFirst(
@@ -135,9 +137,9 @@ final class JoinedAgentStarter {
                         .redirectErrorStream(true)
                         .redirectOutput(ProcessBuilder.Redirect.appendTo(log.toFile()))
                         .start();
-        Files.writeString(home.resolve("agent.pid"), agent.pid() + "\n");
-        if (!answers(agent::isAlive)) {
-            throw notStarted("tail " + log);
+        Files.writeString(agentDir.resolve("agent.pid"), agent.pid() + "\n");
+        if (!awaitReady(agent::isAlive)) {
+            throw startFailure("tail " + log);
         }
         return "It runs as process "
                 + agent.pid()
@@ -145,22 +147,22 @@ final class JoinedAgentStarter {
                 + " and logs to "
                 + log
                 + ".\nNothing starts it after a reboot, because "
-                + why
+                + noSystemdReason
                 + ". Run this at boot:\n  "
-                + byHand()
+                + manualStartCommand()
                 + (UnreadableFileExplainer.isRoot()
                         ? ""
                         : "\nTo back up all files: stop it, ask for a new join command, and run that as root (sudo -i).");
     }
 
-    private void stopEarlier() throws IOException, InterruptedException {
-        Path file = home.resolve("agent.pid");
+    private void stopPreviousAgent() throws IOException, InterruptedException {
+        Path file = agentDir.resolve("agent.pid");
         String pid = Files.exists(file) ? Files.readString(file).strip() : "";
         if (pid.matches("\\d{1,10}") && isThisAgent(pid)) {
             ProcessHandle.of(Long.parseLong(pid)).ifPresent(ProcessHandle::destroy);
             long began = System.nanoTime();
-            while (isThisAgent(pid) && System.nanoTime() - began < PATIENCE.toNanos()) {
-                Thread.sleep(PAUSE);
+            while (isThisAgent(pid) && System.nanoTime() - began < START_STOP_TIMEOUT.toNanos()) {
+                Thread.sleep(POLL_INTERVAL);
             }
         }
     }
@@ -171,30 +173,30 @@ final class JoinedAgentStarter {
             return new String(
                             Files.readAllBytes(Path.of("/proc", pid, "cmdline")),
                             StandardCharsets.UTF_8)
-                    .endsWith("--config\0" + config + "\0");
+                    .endsWith("--config\0" + configFile + "\0");
         } catch (IOException gone) {
             return false;
         }
     }
 
     private interface Life {
-        boolean goesOn() throws IOException, InterruptedException;
+        boolean isAlive() throws IOException, InterruptedException;
     }
 
     /** Waits for a TLS handshake with the agent's new key; an open port alone could belong to any process. */
-    private boolean answers(Life life) throws IOException, InterruptedException {
+    private boolean awaitReady(Life process) throws IOException, InterruptedException {
         AgentConfig settings;
         try {
-            settings = AgentConfig.load(config);
+            settings = AgentConfig.load(configFile);
         } catch (AgentConfig.Invalid e) {
             throw new IOException(e.getMessage(), e);
         }
         long began = System.nanoTime();
-        while (address(settings).filter(this::answersAt).isEmpty()) {
-            if (!life.goesOn() || System.nanoTime() - began > PATIENCE.toNanos()) {
+        while (address(settings).filter(this::canConnect).isEmpty()) {
+            if (!process.isAlive() || System.nanoTime() - began > START_STOP_TIMEOUT.toNanos()) {
                 return false;
             }
-            Thread.sleep(PAUSE);
+            Thread.sleep(POLL_INTERVAL);
         }
         return true;
     }
@@ -216,7 +218,7 @@ final class JoinedAgentStarter {
         }
     }
 
-    private boolean answersAt(Endpoint address) {
+    private boolean canConnect(Endpoint address) {
         ManagedChannel channel =
                 GrpcTls.channel(address, tls, tls.chain().getFirst().getPublicKey());
         try {
@@ -224,8 +226,8 @@ final class JoinedAgentStarter {
             ConnectivityState state = channel.getState(true);
             while (state != ConnectivityState.READY
                     && state != ConnectivityState.TRANSIENT_FAILURE
-                    && System.nanoTime() - began < HANDSHAKE.toNanos()) {
-                LockSupport.parkNanos(PAUSE.toNanos() / 10);
+                    && System.nanoTime() - began < HANDSHAKE_TIMEOUT.toNanos()) {
+                LockSupport.parkNanos(POLL_INTERVAL.toNanos() / 10);
                 state = channel.getState(true);
             }
             return state == ConnectivityState.READY;
@@ -234,12 +236,12 @@ final class JoinedAgentStarter {
         }
     }
 
-    private IOException notStarted(String look) {
+    private IOException startFailure(String logCommand) {
         return new IOException(
                 "The agent in "
-                        + home
+                        + agentDir
                         + " is enrolled, and does not start. See why: "
-                        + look
+                        + logCommand
                         + "\nThen run the same command here again.");
     }
 }

@@ -27,7 +27,7 @@ import java.util.UUID;
  * the client's backups. Stateless.
  */
 public final class DomainMoveOrderCrypto {
-    private static final String PURPOSE = "holdfast domain move 1";
+    private static final String SIGNATURE_PURPOSE = "holdfast domain move 1";
 
     private DomainMoveOrderCrypto() {}
 
@@ -41,13 +41,13 @@ public final class DomainMoveOrderCrypto {
      * @param previous the client's last move, whose salts are carried over for an agent that missed it
      * @param agentKeys the certificate keys of the client's agents
      */
-    public static DomainMove make(
+    public static DomainMove create(
             UUID client,
             Optional<DomainMove> previous,
             UUID domain,
             byte[] domainSecret,
             PublicKey recoveryKey,
-            List<PublicKey> agents,
+            List<PublicKey> agentKeys,
             Optional<NewSecret> secret,
             TlsMaterial administrator) {
         DomainMoveTerms before =
@@ -61,7 +61,7 @@ public final class DomainMoveOrderCrypto {
                                 secret.map(NewSecret::epoch).orElse(before.getLeastKeyEpoch()))
                         .setDomain(WireCodec.bytes(domain))
                         .setRecoveryKey(ByteString.copyFrom(recoveryKey.getEncoded()));
-        for (PublicKey agent : agents) {
+        for (PublicKey agent : agentKeys) {
             byte[] slot =
                     KeySlot.sealFor(
                             agent,
@@ -86,7 +86,7 @@ public final class DomainMoveOrderCrypto {
                                             new SecureRandom()))));
         }
         ByteString bytes = terms.build().toByteString();
-        SignedBytes signed = SignedBytes.sign(PURPOSE, bytes, administrator);
+        SignedBytes signed = SignedBytes.sign(SIGNATURE_PURPOSE, bytes, administrator);
         return DomainMove.newBuilder()
                 .setTerms(bytes)
                 .setSignature(signed.signature())
@@ -126,10 +126,10 @@ public final class DomainMoveOrderCrypto {
      *
      * @throws GeneralSecurityException unless an administrator has signed the move for this agent
      */
-    public static ClientKeys follow(DomainMove move, ClientKeys keys, TlsMaterial agent)
+    public static ClientKeys apply(DomainMove move, ClientKeys keys, TlsMaterial agent)
             throws GeneralSecurityException {
         new SignedBytes(move.getSignature(), move.getChainList())
-                .requireAdministrator(PURPOSE, move.getTerms(), agent);
+                .requireAdministrator(SIGNATURE_PURPOSE, move.getTerms(), agent);
         DomainMoveTerms terms = terms(move);
         if (!terms.getClient().equals(WireCodec.bytes(keys.client()))) {
             throw new GeneralSecurityException("the move is another client's");

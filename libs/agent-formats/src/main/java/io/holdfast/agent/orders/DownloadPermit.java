@@ -28,18 +28,20 @@ import java.util.UUID;
  */
 public record DownloadPermit(UUID piece, String path) {
     /** The optional field of a client resource that holds the consent. */
-    public static final String CONSENT = "downloads";
+    public static final String CONSENT_KEY = "downloads";
 
-    private static final String PURPOSE = "holdfast downloads 1";
+    private static final String SIGNATURE_PURPOSE = "holdfast downloads 1";
 
     /** Twice the permitted clock skew. */
-    private static final Duration LIFE = Duration.ofMinutes(10);
+    private static final Duration REQUEST_TTL = Duration.ofMinutes(10);
 
     /** Signs a consent to downloads from a client, encoded for {@link #CONSENT_KEY}. */
-    public static String consent(UUID client, TlsMaterial administrator) {
+    public static String signConsent(UUID client, TlsMaterial administrator) {
         SignedBytes signed =
                 SignedBytes.sign(
-                        PURPOSE, ByteString.copyFromUtf8(client.toString()), administrator);
+                        SIGNATURE_PURPOSE,
+                        ByteString.copyFromUtf8(client.toString()),
+                        administrator);
         return Base64.getEncoder()
                 .encodeToString(
                         SignedStatement.newBuilder()
@@ -51,7 +53,7 @@ public record DownloadPermit(UUID piece, String path) {
 
     /** A client's consent, not verified; empty when downloads are off. */
     public static Optional<SignedStatement> consentOf(Resource client) {
-        String field = client.optional().getOrDefault(CONSENT, "");
+        String field = client.optional().getOrDefault(CONSENT_KEY, "");
         try {
             return field.isEmpty()
                     ? Optional.empty()
@@ -66,7 +68,9 @@ public record DownloadPermit(UUID piece, String path) {
         try {
             signed(order.getConsent())
                     .requireAdministrator(
-                            PURPOSE, ByteString.copyFromUtf8(agent.identity().id()), agent);
+                            SIGNATURE_PURPOSE,
+                            ByteString.copyFromUtf8(agent.identity().id()),
+                            agent);
         } catch (GeneralSecurityException e) {
             throw RpcErrors.refused(
                     "The consent to downloads is not valid: " + e.getMessage(),
@@ -93,7 +97,7 @@ public record DownloadPermit(UUID piece, String path) {
                                     .lines()
                                     .findFirst()
                                     .orElse(""));
-            if (Duration.between(time, agent.clock().instant()).abs().compareTo(LIFE) > 0) {
+            if (Duration.between(time, agent.clock().instant()).abs().compareTo(REQUEST_TTL) > 0) {
                 throw new GeneralSecurityException(
                         "it was signed at "
                                 + time

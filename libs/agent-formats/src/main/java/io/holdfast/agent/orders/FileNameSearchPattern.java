@@ -27,18 +27,20 @@ public final class FileNameSearchPattern {
     public static final int MAX_CHARS = 300;
 
     private final String text;
-    private final boolean wild;
-    private final boolean ofPath;
+    private final boolean hasWildcards;
+    private final boolean matchesFullPath;
 
     /** @throws FormatException if the pattern is empty or too long */
-    public FileNameSearchPattern(String typed) {
-        if (typed.isEmpty() || typed.length() > MAX_CHARS) {
+    public FileNameSearchPattern(String pattern) {
+        if (pattern.isEmpty() || pattern.length() > MAX_CHARS) {
             throw new FormatException(
-                    "pattern", typed.length() + " characters", 0, "1 to " + MAX_CHARS);
+                    "pattern", pattern.length() + " characters", 0, "1 to " + MAX_CHARS);
         }
-        this.wild = typed.contains("*") || typed.contains("?");
-        this.ofPath = typed.contains("/");
-        this.text = (wild && ofPath && !typed.startsWith("/") ? "*" : "") + fold(typed);
+        this.hasWildcards = pattern.contains("*") || pattern.contains("?");
+        this.matchesFullPath = pattern.contains("/");
+        this.text =
+                (hasWildcards && matchesFullPath && !pattern.startsWith("/") ? "*" : "")
+                        + normalize(pattern);
     }
 
     /** How well a path matches, best first. */
@@ -52,32 +54,34 @@ public final class FileNameSearchPattern {
     }
 
     /** Matches an absolute path against this pattern. */
-    public Fit fit(byte[] path) {
+    public Fit match(byte[] path) {
         int length = path.length;
         int from = length;
         boolean plain = true;
-        while (from > 0 && (ofPath || path[from - 1] != '/')) {
-            byte sign = path[--from];
-            plain &= sign >= ' ' && sign != '\\' && sign != 0x7f;
+        while (from > 0 && (matchesFullPath || path[from - 1] != '/')) {
+            byte b = path[--from];
+            plain &= b >= ' ' && b != '\\' && b != 0x7f;
         }
         String name =
                 plain
                         ? Ascii.toLowerCase(
                                 new String(path, from, length - from, StandardCharsets.ISO_8859_1))
-                        : fold(PathEscaper.of(Arrays.copyOfRange(path, from, length)));
+                        : normalize(PathEscaper.of(Arrays.copyOfRange(path, from, length)));
         if (name.equals(text)) {
             return Fit.EXACTLY;
         }
-        return (wild ? fitsWildcards(name) : name.contains(text)) ? Fit.LOOSELY : Fit.NOT;
+        return (hasWildcards ? matchesWildcards(name) : name.contains(text))
+                ? Fit.LOOSELY
+                : Fit.NOT;
     }
 
-    private static String fold(String text) {
+    private static String normalize(String text) {
         // Greek sigma has a separate word-final form, but a pattern may end mid-word.
         return Letters.lower(Letters.normal(text, Normalizer.Form.NFC)).replace('ς', 'σ');
     }
 
     /** Backtracks only to the last {@code *}, which can absorb anything that an earlier one could. */
-    private boolean fitsWildcards(String name) {
+    private boolean matchesWildcards(String name) {
         int next = 0;
         int afterStar = -1;
         int starEnd = 0;
@@ -107,11 +111,11 @@ public final class FileNameSearchPattern {
      *
      * @param exact whether the text is one literal path in {@link PathEscaper} form, rather than a pattern
      */
-    public static Function<byte[], Fit> judge(String text, boolean exact) {
+    public static Function<byte[], Fit> matcher(String text, boolean exact) {
         if (!exact) {
-            return new FileNameSearchPattern(text)::fit;
+            return new FileNameSearchPattern(text)::match;
         }
-        byte[] meant = PathEscaper.readings(text.equals("/") ? "" : text).getFirst();
-        return path -> Arrays.equals(meant, path) ? Fit.EXACTLY : Fit.NOT;
+        byte[] expected = PathEscaper.readings(text.equals("/") ? "" : text).getFirst();
+        return path -> Arrays.equals(expected, path) ? Fit.EXACTLY : Fit.NOT;
     }
 }

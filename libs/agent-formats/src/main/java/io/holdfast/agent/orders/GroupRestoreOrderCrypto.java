@@ -52,12 +52,12 @@ import javax.crypto.spec.SecretKeySpec;
  */
 public final class GroupRestoreOrderCrypto {
     /** An order's validity period. It must outlast a two-person approval and a failover. */
-    public static final Duration LIFE = Duration.ofDays(7);
+    public static final Duration ORDER_TTL = Duration.ofDays(7);
 
     public static final int PAD_BYTES = 16;
 
     /** One pad per site, since a client has a key at each. */
-    public static final int MOST_PADS = 2;
+    public static final int MAX_PADS = 2;
 
     private static final String PURPOSE = "holdfast group restore 1";
     private static final int MAX_BODY_BYTES = 112 << 10;
@@ -67,13 +67,13 @@ public final class GroupRestoreOrderCrypto {
     /** ECDH with a private P-256 key, wherever that key is stored. */
     public interface Agreement {
         /** Returns the x coordinate of the ECDH result. */
-        byte[] with(PublicKey other) throws GeneralSecurityException;
+        byte[] sharedSecret(PublicKey other) throws GeneralSecurityException;
 
         /** Returns the agreement for an in-memory key. */
-        static Agreement of(PrivateKey own) {
+        static Agreement of(PrivateKey privateKey) {
             return other -> {
                 KeyAgreement ecdh = KeyAgreement.getInstance("ECDH");
-                ecdh.init(own);
+                ecdh.init(privateKey);
                 ecdh.doPhase(other, true);
                 return ecdh.generateSecret();
             };
@@ -85,19 +85,20 @@ public final class GroupRestoreOrderCrypto {
         private final UUID job;
         private final PublicKey ephemeral;
         private final Agreement agreement;
-        private final byte[] key = new byte[PAD_BYTES];
+        private final byte[] jobKey = new byte[PAD_BYTES];
 
         public Maker(UUID job, SecureRandom random) {
             this(job, random, Agreement::of);
         }
 
         /** Uses a custom key agreement, so that simulations can skip the cost of ECDH. */
-        public Maker(UUID job, SecureRandom random, Function<PrivateKey, Agreement> using) {
+        public Maker(
+                UUID job, SecureRandom random, Function<PrivateKey, Agreement> agreementFactory) {
             KeyPair pair = EcKeys.generate(random);
             this.job = job;
             this.ephemeral = pair.getPublic();
-            this.agreement = using.apply(pair.getPrivate());
-            random.nextBytes(key);
+            this.agreement = agreementFactory.apply(pair.getPrivate());
+            random.nextBytes(jobKey);
         }
 
         /**
@@ -110,12 +111,17 @@ public final class GroupRestoreOrderCrypto {
             GroupOrderBody.Builder body =
                     GroupOrderBody.newBuilder()
                             .setJob(WireCodec.bytes(job))
-                            .setEndMicros(ChronoUnit.MICROS.between(Instant.EPOCH, now.plus(LIFE)))
+                            .setEndMicros(
+                                    ChronoUnit.MICROS.between(Instant.EPOCH, now.plus(ORDER_TTL)))
                             .setEphemeral(ByteString.copyFrom(ephemeral.getEncoded()));
             try {
                 for (Reference root : roots) {
                     Cipher cipher =
-                            cipher(Cipher.ENCRYPT_MODE, key, body.getReferencesCount(), root.id());
+                            cipher(
+                                    Cipher.ENCRYPT_MODE,
+                                    jobKey,
+                                    body.getReferencesCount(),
+                                    root.id());
                     body.addReferencesBuilder()
                             .setRoot(WireCodec.bytes(root.id()))
                             .setKey(ByteString.copyFrom(cipher.doFinal(root.key())));
@@ -144,7 +150,8 @@ public final class GroupRestoreOrderCrypto {
          */
         public ByteString pad(UUID client, PublicKey device) {
             try {
-                return ByteString.copyFrom(xor(key, mask(agreement.with(device), job, client)));
+                return ByteString.copyFrom(
+                        xor(jobKey, mask(agreement.sharedSecret(device), job, client)));
             } catch (GeneralSecurityException e) {
                 throw new FormatException(
                         "key of client " + client, device.getAlgorithm(), 0, "EC P-256");
@@ -155,7 +162,7 @@ public final class GroupRestoreOrderCrypto {
     /** The contents of an order. */
     public record Terms(
             UUID job,
-            Instant end,
+            Instant expiry,
             PublicKey ephemeral,
             List<GroupReference> references,
             List<TagRule> rules) {
@@ -170,9 +177,10 @@ public final class GroupRestoreOrderCrypto {
          * @param deviceKey the key in the device's certificate
          * @throws WrongKey if no rule matches, or no pad is for this device
          */
-        public Reference root(String tag, UUID client, Agreement own, List<ByteString> pads)
+        public Reference openRoot(
+                String tag, UUID client, Agreement deviceKey, List<ByteString> pads)
                 throws WrongKey {
-            int place =
+            int index =
                     TagRule.choose(rules, tag)
                             .orElseThrow(() ->
                                     new WrongKey(
@@ -180,19 +188,16 @@ public final class GroupRestoreOrderCrypto {
                                                     + tag
                                                     + "'"))
                             .reference();
-            ChunkId root = WireCodec.chunkId(references.get(place).getRoot());
+            ChunkId root = WireCodec.chunkId(references.get(index).getRoot());
             try {
-                byte[] mask = mask(own.with(ephemeral), job, client);
+                byte[] mask = mask(deviceKey.sharedSecret(ephemeral), job, client);
                 for (ByteString pad :
-                        pads.stream()
-                                .limit(MOST_PADS)
-                                .filter(p -> p.size() == PAD_BYTES)
-                                .toList()) {
+                        pads.stream().limit(MAX_PADS).filter(p -> p.size() == PAD_BYTES).toList()) {
                     Cipher cipher =
-                            cipher(Cipher.DECRYPT_MODE, xor(pad.toByteArray(), mask), place, root);
+                            cipher(Cipher.DECRYPT_MODE, xor(pad.toByteArray(), mask), index, root);
                     try {
                         return Reference.of(
-                                root, cipher.doFinal(references.get(place).getKey().toByteArray()));
+                                root, cipher.doFinal(references.get(index).getKey().toByteArray()));
                     } catch (AEADBadTagException e) {
                         // This pad is for the client's key at the other site.
                     }
@@ -209,7 +214,7 @@ public final class GroupRestoreOrderCrypto {
      *
      * @throws FormatException if it is malformed
      */
-    public static Terms read(GroupOrder order) {
+    public static Terms parseUnverified(GroupOrder order) {
         try {
             if (order.getSerializedSize() > MAX_BODY_BYTES) {
                 throw new IOException("it has " + order.getSerializedSize() + " bytes");
@@ -244,14 +249,14 @@ public final class GroupRestoreOrderCrypto {
      *
      * @throws WrongKey if the signer is not trusted, or not allowed to restore
      */
-    public static Terms verify(GroupOrder order, TlsMaterial judge) throws WrongKey {
+    public static Terms verify(GroupOrder order, TlsMaterial verifier) throws WrongKey {
         try {
             new SignedBytes(order.getSignature(), order.getChainList())
-                    .requireOperator(PURPOSE, order.getBody(), judge);
+                    .requireOperator(PURPOSE, order.getBody(), verifier);
         } catch (GeneralSecurityException e) {
             throw new WrongKey("the order: " + e.getMessage());
         }
-        return read(order);
+        return parseUnverified(order);
     }
 
     private static byte[] mask(byte[] shared, UUID job, UUID client)
@@ -275,11 +280,11 @@ public final class GroupRestoreOrderCrypto {
         return both;
     }
 
-    private static Cipher cipher(int mode, byte[] key, int place, ChunkId root)
+    private static Cipher cipher(int mode, byte[] jobKey, int index, ChunkId root)
             throws GeneralSecurityException {
         Cipher cipher = Cipher.getInstance("AES/GCM/NoPadding");
-        byte[] nonce = ByteBuffer.allocate(12).putInt(8, place).array();
-        cipher.init(mode, new SecretKeySpec(key, "AES"), new GCMParameterSpec(128, nonce));
+        byte[] nonce = ByteBuffer.allocate(12).putInt(8, index).array();
+        cipher.init(mode, new SecretKeySpec(jobKey, "AES"), new GCMParameterSpec(128, nonce));
         cipher.updateAAD(root.bytes());
         return cipher;
     }

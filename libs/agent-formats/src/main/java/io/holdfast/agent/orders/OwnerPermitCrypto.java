@@ -36,20 +36,22 @@ import java.util.UUID;
  * a permit or add a reader. Stateless.
  */
 public final class OwnerPermitCrypto {
-    public static final String SIGNER = "permit.";
+    public static final String SIGNER_ID_PREFIX = "permit.";
 
-    private static final String PURPOSE = "holdfast permit 1";
+    private static final String SIGNATURE_PURPOSE = "holdfast permit 1";
 
     private OwnerPermitCrypto() {}
 
     /** Signs a permit for these clients and their agents' keys. */
-    public static Permit make(Map<UUID, List<PublicKey>> clients, TlsMaterial signer) {
+    public static Permit sign(Map<UUID, List<PublicKey>> clients, TlsMaterial signer) {
         PermitClients.Builder all = PermitClients.newBuilder();
         new TreeMap<>(clients)
                 .forEach((id, keys) ->
-                        all.addClientBuilder().setId(WireCodec.bytes(id)).addAllKey(encoded(keys)));
+                        all.addClientBuilder()
+                                .setId(WireCodec.bytes(id))
+                                .addAllKey(encodeKeys(keys)));
         ByteString bytes = all.build().toByteString();
-        SignedBytes signed = SignedBytes.sign(PURPOSE, bytes, signer);
+        SignedBytes signed = SignedBytes.sign(SIGNATURE_PURPOSE, bytes, signer);
         return Permit.newBuilder()
                 .setClients(bytes)
                 .setSignature(signed.signature())
@@ -69,15 +71,15 @@ public final class OwnerPermitCrypto {
     }
 
     /** Whether the permit names a client or key that is not in {@code allowed}. */
-    public static boolean isWider(Permit permit, Map<UUID, List<PublicKey>> than) {
+    public static boolean exceeds(Permit permit, Map<UUID, List<PublicKey>> allowed) {
         return clients(permit).entrySet().stream()
                 .anyMatch(named -> {
-                    List<PublicKey> keys = than.get(named.getKey());
-                    return keys == null || !encoded(keys).containsAll(named.getValue());
+                    List<PublicKey> keys = allowed.get(named.getKey());
+                    return keys == null || !encodeKeys(keys).containsAll(named.getValue());
                 });
     }
 
-    public static List<ByteString> encoded(List<PublicKey> keys) {
+    public static List<ByteString> encodeKeys(List<PublicKey> keys) {
         return keys.stream().map(key -> ByteString.copyFrom(key.getEncoded())).toList();
     }
 
@@ -100,13 +102,15 @@ public final class OwnerPermitCrypto {
      *
      * @throws RuntimeException that tells the caller why the grant is refused
      */
-    public static Grant lend(LendOrder order, ClientKeys keys, TlsMaterial own) throws IOException {
+    public static Grant issueGrant(LendOrder order, ClientKeys keys, TlsMaterial tls)
+            throws IOException {
         try {
             Permit permit = order.getPermit();
             PeerIdentity signer =
                     new SignedBytes(permit.getSignature(), permit.getChainList())
-                            .verify(PURPOSE, permit.getClients(), own);
-            if (!signer.role().equals(PeerIdentity.OPERATOR) || !signer.id().startsWith(SIGNER)) {
+                            .verify(SIGNATURE_PURPOSE, permit.getClients(), tls);
+            if (!signer.role().equals(PeerIdentity.OPERATOR)
+                    || !signer.id().startsWith(SIGNER_ID_PREFIX)) {
                 throw refused(signer + " has signed its permit, without permission");
             }
             Map<UUID, List<ByteString>> clients = clients(permit);
@@ -114,22 +118,22 @@ public final class OwnerPermitCrypto {
             List<ByteString> named = clients.get(WireCodec.uuid(order.getReader(), "client id"));
             if (named == null
                     || !clients.containsKey(piece.record().client())
-                    || !piece.record().client().toString().equals(own.identity().id())) {
+                    || !piece.record().client().toString().equals(tls.identity().id())) {
                 throw refused("it is another client's, or the permit does not name both clients");
             }
             List<PublicKey> readers = new ArrayList<>();
             for (ByteString key : named) {
                 readers.add(DerValidator.publicKey("EC", key.toByteArray()));
             }
-            return ReadGrantCrypto.make(piece, piece.open(keys), readers, own);
+            return ReadGrantCrypto.create(piece, piece.open(keys), readers, tls);
         } catch (GeneralSecurityException | WrongKey e) {
             throw refused(String.valueOf(e.getMessage()));
         }
     }
 
-    private static RuntimeException refused(String why) {
+    private static RuntimeException refused(String reason) {
         return RpcErrors.refused(
-                "Refused to lend a backup: " + why,
+                "Refused to lend a backup: " + reason,
                 "Let an administrator renew the owner's permit");
     }
 }

@@ -24,7 +24,7 @@ import java.util.List;
  * read or create them. Stateless.
  */
 public final class ReadGrantCrypto {
-    private static final String PURPOSE = "holdfast grant 2";
+    private static final String SIGNATURE_PURPOSE = "holdfast grant 2";
     private static final int MAX_READERS = 4;
 
     private ReadGrantCrypto() {}
@@ -36,7 +36,7 @@ public final class ReadGrantCrypto {
      * @param readers the certificate keys of the agents that may read the piece; a client has one per site
      * @param signer the piece's client, or an operator
      */
-    public static Grant make(
+    public static Grant create(
             PieceHeader piece, Reference root, List<PublicKey> readers, TlsMaterial signer) {
         SecureRandom random = new SecureRandom();
         GrantSlots.Builder all = GrantSlots.newBuilder();
@@ -51,7 +51,7 @@ public final class ReadGrantCrypto {
                                     random)));
         }
         ByteString slots = all.build().toByteString();
-        SignedBytes signed = SignedBytes.sign(PURPOSE, slots, signer);
+        SignedBytes signed = SignedBytes.sign(SIGNATURE_PURPOSE, slots, signer);
         return Grant.newBuilder()
                 .setSlots(slots)
                 .setSignature(signed.signature())
@@ -60,65 +60,65 @@ public final class ReadGrantCrypto {
     }
 
     /** Returns a key that verifies the grant and decrypts it with this agent's private key. */
-    public static PieceKey key(Grant grant, TlsMaterial own) {
+    public static PieceKey pieceKey(Grant grant, TlsMaterial tls) {
         return piece -> {
             try {
                 PeerIdentity signer =
                         new SignedBytes(grant.getSignature(), grant.getChainList())
-                                .verify(PURPOSE, grant.getSlots(), own);
-                boolean may =
+                                .verify(SIGNATURE_PURPOSE, grant.getSlots(), tls);
+                boolean authorized =
                         signer.role().equals(PeerIdentity.OPERATOR)
                                 || signer.role().equals(PeerIdentity.AGENT)
                                         && signer.id().equals(piece.record().client().toString());
-                if (!may) {
-                    throw wrong(piece, signer + " has signed it, without permission");
+                if (!authorized) {
+                    throw invalidGrant(piece, signer + " has signed it, without permission");
                 }
-                return Reference.of(piece.root(), open(piece, grant, own));
+                return Reference.of(piece.root(), decryptRootKey(piece, grant, tls));
             } catch (GeneralSecurityException
                     | InvalidProtocolBufferException
                     | FormatException e) {
-                throw wrong(piece, String.valueOf(e.getMessage()));
+                throw invalidGrant(piece, String.valueOf(e.getMessage()));
             }
         };
     }
 
     /** Like {@link #pieceKey}, but accepts only an operator's grant, so a compromised client cannot hand out forged settings. */
-    public static PieceKey operatorsKey(Grant grant, TlsMaterial own) {
+    public static PieceKey operatorGrantedKey(Grant grant, TlsMaterial tls) {
         return piece -> {
             try {
                 new SignedBytes(grant.getSignature(), grant.getChainList())
-                        .requireOperator(PURPOSE, grant.getSlots(), own);
+                        .requireOperator(SIGNATURE_PURPOSE, grant.getSlots(), tls);
             } catch (GeneralSecurityException e) {
-                throw wrong(piece, String.valueOf(e.getMessage()));
+                throw invalidGrant(piece, String.valueOf(e.getMessage()));
             }
-            return key(grant, own).open(piece);
+            return pieceKey(grant, tls).open(piece);
         };
     }
 
-    private static byte[] open(PieceHeader piece, Grant grant, TlsMaterial own)
+    private static byte[] decryptRootKey(PieceHeader piece, Grant grant, TlsMaterial tls)
             throws WrongKey, InvalidProtocolBufferException {
         List<ByteString> slots = GrantSlots.parseFrom(grant.getSlots()).getSlotList();
         for (ByteString slot : slots.subList(0, Math.min(slots.size(), MAX_READERS))) {
             try {
                 return KeySlot.open(
                         slot.toByteArray(),
-                        own.key(),
+                        tls.key(),
                         KeySlot.Content.ROOT_KEY,
                         piece.id().bytes());
             } catch (WrongKey e) {
                 // This slot is for the client's agent at the other site.
             }
         }
-        throw wrong(piece, "it is not for " + own.identity());
+        throw invalidGrant(piece, "it is not for " + tls.identity());
     }
 
-    private static WrongKey wrong(PieceHeader piece, String why) {
+    private static WrongKey invalidGrant(PieceHeader piece, String reason) {
         return new WrongKey(
                 "backup "
                         + piece.record().piece()
                         + " of client "
                         + piece.record().clientName()
                         + " with the grant that came: "
-                        + why);
+                        + reason);
     }
 }

@@ -52,16 +52,16 @@ public final class SettingsPieceCodec {
     /** The largest document: with the usual chunking, a file of this size is one chunk. */
     public static final int MAX_BYTES = 256 << 10;
 
-    public static final int MOST_SETTINGS = 4096;
+    public static final int MAX_SETTINGS = 4096;
 
     /** The maximum overhead of the data frame, and the maximum size of the root frame. */
-    private static final int SLACK_BYTES = 1024;
+    private static final int FRAME_OVERHEAD_BYTES = 1024;
 
     /** The maximum size of a header beyond the ordered fields: keys, counts and the tag. */
-    private static final int ADDED_BYTES = 4096;
+    private static final int HEADER_OVERHEAD_BYTES = 4096;
 
     private static final int SALT_BYTES = 16;
-    private static final FileAttributes PRIVATE =
+    private static final FileAttributes OWNER_ONLY_ATTRIBUTES =
             new FileAttributes(
                     0600, 0, 0, "", "", new Timestamp(0, 0), 0, Collections.emptySortedMap());
 
@@ -85,7 +85,7 @@ public final class SettingsPieceCodec {
                         .addAllSettings(settings)
                         .build()
                         .toByteArray();
-        requireSmall(settings.size(), document.length);
+        requireWithinLimits(settings.size(), document.length);
         SettingsPiece.Builder piece = SettingsPiece.newBuilder();
         try (ChunkSealer sealer = ChunkSealer.uncompressed(keys)) {
             ChunkSealer.Sealed data = sealer.data(document, 0, document.length);
@@ -99,11 +99,11 @@ public final class SettingsPieceCodec {
                     manifest.root(
                             ManifestEntry.file(
                                     new byte[0],
-                                    PRIVATE,
+                                    OWNER_ONLY_ATTRIBUTES,
                                     document.length,
                                     0,
                                     List.of(data.reference())));
-            CatalogRecord record = completed(ordered, job, root.id(), tag, document.length);
+            CatalogRecord record = completeRecord(ordered, job, root.id(), tag, document.length);
             PieceHeader header = PieceHeader.seal(record, job, false, Chunking.DEFAULT, root, keys);
             return piece.setHeader(ByteString.copyFrom(header.frame()))
                     .setData(ByteString.copyFrom(data.frame()))
@@ -111,15 +111,15 @@ public final class SettingsPieceCodec {
         }
     }
 
-    public static void requireSmall(int settings, long bytes) throws IOException {
-        if (settings > MOST_SETTINGS || bytes > MAX_BYTES) {
+    public static void requireWithinLimits(int settings, long bytes) throws IOException {
+        if (settings > MAX_SETTINGS || bytes > MAX_BYTES) {
             throw new IOException(
                     "there are more than %d settings, or more than %d KiB of them; back them up as files"
-                            .formatted(MOST_SETTINGS, MAX_BYTES >> 10));
+                            .formatted(MAX_SETTINGS, MAX_BYTES >> 10));
         }
     }
 
-    private static CatalogRecord completed(
+    private static CatalogRecord completeRecord(
             CatalogRecord ordered, UUID job, ChunkId root, String tag, long bytes) {
         Map<String, String> fields = new TreeMap<>(ordered.optional());
         fields.put("job", job.toString());
@@ -136,28 +136,31 @@ public final class SettingsPieceCodec {
      * @param tag the tag that the device reported
      * @throws StoreException.Corrupt if the piece does not match
      */
-    public static PieceHeader requireOrdered(
+    public static PieceHeader requireMatchesOrder(
             SettingsPiece piece, String tag, CatalogRecord ordered, UUID job, UUID domain)
             throws StoreException.Corrupt {
-        int most = ADDED_BYTES + 3 * ordered.toString().length();
-        if (piece.getHeader().size() > most) {
-            throw new StoreException.Corrupt("its header has more than " + most + " bytes");
+        int maxHeaderBytes = HEADER_OVERHEAD_BYTES + 3 * ordered.toString().length();
+        if (piece.getHeader().size() > maxHeaderBytes) {
+            throw new StoreException.Corrupt(
+                    "its header has more than " + maxHeaderBytes + " bytes");
         }
-        PieceHeader header = requireWhole(piece);
+        PieceHeader header = requireSelfContained(piece);
         long bytes = Math.clamp(header.record().sizeBytes(), 0, MAX_BYTES);
         if (header.part()
                 || !header.job().equals(job)
                 || !header.domain().equals(domain)
-                || !header.record().equals(completed(ordered, job, header.root(), tag, bytes))) {
+                || !header.record()
+                        .equals(completeRecord(ordered, job, header.root(), tag, bytes))) {
             throw new StoreException.Corrupt("its header does not match the request");
         }
         return header;
     }
 
     /** Checks that the three frames are small and reference only each other, and returns the header. */
-    private static PieceHeader requireWhole(SettingsPiece piece) throws StoreException.Corrupt {
-        if (piece.getRoot().size() > SLACK_BYTES
-                || piece.getData().size() > MAX_BYTES + SLACK_BYTES) {
+    private static PieceHeader requireSelfContained(SettingsPiece piece)
+            throws StoreException.Corrupt {
+        if (piece.getRoot().size() > FRAME_OVERHEAD_BYTES
+                || piece.getData().size() > MAX_BYTES + FRAME_OVERHEAD_BYTES) {
             throw new StoreException.Corrupt("it is larger than settings are");
         }
         PieceHeader header = PieceHeader.parse(piece.getHeader().toByteArray());
@@ -182,7 +185,7 @@ public final class SettingsPieceCodec {
      * @throws IOException if the key is wrong, or the piece holds no settings that match its header's tag
      */
     public static SettingsDocument open(SettingsPiece piece, PieceKey key) throws IOException {
-        PieceHeader header = requireWhole(piece);
+        PieceHeader header = requireSelfContained(piece);
         try (FrameDecoder decoder = new FrameDecoder()) {
             byte[] root = piece.getRoot().toByteArray();
             ManifestEntry file =
@@ -191,7 +194,7 @@ public final class SettingsPieceCodec {
                 throw new StoreException.Corrupt("The backup holds no settings");
             }
             SettingsDocument document =
-                    document(
+                    parseDocument(
                             decoder.data(file.content().getFirst(), piece.getData().toByteArray()));
             // The header's tag selects the recipients, but the operator reviewed the document's.
             if (!document.getTag().equals(header.record().optional().get(TagRule.FIELD))) {
@@ -206,16 +209,16 @@ public final class SettingsPieceCodec {
     }
 
     /** @throws IOException if the document is malformed or too large */
-    public static SettingsDocument document(byte[] plain) throws IOException {
-        requireSmall(0, plain.length);
+    public static SettingsDocument parseDocument(byte[] plain) throws IOException {
+        requireWithinLimits(0, plain.length);
         SettingsDocument document =
                 DiscardUnknownFieldsParser.wrap(SettingsDocument.parser()).parseFrom(plain);
-        requireSmall(document.getSettingsCount(), plain.length);
+        requireWithinLimits(document.getSettingsCount(), plain.length);
         return document;
     }
 
     /** Whether an identifier reads or writes a device's settings. */
-    public static boolean isNamedBy(Identifier identifier) {
+    public static boolean isSettingsIdentifier(Identifier identifier) {
         return identifier.params().indexOf(Identifier.positional(METHOD)) == 0;
     }
 }

@@ -41,9 +41,9 @@ public record MethodRollout(
         Optional<Stage> next,
         List<Release> withdrawn)
         implements AdminStatement {
-    public static final int MOST_PACKAGES = 20;
+    public static final int MAX_PACKAGES = 20;
 
-    private static final int MOST_WITHDRAWN = 100;
+    private static final int MAX_WITHDRAWN = 100;
     private static final int RANK_BITS = 53;
 
     /** A package. Packages of the same version never share a platform. */
@@ -56,7 +56,7 @@ public record MethodRollout(
      * @param percent their share, for display only
      * @param rankLimit clients with a lower {@link #rank} get the version
      */
-    public record Stage(Release version, int percent, long below) {}
+    public record Stage(Release version, int percent, long rankLimit) {}
 
     /** Sorts the lists, and keeps only the highest withdrawn versions. */
     public MethodRollout {
@@ -65,7 +65,7 @@ public record MethodRollout(
                 withdrawn.stream()
                         .distinct()
                         .sorted(Comparator.reverseOrder())
-                        .limit(MOST_WITHDRAWN)
+                        .limit(MAX_WITHDRAWN)
                         .toList();
     }
 
@@ -82,13 +82,13 @@ public record MethodRollout(
 
     /** Returns the version assigned to the client with this id. */
     public Optional<Release> versionFor(String client) {
-        return next.filter(stage -> rank(client) < stage.below())
+        return next.filter(stage -> rank(client) < stage.rankLimit())
                 .map(Stage::version)
                 .or(() -> current);
     }
 
     /** The package of a version that runs on a platform. */
-    public Optional<Item> item(Release version, String platform) {
+    public Optional<Item> findPackage(Release version, String platform) {
         return packages.stream()
                 .filter(item -> item.version().equals(version))
                 .filter(item -> item.platforms().contains(platform))
@@ -105,21 +105,22 @@ public record MethodRollout(
      *
      * @param sha256 the digest of its installed package; empty for a built-in method
      */
-    public Optional<Release> due(String client, Optional<Release> has, String sha256) {
+    public Optional<Release> versionToPush(
+            String client, Optional<Release> installed, String sha256) {
         boolean listed =
                 sha256.isEmpty() || packages.stream().anyMatch(p -> p.sha256().equals(sha256));
         return versionFor(client)
                 .filter(wanted ->
-                        has.isEmpty()
-                                || (has.get().equals(wanted)
+                        installed.isEmpty()
+                                || (installed.get().equals(wanted)
                                         ? !listed
-                                        : !isDowngrade(has.get(), wanted)));
+                                        : !isDowngrade(installed.get(), wanted)));
     }
 
     /** Whether a client must uninstall a version. A withdrawn agent is removed at once, since there is always a fallback. */
-    public boolean removes(String client, Release has) {
+    public boolean mustUninstall(String client, Release installed) {
         return packages.isEmpty()
-                || (withdrawn.contains(has)
+                || (withdrawn.contains(installed)
                         && (name.equals(PackageManifest.AGENT) || versionFor(client).isEmpty()));
     }
 
@@ -129,13 +130,13 @@ public record MethodRollout(
     }
 
     /** Returns a copy dated {@code now}, but always later than this statement, even if the clock is behind. */
-    public MethodRollout at(Instant now) {
+    public MethodRollout withTimestamp(Instant now) {
         return new MethodRollout(
                 name, Math.max(millis + 1, now.toEpochMilli()), packages, current, next, withdrawn);
     }
 
     /** Returns a copy with one more package, not yet assigned to any client. */
-    public MethodRollout with(Item item) {
+    public MethodRollout withPackage(Item item) {
         return new MethodRollout(
                 name,
                 millis,
@@ -156,19 +157,19 @@ public record MethodRollout(
             return new MethodRollout(
                     name, millis, packages, Optional.of(version), Optional.empty(), rest);
         }
-        long below =
+        long rankLimit =
                 clients.stream()
                         .mapToLong(client -> rank(client) + 1)
                         .sorted()
                         .limit(Math.ceilDiv((long) clients.size() * percent, 100))
                         .max()
                         .orElse((1L << RANK_BITS) / 100 * percent);
-        Stage stage = new Stage(version, percent, below);
+        Stage stage = new Stage(version, percent, rankLimit);
         return new MethodRollout(name, millis, packages, current, Optional.of(stage), rest);
     }
 
     /** Returns the version before the newest rolled-out one, if any. */
-    public Optional<Release> previous() {
+    public Optional<Release> previousVersion() {
         return next.isPresent() || current.isEmpty()
                 ? current
                 : versions().stream()
@@ -192,14 +193,14 @@ public record MethodRollout(
     }
 
     /** Returns a copy with these versions withdrawn and their packages removed. */
-    public MethodRollout without(List<Release> gone) {
+    public MethodRollout withoutVersions(List<Release> removed) {
         return new MethodRollout(
                 name,
                 millis,
-                packages.stream().filter(item -> !gone.contains(item.version())).toList(),
-                current.filter(version -> !gone.contains(version)),
-                next.filter(stage -> !gone.contains(stage.version())),
-                Stream.concat(withdrawn.stream(), gone.stream()).toList());
+                packages.stream().filter(item -> !removed.contains(item.version())).toList(),
+                current.filter(version -> !removed.contains(version)),
+                next.filter(stage -> !removed.contains(stage.version())),
+                Stream.concat(withdrawn.stream(), removed.stream()).toList());
     }
 
     @Override
@@ -233,29 +234,29 @@ public record MethodRollout(
     static MethodRollout of(JsonView json) {
         json.requireOnly(List.of("method", "millis", "packages", "current", "next", "withdrawn"));
         return new MethodRollout(
-                PackageManifest.name(json.get("method")),
+                PackageManifest.parseName(json.get("method")),
                 json.longValue("millis"),
-                json.list("packages").stream().map(MethodRollout::item).toList(),
-                json.optional("current").map(PackageManifest::version),
-                json.optional("next").map(MethodRollout::stage),
-                json.list("withdrawn").stream().map(PackageManifest::version).toList());
+                json.list("packages").stream().map(MethodRollout::parseItem).toList(),
+                json.optional("current").map(PackageManifest::parseVersion),
+                json.optional("next").map(MethodRollout::parseStage),
+                json.list("withdrawn").stream().map(PackageManifest::parseVersion).toList());
     }
 
-    private static Item item(JsonView json) {
+    private static Item parseItem(JsonView json) {
         json.requireOnly(List.of("version", "vendor", "platforms", "sha256", "bytes"));
         return new Item(
-                PackageManifest.version(json.get("version")),
-                PackageManifest.name(json.get("vendor")),
-                json.list("platforms").stream().map(PackageManifest::name).toList(),
-                PackageManifest.matching(
-                        json.get("sha256"), PackageFileStore.DIGEST, "64 hex digits"),
+                PackageManifest.parseVersion(json.get("version")),
+                PackageManifest.parseName(json.get("vendor")),
+                json.list("platforms").stream().map(PackageManifest::parseName).toList(),
+                PackageManifest.requireMatch(
+                        json.get("sha256"), PackageFileStore.DIGEST_PATTERN, "64 hex digits"),
                 json.longValue("bytes"));
     }
 
-    private static Stage stage(JsonView json) {
+    private static Stage parseStage(JsonView json) {
         json.requireOnly(List.of("version", "percent", "below"));
         return new Stage(
-                PackageManifest.version(json.get("version")),
+                PackageManifest.parseVersion(json.get("version")),
                 json.intValue("percent"),
                 json.longValue("below"));
     }
@@ -279,7 +280,7 @@ public record MethodRollout(
                         Json.object()
                                 .put("version", stage.version().toString())
                                 .put("percent", stage.percent())
-                                .put("below", stage.below())
+                                .put("below", stage.rankLimit())
                                 .build()));
         return json.build();
     }

@@ -45,52 +45,53 @@ import org.jspecify.annotations.Nullable;
 public final class PackageFile implements AutoCloseable {
     public static final long MAX_BYTES = 256L << 20;
 
-    private static final long MAX_UNPACKED = 1L << 30;
+    private static final long MAX_UNPACKED_BYTES = 1L << 30;
     private static final int MAX_FILES = 4096;
     private static final int MAX_LIST_BYTES = 2 << 20;
-    private static final String SUMS = "SHA256SUMS";
-    private static final String SIGNATURE = "SHA256SUMS.sig";
-    private static final Pattern LINE = Pattern.compile("([0-9a-f]{64}) [ *](?:\\./)?(.+)");
+    private static final String CHECKSUMS_FILE = "SHA256SUMS";
+    private static final String SIGNATURE_FILE = "SHA256SUMS.sig";
+    private static final Pattern CHECKSUM_LINE_PATTERN =
+            Pattern.compile("([0-9a-f]{64}) [ *](?:\\./)?(.+)");
 
     private final ZipFile zip;
-    private final byte[] list;
+    private final byte[] checksums;
     private final byte[] signature;
-    private final Map<String, String> digests = new LinkedHashMap<>();
+    private final Map<String, String> digestsByPath = new LinkedHashMap<>();
     private final PackageManifest manifest;
 
     private PackageFile(ZipFile zip) throws IOException {
         this.zip = zip;
-        if (zip.getEntry(SUMS) == null || zip.getEntry(SIGNATURE) == null) {
-            throw bad("it is not signed");
+        if (zip.getEntry(CHECKSUMS_FILE) == null || zip.getEntry(SIGNATURE_FILE) == null) {
+            throw invalid("it is not signed");
         }
-        this.list = small(SUMS, MAX_LIST_BYTES);
-        this.signature = small(SIGNATURE, 64);
-        for (String line : new String(list, UTF_8).lines().toList()) {
-            Matcher parts = LINE.matcher(line);
+        this.checksums = readEntry(CHECKSUMS_FILE, MAX_LIST_BYTES);
+        this.signature = readEntry(SIGNATURE_FILE, 64);
+        for (String line : new String(checksums, UTF_8).lines().toList()) {
+            Matcher parts = CHECKSUM_LINE_PATTERN.matcher(line);
             if (!parts.matches()
-                    || !isPath(parts.group(2))
-                    || digests.put(parts.group(2), parts.group(1)) != null
-                    || digests.size() > MAX_FILES) {
-                throw bad(SUMS + " has a wrong line: " + LogSanitizer.of(line, 200));
+                    || !isValidPath(parts.group(2))
+                    || digestsByPath.put(parts.group(2), parts.group(1)) != null
+                    || digestsByPath.size() > MAX_FILES) {
+                throw invalid(CHECKSUMS_FILE + " has a wrong line: " + LogSanitizer.of(line, 200));
             }
         }
         ByteArrayOutputStream text = new ByteArrayOutputStream();
-        var _ = copy(PackageManifest.FILE, text, PackageManifest.MAX_BYTES);
+        var _ = copyVerified(PackageManifest.FILE_NAME, text, PackageManifest.MAX_BYTES);
         this.manifest = PackageManifest.parse(text.toString(UTF_8));
-        requireCode(manifest, digests.keySet());
+        requireProgramFile(manifest, digestsByPath.keySet());
     }
 
     /** Thrown for a malformed or tampered package. */
     public static final class InvalidPackage extends IOException {
         private static final long serialVersionUID = 1;
 
-        private InvalidPackage(String why) {
-            super(why);
+        private InvalidPackage(String reason) {
+            super(reason);
         }
     }
 
-    private static InvalidPackage bad(String why) {
-        return new InvalidPackage(why);
+    private static InvalidPackage invalid(String reason) {
+        return new InvalidPackage(reason);
     }
 
     /**
@@ -100,7 +101,7 @@ public final class PackageFile implements AutoCloseable {
      */
     public static PackageFile open(Path file) throws IOException {
         if (Files.size(file) > MAX_BYTES) {
-            throw bad("it has more than " + (MAX_BYTES >> 20) + " MiB");
+            throw invalid("it has more than " + (MAX_BYTES >> 20) + " MiB");
         }
         @Nullable ZipFile zip = null;
         try {
@@ -113,18 +114,18 @@ public final class PackageFile implements AutoCloseable {
             throw e instanceof ZipException
                             || e instanceof EOFException
                             || e instanceof IllegalArgumentException
-                    ? bad("it is not a package: " + ErrorText.of(e))
+                    ? invalid("it is not a package: " + ErrorText.of(e))
                     : (IOException) e;
         }
     }
 
     /** Whether a path is allowed in a package: plain ASCII that cannot escape the package's folder. */
-    static boolean isPath(String path) {
+    static boolean isValidPath(String path) {
         return path.matches("[\\w.+@=/-]{1,255}")
                 && Stream.of(path.split("/", -1)).noneMatch(Set.of("", ".", "..")::contains);
     }
 
-    private static void requireCode(PackageManifest manifest, Set<String> files)
+    private static void requireProgramFile(PackageManifest manifest, Set<String> files)
             throws InvalidPackage {
         String first =
                 switch (manifest.code()) {
@@ -133,7 +134,7 @@ public final class PackageFile implements AutoCloseable {
                     case PackageManifest.PartOfAgent _ -> PackageManifest.JAVA;
                 };
         if (!first.equals(PackageManifest.JAVA) && !files.contains(first)) {
-            throw bad("its program " + first + " is not among its files");
+            throw invalid("its program " + first + " is not among its files");
         }
     }
 
@@ -143,14 +144,14 @@ public final class PackageFile implements AutoCloseable {
 
     /** Whether the package is signed by one of these keys. */
     public boolean isSignedBy(List<PublicKey> keys) {
-        return keys.stream().anyMatch(key -> VendorKeys.signs(key, list, signature));
+        return keys.stream().anyMatch(key -> VendorKeys.verify(key, checksums, signature));
     }
 
     /** Whether the package unpacked in {@code folder} is signed by one of these keys. */
     public static boolean isSignedBy(Path folder, List<PublicKey> keys) throws IOException {
-        byte[] list = Files.readAllBytes(folder.resolve(SUMS));
-        byte[] signature = Files.readAllBytes(folder.resolve(SIGNATURE));
-        return keys.stream().anyMatch(key -> VendorKeys.signs(key, list, signature));
+        byte[] checksums = Files.readAllBytes(folder.resolve(CHECKSUMS_FILE));
+        byte[] signature = Files.readAllBytes(folder.resolve(SIGNATURE_FILE));
+        return keys.stream().anyMatch(key -> VendorKeys.verify(key, checksums, signature));
     }
 
     /**
@@ -159,9 +160,9 @@ public final class PackageFile implements AutoCloseable {
      * @throws InvalidPackage on a mismatch
      */
     public void verify() throws IOException {
-        long left = MAX_UNPACKED;
-        for (String path : digests.keySet()) {
-            left -= copy(path, OutputStream.nullOutputStream(), left);
+        long left = MAX_UNPACKED_BYTES;
+        for (String path : digestsByPath.keySet()) {
+            left -= copyVerified(path, OutputStream.nullOutputStream(), left);
         }
     }
 
@@ -171,20 +172,20 @@ public final class PackageFile implements AutoCloseable {
      * @throws InvalidPackage if a file does not match its digest
      */
     public void unpack(Path folder) throws IOException {
-        long left = MAX_UNPACKED;
-        for (String path : digests.keySet()) {
+        long left = MAX_UNPACKED_BYTES;
+        for (String path : digestsByPath.keySet()) {
             Path file = folder.resolve(path);
             Files.createDirectories(file.resolveSibling(""));
             try (FileOutputStream out = new FileOutputStream(file.toFile())) {
-                left -= copy(path, out, left);
+                left -= copyVerified(path, out, left);
                 Files.setPosixFilePermissions(file, PosixFilePermissions.fromString("r-x------"));
                 // A JVM's class cache is valid only if the jars keep their modification time.
                 Files.setLastModifiedTime(file, entry(path).getLastModifiedTime());
                 out.getFD().sync();
             }
         }
-        DurableFile.write(folder.resolve(SUMS), list);
-        DurableFile.write(folder.resolve(SIGNATURE), signature);
+        DurableFile.write(folder.resolve(CHECKSUMS_FILE), checksums);
+        DurableFile.write(folder.resolve(SIGNATURE_FILE), signature);
         try (Stream<Path> all = Files.walk(folder)) {
             for (Path below : all.filter(Files::isDirectory).toList()) {
                 DurableFile.syncFolder(below);
@@ -195,35 +196,35 @@ public final class PackageFile implements AutoCloseable {
     private ZipEntry entry(String path) throws InvalidPackage {
         ZipEntry entry = zip.getEntry(path);
         if (entry == null) {
-            throw bad("it lacks its file " + path);
+            throw invalid("it lacks its file " + path);
         }
         return entry;
     }
 
-    private byte[] small(String path, int most) throws IOException {
+    private byte[] readEntry(String path, int maxBytes) throws IOException {
         try (InputStream in = zip.getInputStream(entry(path))) {
-            return in.readNBytes(most);
+            return in.readNBytes(maxBytes);
         }
     }
 
-    private long copy(String path, OutputStream out, long most) throws IOException {
+    private long copyVerified(String path, OutputStream out, long maxBytes) throws IOException {
         MessageDigest digest = sha256();
         long bytes = 0;
         try (InputStream in = zip.getInputStream(entry(path))) {
             byte[] buffer = new byte[1 << 16];
             for (int read = in.read(buffer); read >= 0; read = in.read(buffer)) {
                 bytes += read;
-                if (bytes > most) {
-                    throw bad("it is too large, at its file " + path);
+                if (bytes > maxBytes) {
+                    throw invalid("it is too large, at its file " + path);
                 }
                 digest.update(buffer, 0, read);
                 out.write(buffer, 0, read);
             }
         } catch (ZipException | EOFException e) {
-            throw bad("its file " + path + " is damaged: " + e.getMessage());
+            throw invalid("its file " + path + " is damaged: " + e.getMessage());
         }
-        if (!HexFormat.of().formatHex(digest.digest()).equals(digests.get(path))) {
-            throw bad("its file " + path + " is not what the vendor has signed");
+        if (!HexFormat.of().formatHex(digest.digest()).equals(digestsByPath.get(path))) {
+            throw invalid("its file " + path + " is not what the vendor has signed");
         }
         return bytes;
     }
@@ -248,32 +249,33 @@ public final class PackageFile implements AutoCloseable {
             all.filter(Files::isRegularFile)
                     .forEach(file -> files.put(folder.relativize(file).toString(), file));
         }
-        files.keySet().removeAll(Set.of(SUMS, SIGNATURE));
-        requireCode(
-                PackageManifest.parse(Files.readString(folder.resolve(PackageManifest.FILE))),
+        files.keySet().removeAll(Set.of(CHECKSUMS_FILE, SIGNATURE_FILE));
+        requireProgramFile(
+                PackageManifest.parse(Files.readString(folder.resolve(PackageManifest.FILE_NAME))),
                 files.keySet());
         String secret = JoinToken.digest(Pem.text(key));
-        StringBuilder list = new StringBuilder();
+        StringBuilder checksums = new StringBuilder();
         ZipOutputStream zip = new ZipOutputStream(out);
         for (Map.Entry<String, Path> file : files.entrySet()) {
             String digest = JoinToken.digest(file.getValue());
             if (digest.equals(secret)) {
-                throw bad(file.getKey() + " is the private key; keep it outside the folder");
+                throw invalid(file.getKey() + " is the private key; keep it outside the folder");
             }
-            if (!isPath(file.getKey())) {
-                throw bad(file.getKey() + " has characters other than letters, digits and _.+@=-");
+            if (!isValidPath(file.getKey())) {
+                throw invalid(
+                        file.getKey() + " has characters other than letters, digits and _.+@=-");
             }
-            list.append(digest).append("  ").append(file.getKey()).append('\n');
+            checksums.append(digest).append("  ").append(file.getKey()).append('\n');
             zip.putNextEntry(
                     new ZipEntry(file.getKey())
                             .setLastModifiedTime(Files.getLastModifiedTime(file.getValue())));
             Files.copy(file.getValue(), zip);
         }
-        byte[] signed = list.toString().getBytes(UTF_8);
-        FileTime time = Files.getLastModifiedTime(folder.resolve(PackageManifest.FILE));
-        zip.putNextEntry(new ZipEntry(SUMS).setLastModifiedTime(time));
+        byte[] signed = checksums.toString().getBytes(UTF_8);
+        FileTime time = Files.getLastModifiedTime(folder.resolve(PackageManifest.FILE_NAME));
+        zip.putNextEntry(new ZipEntry(CHECKSUMS_FILE).setLastModifiedTime(time));
         zip.write(signed);
-        zip.putNextEntry(new ZipEntry(SIGNATURE).setLastModifiedTime(time));
+        zip.putNextEntry(new ZipEntry(SIGNATURE_FILE).setLastModifiedTime(time));
         zip.write(VendorKeys.sign(key, signed));
         zip.finish();
     }

@@ -24,8 +24,8 @@ public final class PackageFileStore {
     /** The size of one part, chosen so that its base64 form fits in a REST request. */
     public static final int PART_BYTES = 512 << 10;
 
-    static final String DIGEST = "[0-9a-f]{64}";
-    private static final String UNFINISHED = ".part";
+    static final String DIGEST_PATTERN = "[0-9a-f]{64}";
+    private static final String PARTIAL_SUFFIX = ".part";
 
     private final Path folder;
 
@@ -40,7 +40,7 @@ public final class PackageFileStore {
      * @throws FormatException if the digest is malformed
      */
     public Path file(String sha256) {
-        if (!sha256.matches(DIGEST)) {
+        if (!sha256.matches(DIGEST_PATTERN)) {
             throw new FormatException("digest", LogSanitizer.of(sha256, 70), 0, "64 hex digits");
         }
         return folder.resolve(sha256);
@@ -76,7 +76,7 @@ public final class PackageFileStore {
             Files.createDirectories(folder);
             DurableFile.syncParent(folder);
         }
-        Path unfinished = folder.resolve(sha256 + UNFINISHED);
+        Path unfinished = folder.resolve(sha256 + PARTIAL_SUFFIX);
         try (RandomAccessFile out = new RandomAccessFile(unfinished.toFile(), "rw")) {
             if (out.length() == offset) {
                 out.seek(offset);
@@ -96,7 +96,7 @@ public final class PackageFileStore {
         return total;
     }
 
-    public static byte[] part(Path file, long offset) throws IOException {
+    public static byte[] readPart(Path file, long offset) throws IOException {
         try (RandomAccessFile in = new RandomAccessFile(file.toFile(), "r")) {
             long from = Math.clamp(offset, 0, in.length());
             byte[] part = new byte[(int) Math.min(PART_BYTES, in.length() - from)];
@@ -107,7 +107,7 @@ public final class PackageFileStore {
     }
 
     /** Checks a package's digest, and deletes it on a mismatch. Returns whether an intact package is stored. */
-    public boolean proves(String sha256) throws IOException {
+    public boolean verifyOrDelete(String sha256) throws IOException {
         if (has(sha256) && !JoinToken.digest(file(sha256)).equals(sha256)) {
             Files.deleteIfExists(file(sha256));
         }
@@ -122,10 +122,10 @@ public final class PackageFileStore {
         }
         try (Stream<Path> files = Files.list(folder)) {
             for (Path file : files.toList()) {
-                String sha256 = folder.relativize(file).toString().replace(UNFINISHED, "");
+                String sha256 = folder.relativize(file).toString().replace(PARTIAL_SUFFIX, "");
                 if (wanted.contains(sha256)) {
                     Files.setLastModifiedTime(file, FileTime.from(now));
-                } else if (sha256.matches(DIGEST)
+                } else if (sha256.matches(DIGEST_PATTERN)
                         && Files.getLastModifiedTime(file).toInstant().isBefore(now.minus(grace))) {
                     Files.delete(file);
                 }

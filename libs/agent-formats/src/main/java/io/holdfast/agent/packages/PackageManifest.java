@@ -33,7 +33,7 @@ public record PackageManifest(
         Parameters backup,
         Parameters restore,
         Code code) {
-    public static final String FILE = "method.json";
+    public static final String FILE_NAME = "method.json";
 
     /** The name of the package that is a whole agent. */
     public static final String AGENT = "agent";
@@ -45,8 +45,8 @@ public record PackageManifest(
     public static final String JAVA = "java";
 
     static final int MAX_BYTES = 32 << 10;
-    private static final Pattern NAME = Pattern.compile("[a-z][a-z0-9-]{0,31}");
-    private static final Set<String> COMMON =
+    private static final Pattern NAME_PATTERN = Pattern.compile("[a-z][a-z0-9-]{0,31}");
+    private static final Set<String> COMMON_KEYS =
             Set.of("name", "version", "vendor", "description", "platforms");
 
     /** The kind of code that a package contains, and how to run it. */
@@ -120,62 +120,64 @@ public record PackageManifest(
      */
     public static PackageManifest parse(String text) {
         JsonView json = Json.parse(text, MAX_BYTES).view();
-        String name = name(json.get("name"));
+        String name = parseName(json.get("name"));
         List<String> platforms =
-                json.list("platforms").stream().map(PackageManifest::name).toList();
+                json.list("platforms").stream().map(PackageManifest::parseName).toList();
         if (platforms.isEmpty() || platforms.size() > 10) {
             throw json.get("platforms").refuse("1 to 10 platforms, as in linux-x64");
         }
-        JsonView parameters = object(json, "parameters", "backup", "restore");
+        JsonView parameters = optionalObject(json, "parameters", "backup", "restore");
         return new PackageManifest(
                 name,
-                version(json.get("version")),
-                name(json.get("vendor")),
+                parseVersion(json.get("version")),
+                parseName(json.get("vendor")),
                 LogSanitizer.of(json.optional("description").map(JsonView::string).orElse(""), 200),
                 platforms,
                 parameters(parameters, "backup"),
                 parameters(parameters, "restore"),
-                code(name, json));
+                parseCode(name, json));
     }
 
-    private static Code code(String name, JsonView json) {
+    private static Code parseCode(String name, JsonView json) {
         if (name.equals(AGENT)) {
             requireOnly(json, "program");
             return new WholeAgent(command(json.get("program")));
         }
         boolean isClass = json.has("class");
         String className =
-                isClass ? matching(json.get("class"), "[\\w.$]{1,200}", "the name of a class") : "";
+                isClass
+                        ? requireMatch(json.get("class"), "[\\w.$]{1,200}", "the name of a class")
+                        : "";
         if (isClass && name.equals(FILES)) {
             requireOnly(json, "class", "agent");
-            return new PartOfAgent(className, version(json.get("agent")));
+            return new PartOfAgent(className, parseVersion(json.get("agent")));
         }
         requireOnly(
                 json,
                 isClass ? "class" : "program",
-                isClass || !truth(json, "tree") ? "stream" : "tree",
+                isClass || !booleanOrFalse(json, "tree") ? "stream" : "tree",
                 "parameters",
                 "touches",
                 "limits");
         JsonView touches =
-                object(json, "touches", "location", "owners", "network", "read", "write");
+                optionalObject(json, "touches", "location", "owners", "network", "read", "write");
         return new Confined(
                 isClass ? List.of(JAVA) : command(json.get("program")),
                 className,
                 json.optional("stream")
-                        .map(s -> matching(s, "\\w[\\w.-]{0,63}", "a file's name"))
+                        .map(s -> requireMatch(s, "\\w[\\w.-]{0,63}", "a file's name"))
                         .orElse("stream"),
                 new Access(
-                        truth(touches, "location"),
-                        truth(touches, "owners"),
-                        truth(touches, "network"),
+                        booleanOrFalse(touches, "location"),
+                        booleanOrFalse(touches, "owners"),
+                        booleanOrFalse(touches, "network"),
                         paths(touches, "read"),
                         paths(touches, "write")),
-                limits(object(json, "limits", "memoryMiB", "files", "time")),
-                truth(json, "tree"));
+                parseLimits(optionalObject(json, "limits", "memoryMiB", "files", "time")),
+                booleanOrFalse(json, "tree"));
     }
 
-    private static Limits limits(JsonView limits) {
+    private static Limits parseLimits(JsonView limits) {
         String limit = limits.optional("time").map(JsonView::string).orElse("24h");
         Duration time = TimeSpan.parse(limit);
         if (!TimeSpan.isStoredForm(limit)) {
@@ -187,48 +189,50 @@ public record PackageManifest(
             throw limits.get("time").refuse("a time of at most 30d");
         }
         return new Limits(
-                (long) number(limits, "memoryMiB", 128, 1024) << 20,
-                number(limits, "files", 64, 1024),
+                (long) intOrDefault(limits, "memoryMiB", 128, 1024) << 20,
+                intOrDefault(limits, "files", 64, 1024),
                 time);
     }
 
-    private static int number(JsonView json, String key, int least, int usual) {
-        int number = json.optional(key).map(JsonView::intValue).orElse(usual);
-        if (number < least) {
-            throw json.get(key).refuse("at least " + least);
+    private static int intOrDefault(JsonView json, String key, int min, int defaultValue) {
+        int number = json.optional(key).map(JsonView::intValue).orElse(defaultValue);
+        if (number < min) {
+            throw json.get(key).refuse("at least " + min);
         }
         return number;
     }
 
     private static void requireOnly(JsonView json, String... more) {
-        json.requireOnly(Stream.concat(COMMON.stream(), Stream.of(more)).toList());
+        json.requireOnly(Stream.concat(COMMON_KEYS.stream(), Stream.of(more)).toList());
     }
 
     /** Returns a nested object, or an empty one if it is absent. Rejects unknown keys. */
-    private static JsonView object(JsonView json, String key, String... keys) {
+    private static JsonView optionalObject(JsonView json, String key, String... keys) {
         JsonView object = json.optional(key).orElse(new JsonView(Json.object().build(), key));
         object.requireOnly(List.of(keys));
         return object;
     }
 
-    private static boolean truth(JsonView json, String key) {
+    private static boolean booleanOrFalse(JsonView json, String key) {
         return json.optional(key).map(JsonView::bool).orElse(false);
     }
 
-    private static Stream<JsonView> each(JsonView json, String key) {
+    private static Stream<JsonView> optionalList(JsonView json, String key) {
         return json.optional(key).stream().flatMap(list -> list.list().stream());
     }
 
     private static List<String> paths(JsonView json, String key) {
-        return each(json, key)
-                .map(path -> matching(path, "/[ -~]{0,1000}", "an absolute path in ASCII"))
+        return optionalList(json, key)
+                .map(path -> requireMatch(path, "/[ -~]{0,1000}", "an absolute path in ASCII"))
                 .toList();
     }
 
     private static Parameters parameters(JsonView json, String key) {
         List<String> all =
-                each(json, key)
-                        .map(p -> matching(p, NAME + ":?", "a word, or one that ends in ':'"))
+                optionalList(json, key)
+                        .map(p ->
+                                requireMatch(
+                                        p, NAME_PATTERN + ":?", "a word, or one that ends in ':'"))
                         .toList();
         return new Parameters(
                 all.stream().filter(p -> !p.endsWith(":")).toList(),
@@ -237,14 +241,14 @@ public record PackageManifest(
 
     private static List<String> command(JsonView words) {
         List<String> command =
-                words.list().stream().map(w -> matching(w, "[ -~]{1,1000}", "ASCII")).toList();
-        if (command.isEmpty() || !PackageFile.isPath(command.getFirst())) {
+                words.list().stream().map(w -> requireMatch(w, "[ -~]{1,1000}", "ASCII")).toList();
+        if (command.isEmpty() || !PackageFile.isValidPath(command.getFirst())) {
             throw words.refuse("a file of the package, or java; then its arguments");
         }
         return command;
     }
 
-    static String matching(JsonView json, String pattern, String expected) {
+    static String requireMatch(JsonView json, String pattern, String expected) {
         if (!json.string().matches(pattern)) {
             throw json.refuse(expected);
         }
@@ -256,19 +260,21 @@ public record PackageManifest(
      *
      * @throws FormatException if it is invalid
      */
-    public static String name(JsonView json) {
-        return matching(
-                json, NAME.pattern(), "a name: up to 32 lower-case letters, digits and '-'");
+    public static String parseName(JsonView json) {
+        return requireMatch(
+                json,
+                NAME_PATTERN.pattern(),
+                "a name: up to 32 lower-case letters, digits and '-'");
     }
 
     /** @throws FormatException if the value is not a version */
-    public static Release version(JsonView json) {
+    public static Release parseVersion(JsonView json) {
         return Release.parse(json.string())
                 .orElseThrow(() -> json.refuse("a version, as in 1.0 or 1.0.2"));
     }
 
     /** Describes what the package may access, for display. */
-    public String reach() {
+    public String describeAccess() {
         return switch (code) {
             case WholeAgent _ -> "everything: it is the agent";
             case PartOfAgent _ -> "everything: it is a part of the agent";

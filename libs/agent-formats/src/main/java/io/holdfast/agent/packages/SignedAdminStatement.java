@@ -33,14 +33,14 @@ import java.util.stream.Collectors;
  */
 public record SignedAdminStatement(AdminStatement statement, SignedStatement wire) {
 
-    public static final int STATEMENTS_AT_ONCE = 32;
+    public static final int MAX_PER_REQUEST = 32;
 
-    private static final String PURPOSE = "holdfast statement 1";
-    private static final String SIGNED = "signed";
+    private static final String SIGNATURE_PURPOSE = "holdfast statement 1";
+    private static final String SIGNED_KEY = "signed";
     private static final int MAX_BYTES = AdminStatement.MAX_BYTES + (9 << 10);
 
     /** Rejects future-dated statements, which would override every statement issued until that date. */
-    private static final Duration AHEAD = Duration.ofMinutes(10);
+    private static final Duration MAX_CLOCK_SKEW = Duration.ofMinutes(10);
 
     /**
      * Signs a statement.
@@ -49,7 +49,7 @@ public record SignedAdminStatement(AdminStatement statement, SignedStatement wir
      */
     public static SignedAdminStatement sign(AdminStatement statement, TlsMaterial operator) {
         ByteString body = ByteString.copyFromUtf8(statement.json().print());
-        SignedBytes signed = SignedBytes.sign(PURPOSE, body, operator);
+        SignedBytes signed = SignedBytes.sign(SIGNATURE_PURPOSE, body, operator);
         return of(
                 SignedStatement.newBuilder()
                         .setBody(body)
@@ -91,7 +91,7 @@ public record SignedAdminStatement(AdminStatement statement, SignedStatement wir
      * @throws FormatException if the resource's other fields do not match the signed content
      */
     public static SignedAdminStatement of(Resource resource) {
-        SignedAdminStatement signed = parse(resource.optional().getOrDefault(SIGNED, ""));
+        SignedAdminStatement signed = parse(resource.optional().getOrDefault(SIGNED_KEY, ""));
         if (!signed.toResource().equals(resource)) {
             throw new FormatException(
                     resource.type().word(), resource.name(), 0, "the fields of its statement");
@@ -99,7 +99,7 @@ public record SignedAdminStatement(AdminStatement statement, SignedStatement wir
         return signed;
     }
 
-    public String print() {
+    public String toBase64() {
         return Base64.getEncoder().encodeToString(wire.toByteArray());
     }
 
@@ -115,7 +115,7 @@ public record SignedAdminStatement(AdminStatement statement, SignedStatement wir
                         "says", statement.summary(),
                         "since", Instant.ofEpochMilli(statement.millis()).toString()),
                 Optional.empty(),
-                Map.of(SIGNED, print()));
+                Map.of(SIGNED_KEY, toBase64()));
     }
 
     /**
@@ -123,28 +123,28 @@ public record SignedAdminStatement(AdminStatement statement, SignedStatement wir
      *
      * @throws GeneralSecurityException unless an administrator of this cluster with a valid, unrevoked certificate signed it
      */
-    public PeerIdentity verify(TlsMaterial judge) throws GeneralSecurityException {
+    public PeerIdentity verify(TlsMaterial verifier) throws GeneralSecurityException {
         SignedBytes signed = new SignedBytes(wire.getSignature(), wire.getChainList());
-        PeerIdentity signer = signed.verify(PURPOSE, wire.getBody(), judge);
+        PeerIdentity signer = signed.verify(SIGNATURE_PURPOSE, wire.getBody(), verifier);
         if (!signer.role().equals(PeerIdentity.OPERATOR)
                 || !CertifiedRights.of(CertificateChainParser.read(signed.chain()).getFirst())
                         .may(Permission.ADMINISTER)) {
             throw new CertificateException(
                     signer.subject() + " has signed it, who is not an administrator");
         }
-        Instant said = Instant.ofEpochMilli(statement.millis());
-        if (said.isAfter(judge.clock().instant().plus(AHEAD))) {
-            throw new CertificateException("it is dated " + said + "; compare the clocks");
+        Instant issuedAt = Instant.ofEpochMilli(statement.millis());
+        if (issuedAt.isAfter(verifier.clock().instant().plus(MAX_CLOCK_SKEW))) {
+            throw new CertificateException("it is dated " + issuedAt + "; compare the clocks");
         }
         return signer;
     }
 
     /** Returns an order-independent digest for comparing sets of statements; an empty string for no statements. */
-    public static String digest(Collection<SignedAdminStatement> all) {
-        return all.isEmpty()
+    public static String digest(Collection<SignedAdminStatement> statements) {
+        return statements.isEmpty()
                 ? ""
                 : JoinToken.digest(
-                        all.stream()
+                        statements.stream()
                                 .map(one ->
                                         HexFormat.of()
                                                 .formatHex(one.wire.getSignature().toByteArray()))

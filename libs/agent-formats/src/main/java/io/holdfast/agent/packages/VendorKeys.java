@@ -17,7 +17,7 @@ import java.util.regex.Pattern;
 /** The keys with which vendors sign packages. They are Ed25519, so a cluster's certificate key can never serve as one. */
 public final class VendorKeys {
     private static final String ALGORITHM = "Ed25519";
-    private static final Pattern BLOCK =
+    private static final Pattern PEM_BLOCK_PATTERN =
             Pattern.compile("-----BEGIN PUBLIC KEY-----([^-]{1,2000})-----END PUBLIC KEY-----");
 
     private VendorKeys() {}
@@ -32,7 +32,9 @@ public final class VendorKeys {
 
     /** Returns the PEM text that a vendor publishes. */
     public static String pem(PublicKey key) {
-        return "-----BEGIN PUBLIC KEY-----\n" + EcKeys.print(key) + "\n-----END PUBLIC KEY-----\n";
+        return "-----BEGIN PUBLIC KEY-----\n"
+                + EcKeys.toBase64(key)
+                + "\n-----END PUBLIC KEY-----\n";
     }
 
     /**
@@ -42,9 +44,10 @@ public final class VendorKeys {
      */
     public static List<PublicKey> ofPem(String text) {
         List<PublicKey> keys =
-                BLOCK.matcher(text)
+                PEM_BLOCK_PATTERN
+                        .matcher(text)
                         .results()
-                        .map(block -> key(block.group(1).replaceAll("\\s", "")))
+                        .map(block -> parseKey(block.group(1).replaceAll("\\s", "")))
                         .toList();
         if (keys.isEmpty()) {
             throw new FormatException("vendor's key", "(hidden)", 0, "a block BEGIN PUBLIC KEY");
@@ -57,7 +60,7 @@ public final class VendorKeys {
      *
      * @throws FormatException if it is not an Ed25519 public key
      */
-    static PublicKey key(String base64) {
+    static PublicKey parseKey(String base64) {
         try {
             return DerValidator.publicKey(ALGORITHM, Base64.getDecoder().decode(base64));
         } catch (GeneralSecurityException | RuntimeException e) {
@@ -67,7 +70,7 @@ public final class VendorKeys {
 
     /** Returns the fingerprint that users compare: the SHA-256 of the key's base64 line. */
     public static String fingerprint(PublicKey key) {
-        return JoinToken.digest(EcKeys.print(key));
+        return JoinToken.digest(EcKeys.toBase64(key));
     }
 
     static byte[] sign(PrivateKey key, byte[] bytes) {
@@ -81,7 +84,7 @@ public final class VendorKeys {
         }
     }
 
-    static boolean signs(PublicKey key, byte[] bytes, byte[] signed) {
+    static boolean verify(PublicKey key, byte[] bytes, byte[] signed) {
         try {
             Signature signature = Signature.getInstance(ALGORITHM);
             signature.initVerify(key);

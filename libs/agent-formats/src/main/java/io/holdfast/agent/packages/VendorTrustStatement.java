@@ -22,9 +22,9 @@ public record VendorTrustStatement(String name, long millis, List<PublicKey> key
     static VendorTrustStatement of(JsonView json) {
         json.requireOnly(List.of("vendor", "millis", "keys"));
         return new VendorTrustStatement(
-                PackageManifest.name(json.get("vendor")),
+                PackageManifest.parseName(json.get("vendor")),
                 json.longValue("millis"),
-                json.list("keys").stream().map(key -> VendorKeys.key(key.string())).toList());
+                json.list("keys").stream().map(key -> VendorKeys.parseKey(key.string())).toList());
     }
 
     @Override
@@ -37,7 +37,7 @@ public record VendorTrustStatement(String name, long millis, List<PublicKey> key
         return Json.object()
                 .put("vendor", name)
                 .put("millis", millis)
-                .put("keys", Json.strings(keys.stream().map(EcKeys::print).toList()))
+                .put("keys", Json.strings(keys.stream().map(EcKeys::toBase64).toList()))
                 .build();
     }
 

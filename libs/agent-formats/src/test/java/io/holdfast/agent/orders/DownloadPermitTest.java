@@ -32,7 +32,7 @@ class DownloadPermitTest {
     private final CertificateAuthority issuer =
             CertificateAuthority.createRoot(
                             cluster, DAY, InstantSource.system(), new SecureRandom())
-                    .createIssuing("members", DAY);
+                    .createMemberIssuer("members", DAY);
     private final TlsMaterial agent = member(issuer, PeerIdentity.AGENT, client.toString());
     private final TlsMaterial node = member(issuer, PeerIdentity.NODE, "l1");
     private final TlsMaterial admin = person("administrator");
@@ -46,12 +46,12 @@ class DownloadPermitTest {
     }
 
     private TlsMaterial person(String role) throws Exception {
-        return member(issuer.giving(Rights.parse(role)), PeerIdentity.OPERATOR, "ada");
+        return member(issuer.withRights(Rights.parse(role)), PeerIdentity.OPERATOR, "ada");
     }
 
     private static SignedStatement consent(UUID of, TlsMaterial signer) throws Exception {
         return SignedStatement.parseFrom(
-                Base64.getDecoder().decode(DownloadPermit.consent(of, signer)));
+                Base64.getDecoder().decode(DownloadPermit.signConsent(of, signer)));
     }
 
     private ByteString request(String path) {

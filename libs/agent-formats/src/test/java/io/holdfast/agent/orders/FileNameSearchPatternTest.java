@@ -29,7 +29,7 @@ class FileNameSearchPatternTest {
         "*a*a*a*a*a*a*a*a*a*a*a*a*a*a*a*a*b, /aaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaa, NOT"
     })
     void judgesAPath(String pattern, String path, FileNameSearchPattern.Fit fit) {
-        assertThat(new FileNameSearchPattern(pattern).fit(path.getBytes(UTF_8))).isEqualTo(fit);
+        assertThat(new FileNameSearchPattern(pattern).match(path.getBytes(UTF_8))).isEqualTo(fit);
     }
 
     /** A node judges the paths that an agent answers. The JDK's own ways would take hours for these. */
@@ -39,7 +39,7 @@ class FileNameSearchPatternTest {
         String sigmas = "/aΣ" + "1".repeat(1_000_000) + "Σ";
         String marks = "/a1" + "\u0344".repeat(500_000) + "\u0f73".repeat(500_000);
         for (String path : List.of(sigmas, marks)) {
-            assertThat(new FileNameSearchPattern("a").fit(path.getBytes(UTF_8)))
+            assertThat(new FileNameSearchPattern("a").match(path.getBytes(UTF_8)))
                     .isEqualTo(FileNameSearchPattern.Fit.LOOSELY);
         }
     }

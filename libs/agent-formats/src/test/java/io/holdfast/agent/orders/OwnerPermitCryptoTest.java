@@ -57,7 +57,7 @@ class OwnerPermitCryptoTest {
     private static final TlsMaterial READER = PKI.member("agent", LAB.toString());
     private static final TlsMaterial OTHER = PKI.member("agent", THIEF.toString());
     private static final TlsMaterial SIGNER =
-            PKI.member("operator", OwnerPermitCrypto.SIGNER + "finance");
+            PKI.member("operator", OwnerPermitCrypto.SIGNER_ID_PREFIX + "finance");
     private static final Map<UUID, List<PublicKey>> BOTH =
             Map.of(PAYROLL, keys(OWN), LAB, keys(READER));
 
@@ -66,7 +66,7 @@ class OwnerPermitCryptoTest {
     }
 
     private static Grant lend(Permit permit, UUID reader) throws IOException {
-        return OwnerPermitCrypto.lend(
+        return OwnerPermitCrypto.issueGrant(
                 LendOrder.newBuilder()
                         .setFrame(ByteString.copyFrom(PIECE.frame()))
                         .setPermit(permit)
@@ -78,20 +78,21 @@ class OwnerPermitCryptoTest {
 
     @Test
     void theGrantOpensThePieceForTheKeyInThePermitAlone() throws Exception {
-        Grant grant = lend(OwnerPermitCrypto.make(BOTH, SIGNER), LAB);
-        assertThat(ReadGrantCrypto.key(grant, READER).open(PIECE)).isEqualTo(ROOT);
+        Grant grant = lend(OwnerPermitCrypto.sign(BOTH, SIGNER), LAB);
+        assertThat(ReadGrantCrypto.pieceKey(grant, READER).open(PIECE)).isEqualTo(ROOT);
         assertThatThrownBy(() ->
-                        ReadGrantCrypto.key(grant, PKI.member("agent", LAB.toString())).open(PIECE))
+                        ReadGrantCrypto.pieceKey(grant, PKI.member("agent", LAB.toString()))
+                                .open(PIECE))
                 .isInstanceOf(WrongKey.class);
     }
 
     @Test
     void aPermitMustNameBothClients() {
-        assertThatThrownBy(() -> lend(OwnerPermitCrypto.make(BOTH, SIGNER), THIEF))
+        assertThatThrownBy(() -> lend(OwnerPermitCrypto.sign(BOTH, SIGNER), THIEF))
                 .hasMessageContaining("does not name both");
         assertThatThrownBy(() ->
                         lend(
-                                OwnerPermitCrypto.make(
+                                OwnerPermitCrypto.sign(
                                         Map.of(LAB, keys(READER), THIEF, keys(OTHER)), SIGNER),
                                 THIEF))
                 .hasMessageContaining("does not name both");
@@ -102,17 +103,20 @@ class OwnerPermitCryptoTest {
         Map<UUID, List<PublicKey>> wider = Map.of(PAYROLL, keys(OWN), THIEF, keys(OTHER));
         for (TlsMaterial forger :
                 List.of(
-                        PKI.member("node", OwnerPermitCrypto.SIGNER + "l1"),
+                        PKI.member("node", OwnerPermitCrypto.SIGNER_ID_PREFIX + "l1"),
                         PKI.member("operator", "admin"),
                         PKI.operator("data-owner"),
                         OTHER,
-                        new TestPki().member("operator", OwnerPermitCrypto.SIGNER + "finance"))) {
-            assertThatThrownBy(() -> lend(OwnerPermitCrypto.make(wider, forger), THIEF))
+                        new TestPki()
+                                .member(
+                                        "operator",
+                                        OwnerPermitCrypto.SIGNER_ID_PREFIX + "finance"))) {
+            assertThatThrownBy(() -> lend(OwnerPermitCrypto.sign(wider, forger), THIEF))
                     .hasMessageContaining("Refused to lend");
         }
         Permit changed =
-                OwnerPermitCrypto.make(BOTH, SIGNER).toBuilder()
-                        .setClients(OwnerPermitCrypto.make(wider, SIGNER).getClients())
+                OwnerPermitCrypto.sign(BOTH, SIGNER).toBuilder()
+                        .setClients(OwnerPermitCrypto.sign(wider, SIGNER).getClients())
                         .build();
         assertThatThrownBy(() -> lend(changed, THIEF)).hasMessageContaining("its signature");
         assertThatThrownBy(() -> lend(Permit.getDefaultInstance(), LAB))
@@ -121,10 +125,10 @@ class OwnerPermitCryptoTest {
 
     @Test
     void aPermitThatNamesMoreThanTheNextIsWider() {
-        Permit permit = OwnerPermitCrypto.make(BOTH, SIGNER);
-        assertThat(OwnerPermitCrypto.isWider(permit, BOTH)).isFalse();
-        assertThat(OwnerPermitCrypto.isWider(permit, Map.of(PAYROLL, keys(OWN)))).isTrue();
-        assertThat(OwnerPermitCrypto.isWider(permit, Map.of(PAYROLL, keys(OWN), LAB, keys(OTHER))))
+        Permit permit = OwnerPermitCrypto.sign(BOTH, SIGNER);
+        assertThat(OwnerPermitCrypto.exceeds(permit, BOTH)).isFalse();
+        assertThat(OwnerPermitCrypto.exceeds(permit, Map.of(PAYROLL, keys(OWN)))).isTrue();
+        assertThat(OwnerPermitCrypto.exceeds(permit, Map.of(PAYROLL, keys(OWN), LAB, keys(OTHER))))
                 .isTrue();
     }
 }

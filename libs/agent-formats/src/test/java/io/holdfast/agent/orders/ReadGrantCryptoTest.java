@@ -57,16 +57,16 @@ class ReadGrantCryptoTest {
     }
 
     private Grant signedBy(TlsMaterial signer) {
-        return ReadGrantCrypto.make(PIECE, ROOT, List.of(key(reader), key(standIn)), signer);
+        return ReadGrantCrypto.create(PIECE, ROOT, List.of(key(reader), key(standIn)), signer);
     }
 
     @Test
     void eachAgentOfTheReaderOpensThePieceAndNobodyElse() throws Exception {
         Grant grant = signedBy(operator);
-        assertThat(ReadGrantCrypto.key(grant, reader).open(PIECE)).isEqualTo(ROOT);
-        assertThat(ReadGrantCrypto.key(grant, standIn).open(PIECE)).isEqualTo(ROOT);
+        assertThat(ReadGrantCrypto.pieceKey(grant, reader).open(PIECE)).isEqualTo(ROOT);
+        assertThat(ReadGrantCrypto.pieceKey(grant, standIn).open(PIECE)).isEqualTo(ROOT);
         TlsMaterial other = PKI.member("agent", new UUID(7, 9).toString());
-        assertThatThrownBy(() -> ReadGrantCrypto.key(grant, other).open(PIECE))
+        assertThatThrownBy(() -> ReadGrantCrypto.pieceKey(grant, other).open(PIECE))
                 .isInstanceOf(WrongKey.class)
                 .hasMessageContaining("it is not for " + other.identity());
     }
@@ -74,36 +74,38 @@ class ReadGrantCryptoTest {
     @Test
     void anOperatorSignsIfHeMayRestore() throws Exception {
         assertThat(
-                        ReadGrantCrypto.key(
+                        ReadGrantCrypto.pieceKey(
                                         signedBy(PKI.operator("restore-operator:group=a")), reader)
                                 .open(PIECE))
                 .isEqualTo(ROOT);
         assertThatThrownBy(() ->
-                        ReadGrantCrypto.key(signedBy(PKI.operator("viewer")), reader).open(PIECE))
+                        ReadGrantCrypto.pieceKey(signedBy(PKI.operator("viewer")), reader)
+                                .open(PIECE))
                 .hasMessageContaining("without restore permission");
     }
 
     @Test
     void aGrantIsForOnePiece() {
-        assertThatThrownBy(() -> ReadGrantCrypto.key(signedBy(operator), reader).open(piece(6)))
+        assertThatThrownBy(
+                        () -> ReadGrantCrypto.pieceKey(signedBy(operator), reader).open(piece(6)))
                 .isInstanceOf(WrongKey.class);
     }
 
     @Test
     void thePiecesClientAndOperatorsMaySignAndNobodyElse() throws Exception {
         Grant own = signedBy(PKI.member("agent", OWNER.toString()));
-        assertThat(ReadGrantCrypto.key(own, reader).open(PIECE)).isEqualTo(ROOT);
+        assertThat(ReadGrantCrypto.pieceKey(own, reader).open(PIECE)).isEqualTo(ROOT);
         for (TlsMaterial signer :
                 List.of(
                         PKI.member("node", "n1"),
                         PKI.member("storage", "n1"),
                         PKI.member("agent", new UUID(7, 9).toString()))) {
-            assertThatThrownBy(() -> ReadGrantCrypto.key(signedBy(signer), reader).open(PIECE))
+            assertThatThrownBy(() -> ReadGrantCrypto.pieceKey(signedBy(signer), reader).open(PIECE))
                     .isInstanceOf(WrongKey.class)
                     .hasMessageContaining("without permission");
         }
         TlsMaterial stranger = new TestPki().member("operator", "ada");
-        assertThatThrownBy(() -> ReadGrantCrypto.key(signedBy(stranger), reader).open(PIECE))
+        assertThatThrownBy(() -> ReadGrantCrypto.pieceKey(signedBy(stranger), reader).open(PIECE))
                 .isInstanceOf(WrongKey.class);
     }
 
@@ -114,10 +116,10 @@ class ReadGrantCryptoTest {
                         .setSlots(signedBy(PKI.member("node", "n1")).getSlots())
                         .build();
         Grant garbage = changed.toBuilder().setSlots(ByteString.copyFromUtf8("garbage")).build();
-        assertThatThrownBy(() -> ReadGrantCrypto.key(changed, reader).open(PIECE))
+        assertThatThrownBy(() -> ReadGrantCrypto.pieceKey(changed, reader).open(PIECE))
                 .isInstanceOf(WrongKey.class)
                 .hasMessageContaining("its signature is not that of " + operator.identity());
-        assertThatThrownBy(() -> ReadGrantCrypto.key(garbage, reader).open(PIECE))
+        assertThatThrownBy(() -> ReadGrantCrypto.pieceKey(garbage, reader).open(PIECE))
                 .isInstanceOf(WrongKey.class);
     }
 }

@@ -22,9 +22,9 @@ class MethodRolloutTest {
 
     private final MethodRollout first =
             MethodRollout.none("tar")
-                    .with(item(ONE))
-                    .with(item(TWO))
-                    .with(item(THREE))
+                    .withPackage(item(ONE))
+                    .withPackage(item(TWO))
+                    .withPackage(item(THREE))
                     .staged(ONE, 100, CLIENTS);
 
     private static MethodRollout.Item item(Release version) {
@@ -42,7 +42,7 @@ class MethodRolloutTest {
     }
 
     private static Optional<Release> due(MethodRollout rollout, Release has) {
-        return rollout.due(ANY, Optional.of(has), sha256(has));
+        return rollout.versionToPush(ANY, Optional.of(has), sha256(has));
     }
 
     @Test
@@ -66,12 +66,12 @@ class MethodRolloutTest {
     void whatIsMissingOrOlderIsDueAndNothingElse() {
         MethodRollout second = first.staged(TWO, 100, CLIENTS);
 
-        assertThat(second.due(ANY, Optional.empty(), "")).contains(TWO);
+        assertThat(second.versionToPush(ANY, Optional.empty(), "")).contains(TWO);
         assertThat(due(second, ONE)).contains(TWO);
         assertThat(due(second, TWO)).isEmpty();
         assertThat(due(second, THREE)).isEmpty();
-        assertThat(second.due(ANY, Optional.of(TWO), "")).as("built in").isEmpty();
-        assertThat(second.due(ANY, Optional.of(TWO), "f".repeat(64)))
+        assertThat(second.versionToPush(ANY, Optional.of(TWO), "")).as("built in").isEmpty();
+        assertThat(second.versionToPush(ANY, Optional.of(TWO), "f".repeat(64)))
                 .as("other bytes")
                 .contains(TWO);
     }
@@ -79,27 +79,30 @@ class MethodRolloutTest {
     @Test
     void aRollbackReachesWhoWasAwayUntilTheNextRollout() {
         MethodRollout second = first.staged(TWO, 100, CLIENTS);
-        MethodRollout back = second.rolledBack(second.previous());
+        MethodRollout back = second.rolledBack(second.previousVersion());
 
         assertThat(due(back, TWO)).contains(ONE);
         MethodRollout third = back.staged(THREE, 5, CLIENTS);
-        assertThat(third.due(who(third, ONE).getFirst(), Optional.of(TWO), sha256(TWO)))
+        assertThat(third.versionToPush(who(third, ONE).getFirst(), Optional.of(TWO), sha256(TWO)))
                 .contains(ONE);
-        assertThat(back.staged(THREE, 100, CLIENTS).previous())
+        assertThat(back.staged(THREE, 100, CLIENTS).previousVersion())
                 .as("not a withdrawn one")
                 .contains(ONE);
     }
 
     @Test
     void withNothingToGoBackToAPackageIsRemoved() {
-        MethodRollout staged = MethodRollout.none("agent").with(item(TWO)).staged(TWO, 50, CLIENTS);
+        MethodRollout staged =
+                MethodRollout.none("agent").withPackage(item(TWO)).staged(TWO, 50, CLIENTS);
 
-        assertThat(CLIENTS).noneMatch(client -> staged.removes(client, TWO));
-        assertThat(staged.rolledBack(staged.previous()).removes(ANY, TWO)).isTrue();
-        MethodRollout both = staged.with(item(ONE)).rolledBack(Optional.of(ONE));
-        assertThat(both.removes(ANY, TWO)).as("it may never have started, and must not").isTrue();
-        assertThat(first.without(first.versions()).removes(ANY, ONE)).isTrue();
-        assertThat(first.without(List.of(TWO)).removes(ANY, ONE)).isFalse();
+        assertThat(CLIENTS).noneMatch(client -> staged.mustUninstall(client, TWO));
+        assertThat(staged.rolledBack(staged.previousVersion()).mustUninstall(ANY, TWO)).isTrue();
+        MethodRollout both = staged.withPackage(item(ONE)).rolledBack(Optional.of(ONE));
+        assertThat(both.mustUninstall(ANY, TWO))
+                .as("it may never have started, and must not")
+                .isTrue();
+        assertThat(first.withoutVersions(first.versions()).mustUninstall(ANY, ONE)).isTrue();
+        assertThat(first.withoutVersions(List.of(TWO)).mustUninstall(ANY, ONE)).isFalse();
     }
 
     @Test
@@ -107,9 +110,9 @@ class MethodRolloutTest {
         MethodRollout rollout =
                 first.rolledBack(Optional.of(ONE))
                         .staged(TWO, 5, CLIENTS)
-                        .at(Instant.ofEpochMilli(9));
+                        .withTimestamp(Instant.ofEpochMilli(9));
 
         assertThat(AdminStatement.parse(rollout.json().print())).isEqualTo(rollout);
-        assertThat(rollout.at(Instant.EPOCH).millis()).isEqualTo(10);
+        assertThat(rollout.withTimestamp(Instant.EPOCH).millis()).isEqualTo(10);
     }
 }

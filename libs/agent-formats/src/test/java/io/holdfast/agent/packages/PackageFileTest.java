@@ -138,7 +138,7 @@ class PackageFileTest {
         Instant later = Instant.now().plus(Duration.ofDays(2));
         folder.retain(Set.of(sha256), later, Duration.ofDays(1));
         folder.retain(Set.of(), later, Duration.ofDays(1));
-        assertThat(folder.proves(sha256)).isTrue();
+        assertThat(folder.verifyOrDelete(sha256)).isTrue();
         folder.retain(Set.of(), later.plus(Duration.ofDays(2)), Duration.ofDays(1));
         assertThat(folder.has(sha256)).isFalse();
     }

@@ -21,7 +21,7 @@ public enum AccessKeySource {
     }
 
     /** Whether it depends on the user or environment of the process, so that another process may lack it. */
-    public boolean isOfProcess() {
+    public boolean isProcessSpecific() {
         return this != FILE && this != INSTANCE;
     }
 }

@@ -21,7 +21,7 @@ public interface Bucket extends Closeable {
     int PART_BYTES = 8 << 20;
 
     /** Selects the latest version of an object, or the only one in an unversioned bucket. */
-    String NEWEST = "";
+    String LATEST_VERSION = "";
 
     /** Asks the server what it can do; writes and deletes a small object for that. */
     Capabilities probe() throws IOException;
@@ -39,7 +39,7 @@ public interface Bucket extends Closeable {
      * @return the version of the object that has the key, and these bytes
      * @throws KeyExists when the object that stays has other bytes
      */
-    String create(String key, long bytes, Content source) throws IOException;
+    String create(String key, long sizeBytes, Content source) throws IOException;
 
     /** The key already holds an object with different content. */
     final class KeyExists extends IOException {
@@ -57,7 +57,7 @@ public interface Bucket extends Closeable {
     byte[] read(String key, String version, long offset, int length) throws IOException;
 
     /** Lists all versions of the objects with this key prefix, in key order, including those marked deleted. */
-    void list(String prefix, Consumer<Item> each) throws IOException;
+    void list(String prefix, Consumer<Item> consumer) throws IOException;
 
     /** Locks this version against deletion until the given time. Never shortens a lock. */
     void lock(String key, String version, Instant until) throws IOException;
@@ -95,17 +95,18 @@ public interface Bucket extends Closeable {
         void read(long offset, byte[] target) throws IOException;
 
         /** Returns the payload of the request that starts at {@code offset}. */
-        default byte[] part(long offset, long bytes) throws IOException {
-            byte[] part = new byte[(int) Math.min(PART_BYTES, bytes - offset)];
+        default byte[] part(long offset, long sizeBytes) throws IOException {
+            byte[] part = new byte[(int) Math.min(PART_BYTES, sizeBytes - offset)];
             read(offset, part);
             return part;
         }
 
         /** Whether a stored object of the same size has this content. */
-        default boolean matches(Bucket bucket, String key, String version, long bytes)
+        default boolean matches(Bucket bucket, String key, String version, long sizeBytes)
                 throws IOException {
-            for (long at = 0; at < bytes; at += PART_BYTES) {
-                if (!Arrays.equals(bucket.read(key, version, at, PART_BYTES), part(at, bytes))) {
+            for (long at = 0; at < sizeBytes; at += PART_BYTES) {
+                if (!Arrays.equals(
+                        bucket.read(key, version, at, PART_BYTES), part(at, sizeBytes))) {
                     return false;
                 }
             }
@@ -124,13 +125,13 @@ public interface Bucket extends Closeable {
                 settings ->
                         ServiceLoader.load(Opener.class).stream()
                                 .map(ServiceLoader.Provider::get)
-                                .filter(opener -> opener.opens(settings.location()))
+                                .filter(opener -> opener.supports(settings.location()))
                                 .findFirst()
                                 .orElseThrow(() ->
                                         new IOException("This program has no object storage in it"))
                                 .open(settings);
 
-        default boolean opens(BucketLocation location) {
+        default boolean supports(BucketLocation location) {
             return true;
         }
 

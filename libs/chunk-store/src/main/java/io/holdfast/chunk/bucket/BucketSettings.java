@@ -33,30 +33,30 @@ public record BucketSettings(
         long cacheBytes,
         Duration scrub) {
     private static final String FIRST_LINE = "holdfastBucket 1";
-    private static final Pattern REGION = Pattern.compile("[A-Za-z0-9_-]{1,64}");
-    private static final Pattern ENDPOINT =
+    private static final Pattern REGION_PATTERN = Pattern.compile("[A-Za-z0-9_-]{1,64}");
+    private static final Pattern ENDPOINT_PATTERN =
             Pattern.compile("https?://([A-Za-z0-9.-]+|\\[[0-9a-fA-F:]+])(:[0-9]{1,5})?/?");
 
     public BucketSettings {
-        endpoint.ifPresent(uri -> endpoint(uri.toString()));
-        if (!REGION.matcher(region).matches()) {
+        endpoint.ifPresent(uri -> parseEndpoint(uri.toString()));
+        if (!REGION_PATTERN.matcher(region).matches()) {
             throw new FormatException("region", region, 0, "a name such as eu-central-1");
         }
-        require("time for the tail", tail.toSeconds(), 1, 86_400, "seconds");
-        require("size of the cache", cacheBytes, 0, 1L << 50, "bytes");
-        require("time between two scrubs", scrub.toDays(), 1, 3_660, "days");
+        requireInRange("time for the tail", tail.toSeconds(), 1, 86_400, "seconds");
+        requireInRange("size of the cache", cacheBytes, 0, 1L << 50, "bytes");
+        requireInRange("time between two scrubs", scrub.toDays(), 1, 3_660, "days");
     }
 
-    private static void require(String what, long value, long least, long most, String unit) {
-        if (value < least || value > most) {
-            throw new FormatException(what, "" + value, 0, least + " to " + most + " " + unit);
+    private static void requireInRange(String what, long value, long min, long max, String unit) {
+        if (value < min || value > max) {
+            throw new FormatException(what, "" + value, 0, min + " to " + max + " " + unit);
         }
     }
 
     /** Parses a server address. The error message omits anything that may be a password. */
-    public static URI endpoint(String text) {
+    public static URI parseEndpoint(String text) {
         try {
-            if (ENDPOINT.matcher(text).matches()) {
+            if (ENDPOINT_PATTERN.matcher(text).matches()) {
                 return new URI(text).parseServerAuthority();
             }
         } catch (URISyntaxException _) {
@@ -88,7 +88,7 @@ public record BucketSettings(
     /** Reads what {@link #text} made. @throws FormatException that names what is wrong */
     public static BucketSettings parse(String text) {
         if (!text.startsWith(FIRST_LINE + "\n")) {
-            throw wrong("", "'" + FIRST_LINE + "' first");
+            throw invalid("", "'" + FIRST_LINE + "' first");
         }
         Map<String, String> lines = new HashMap<>();
         text.lines()
@@ -97,42 +97,45 @@ public record BucketSettings(
                 .forEach(line -> lines.put(line[0], line.length == 1 ? "" : line[1]));
         BucketSettings settings =
                 new BucketSettings(
-                        BucketLocation.parse(take(lines, "location")),
-                        Optional.ofNullable(lines.remove("endpoint")).map(BucketSettings::endpoint),
-                        take(lines, "region"),
-                        Optional.ofNullable(lines.remove("credentials")).map(BucketSettings::path),
-                        Optional.ofNullable(lines.remove("authorities")).map(BucketSettings::path),
-                        Duration.ofSeconds(number(lines, "tailSeconds", 9)),
-                        number(lines, "cacheBytes", 18),
-                        Duration.ofDays(number(lines, "scrubDays", 9)));
+                        BucketLocation.parse(takeRequired(lines, "location")),
+                        Optional.ofNullable(lines.remove("endpoint"))
+                                .map(BucketSettings::parseEndpoint),
+                        takeRequired(lines, "region"),
+                        Optional.ofNullable(lines.remove("credentials"))
+                                .map(BucketSettings::parsePath),
+                        Optional.ofNullable(lines.remove("authorities"))
+                                .map(BucketSettings::parsePath),
+                        Duration.ofSeconds(takeNumber(lines, "tailSeconds", 9)),
+                        takeNumber(lines, "cacheBytes", 18),
+                        Duration.ofDays(takeNumber(lines, "scrubDays", 9)));
         if (!lines.isEmpty()) {
-            throw wrong("", "no line that is unknown here");
+            throw invalid("", "no line that is unknown here");
         }
         return settings;
     }
 
-    private static String take(Map<String, String> lines, String name) {
+    private static String takeRequired(Map<String, String> lines, String name) {
         return Optional.ofNullable(lines.remove(name))
-                .orElseThrow(() -> wrong("", "a line " + name));
+                .orElseThrow(() -> invalid("", "a line " + name));
     }
 
-    private static long number(Map<String, String> lines, String name, int digits) {
-        String text = take(lines, name);
+    private static long takeNumber(Map<String, String> lines, String name, int digits) {
+        String text = takeRequired(lines, name);
         if (!text.matches("[0-9]{1," + digits + "}")) {
-            throw wrong(text, "a number for " + name);
+            throw invalid(text, "a number for " + name);
         }
         return Long.parseLong(text);
     }
 
-    private static Path path(String text) {
+    private static Path parsePath(String text) {
         try {
             return Path.of(text);
         } catch (InvalidPathException e) {
-            throw wrong(text, "a path");
+            throw invalid(text, "a path");
         }
     }
 
-    private static FormatException wrong(String text, String expected) {
+    private static FormatException invalid(String text, String expected) {
         return new FormatException("setting of a bucket", text, 0, expected);
     }
 }

@@ -32,10 +32,10 @@ public final class ProxyEnvironment {
     /** The proxy for a server; empty for a direct connection. @throws IOException when the variable is malformed */
     public Optional<HttpProxy> proxyFor(URI server) throws IOException {
         String name =
-                "https".equals(server.getScheme()) && !value("HTTPS_PROXY").isEmpty()
+                "https".equals(server.getScheme()) && !variable("HTTPS_PROXY").isEmpty()
                         ? "HTTPS_PROXY"
                         : "HTTP_PROXY";
-        String url = value(name);
+        String url = variable(name);
         if (url.isEmpty() || isDirect(server)) {
             return Optional.empty();
         }
@@ -74,7 +74,7 @@ public final class ProxyEnvironment {
     private boolean isDirect(URI server) {
         String host = Letters.lower(server.getHost());
         return host.matches("localhost|127\\.[0-9.]+|\\[::1]")
-                || Stream.of(Letters.lower(value("NO_PROXY")).split("[,|\\s]+"))
+                || Stream.of(Letters.lower(variable("NO_PROXY")).split("[,|\\s]+"))
                         .map(entry ->
                                 entry.replaceFirst("^\\*?\\.", "")
                                         .replaceFirst(":" + server.getPort() + "$", ""))
@@ -98,7 +98,7 @@ public final class ProxyEnvironment {
         }
     }
 
-    private String value(String name) {
+    private String variable(String name) {
         String lower = variables.getOrDefault(Letters.lower(name), "");
         return (lower.isBlank() ? variables.getOrDefault(name, "") : lower).strip();
     }

@@ -7,7 +7,7 @@ final class BinarySearch {
     private BinarySearch() {}
 
     /** Returns the first index in {@code [from, to)} that satisfies a monotonic predicate, or {@code to} if none does. */
-    static int first(int from, int to, IntPredicate test) {
+    static int firstMatch(int from, int to, IntPredicate test) {
         int low = from;
         int high = to;
         while (low < high) {

@@ -24,15 +24,15 @@ final class BucketCache {
     /** The minimum request size, and the unit of caching. */
     static final int BLOCK_BYTES = 256 << 10;
 
-    private static final int SPAN = SPAN_BYTES / BLOCK_BYTES;
-    private static final int SPANS_AHEAD = 2;
+    private static final int BLOCKS_PER_SPAN = SPAN_BYTES / BLOCK_BYTES;
+    private static final int READ_AHEAD_SPANS = 2;
     private static final int MAX_BLOCKS = 192;
-    private static final int MAX_REQUESTS_AHEAD = 6;
+    private static final int MAX_READ_AHEAD_REQUESTS = 6;
 
     private record Block(ObjectVersion object, long number) {}
 
     private final PackLocationMapStore.Work<Bucket> bucket;
-    private final Semaphore ahead = new Semaphore(MAX_REQUESTS_AHEAD);
+    private final Semaphore readAheadPermits = new Semaphore(MAX_READ_AHEAD_REQUESTS);
     private final Map<Block, CompletableFuture<byte[]>> blocks =
             new LinkedHashMap<>(16, 0.75f, true);
 
@@ -44,7 +44,7 @@ final class BucketCache {
      * Copies {@code length} bytes of an object into {@code target}.
      *
      * @param objectBytes how long the object should be
-     * @param readsOn false for random access
+     * @param readAhead false for random access
      * @throws EOFException when it ends before these bytes do
      */
     void read(
@@ -54,13 +54,14 @@ final class BucketCache {
             byte[] target,
             int at,
             int length,
-            boolean readsOn)
+            boolean readAhead)
             throws IOException {
         long first = offset / BLOCK_BYTES;
         long end = Math.ceilDiv(offset + length, BLOCK_BYTES);
         int done = 0;
-        for (CompletableFuture<byte[]> coming : ask(object, objectBytes, first, end, readsOn)) {
-            byte[] block = await(coming);
+        for (CompletableFuture<byte[]> pending :
+                requestWithReadAhead(object, objectBytes, first, end, readAhead)) {
+            byte[] block = await(pending);
             int from = (int) ((offset + done) % BLOCK_BYTES);
             int some = Math.min(length - done, BLOCK_BYTES - from);
             if (block.length < from + some) {
@@ -71,20 +72,21 @@ final class BucketCache {
         }
     }
 
-    private synchronized List<CompletableFuture<byte[]>> ask(
-            ObjectVersion object, long objectBytes, long first, long end, boolean readsOn) {
+    private synchronized List<CompletableFuture<byte[]>> requestWithReadAhead(
+            ObjectVersion object, long objectBytes, long first, long end, boolean readAhead) {
         long all = Math.ceilDiv(objectBytes, BLOCK_BYTES);
-        boolean inOrder = readsOn && has(object, first - 1) && has(object, first - 2);
-        long spanEnd = Math.min(all, Math.ceilDiv(end, SPAN) * SPAN);
+        boolean sequential =
+                readAhead && isCached(object, first - 1) && isCached(object, first - 2);
+        long spanEnd = Math.min(all, Math.ceilDiv(end, BLOCKS_PER_SPAN) * BLOCKS_PER_SPAN);
         List<CompletableFuture<byte[]>> wanted =
-                request(object, first, inOrder ? Math.max(end, spanEnd) : end);
-        for (int i = 0; inOrder && i < SPANS_AHEAD; i++) {
-            long from = spanEnd + (long) i * SPAN;
-            if (from < all && !has(object, from) && ahead.tryAcquire()) {
+                requestBlocks(object, first, sequential ? Math.max(end, spanEnd) : end);
+        for (int i = 0; sequential && i < READ_AHEAD_SPANS; i++) {
+            long from = spanEnd + (long) i * BLOCKS_PER_SPAN;
+            if (from < all && !isCached(object, from) && readAheadPermits.tryAcquire()) {
                 var _ =
-                        request(object, from, Math.min(all, from + SPAN))
+                        requestBlocks(object, from, Math.min(all, from + BLOCKS_PER_SPAN))
                                 .getFirst()
-                                .whenComplete((_, _) -> ahead.release());
+                                .whenComplete((_, _) -> readAheadPermits.release());
             }
         }
         while (blocks.size() > MAX_BLOCKS) {
@@ -93,17 +95,20 @@ final class BucketCache {
         return wanted.subList(0, (int) (end - first));
     }
 
-    private boolean has(ObjectVersion object, long number) {
+    private boolean isCached(ObjectVersion object, long number) {
         return blocks.containsKey(new Block(object, number));
     }
 
     /** Returns a future per block, starting one request for each run of uncached blocks. */
-    private List<CompletableFuture<byte[]>> request(ObjectVersion object, long first, long end) {
+    private List<CompletableFuture<byte[]>> requestBlocks(
+            ObjectVersion object, long first, long end) {
         List<CompletableFuture<byte[]>> wanted = new ArrayList<>();
         for (long number = first; number < end; ) {
             List<CompletableFuture<byte[]>> run = new ArrayList<>();
             long start = number;
-            for (; number < end && run.size() < SPAN && !has(object, number); number++) {
+            for (;
+                    number < end && run.size() < BLOCKS_PER_SPAN && !isCached(object, number);
+                    number++) {
                 run.add(new CompletableFuture<>());
                 blocks.put(new Block(object, number), run.getLast());
             }

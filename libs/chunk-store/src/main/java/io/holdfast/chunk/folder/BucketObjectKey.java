@@ -18,7 +18,7 @@ import java.util.regex.Pattern;
  * </pre>
  */
 record BucketObjectKey(Kind kind, int pack, long round, String owner) {
-    private static final Pattern KEY =
+    private static final Pattern KEY_PATTERN =
             Pattern.compile("[a-z]+/([01][0-9]{9})-([0-9]{10,18})-([0-9a-f]{8})\\.([a-z]+)");
 
     enum Kind {
@@ -45,7 +45,7 @@ record BucketObjectKey(Kind kind, int pack, long round, String owner) {
 
     /** Returns empty if the key is not in a store's format. */
     static Optional<BucketObjectKey> parse(String key) {
-        Matcher parts = KEY.matcher(key);
+        Matcher parts = KEY_PATTERN.matcher(key);
         if (parts.matches()) {
             for (Kind kind : Kind.values()) {
                 BucketObjectKey name =

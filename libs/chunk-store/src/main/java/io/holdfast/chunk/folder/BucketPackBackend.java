@@ -27,17 +27,17 @@ import org.jspecify.annotations.Nullable;
  */
 final class BucketPackBackend implements PackBackend {
     final FolderPackBackend local;
-    final PackLocationMapStore maps;
+    final PackLocationMapStore locationMaps;
     final UploadBacklog backlog;
     final InstantSource clock;
     final BucketSettings settings;
 
     private final Bucket.Opener opener;
     private final BucketCache cache = new BucketCache(this::bucket);
-    private final ManifestNodeCache shelf;
+    private final ManifestNodeCache nodeCache;
 
     /** Held while the file of a pack is replaced. */
-    private final Object replacing = new Object();
+    private final Object replaceLock = new Object();
 
     private volatile @Nullable Bucket bucket;
     private boolean closed;
@@ -52,12 +52,12 @@ final class BucketPackBackend implements PackBackend {
         this.clock = clock;
         this.backlog = new UploadBacklog(clock);
         this.local = new FolderPackBackend(folder, disk);
-        this.maps =
+        this.locationMaps =
                 new PackLocationMapStore(
-                        folder.resolve(FolderPackBackend.PACKS), disk, backlog::changed);
+                        folder.resolve(FolderPackBackend.PACKS), disk, backlog::onMapChanged);
         this.settings = settings;
         this.opener = opener;
-        this.shelf = new ManifestNodeCache(folder.resolve(FolderPackBackend.PACKS), this);
+        this.nodeCache = new ManifestNodeCache(folder.resolve(FolderPackBackend.PACKS), this);
     }
 
     synchronized Bucket bucket() throws IOException {
@@ -80,18 +80,18 @@ final class BucketPackBackend implements PackBackend {
     /** A sealed pack is reopened only if its index was lost. It is downloaded from the bucket first. */
     @Override
     public Appender appendTo(int pack, long length) throws IOException {
-        if (maps.of(pack).isInBucket()) {
-            bringBack(pack, length);
+        if (locationMaps.get(pack).isInBucket()) {
+            download(pack, length);
         }
         Appender file = local.appendTo(pack, length);
-        backlog.opened(pack);
+        backlog.onPackOpened(pack);
         return file;
     }
 
     /** Fills the holes of the local file in place; existing bytes are rewritten unchanged. */
-    private void bringBack(int pack, long length) throws IOException {
+    private void download(int pack, long length) throws IOException {
         try (RandomAccessFile file = new RandomAccessFile(local.packName(pack), "rw")) {
-            for (ByteRange part : maps.of(pack).kept.within(0, length)) {
+            for (ByteRange part : locationMaps.get(pack).liveRanges.within(0, length)) {
                 for (long at = part.from(); at < part.to(); at += BucketCache.SPAN_BYTES) {
                     byte[] bytes = new byte[(int) Math.min(BucketCache.SPAN_BYTES, part.to() - at)];
                     read(pack, at, bytes);
@@ -101,7 +101,7 @@ final class BucketPackBackend implements PackBackend {
             }
             file.getFD().sync();
         }
-        maps.update(pack, PackLocationMap::leaveBucket);
+        locationMaps.update(pack, PackLocationMap::resetToLocal);
     }
 
     @Override
@@ -112,12 +112,12 @@ final class BucketPackBackend implements PackBackend {
     @Override
     public void seal(int pack, byte[] index) throws IOException {
         var _ =
-                maps.still(() -> {
+                locationMaps.withUpdateLock(() -> {
                     if (Files.exists(Path.of(local.indexName(pack)))) {
-                        maps.update(pack, PackLocationMap::changed);
+                        locationMaps.update(pack, PackLocationMap::markChanged);
                     }
                     local.seal(pack, index);
-                    backlog.sealed(maps.of(pack), local.bytes(pack));
+                    backlog.onPackSealed(locationMaps.get(pack), local.length(pack));
                     return pack;
                 });
     }
@@ -134,28 +134,31 @@ final class BucketPackBackend implements PackBackend {
 
     @Override
     public void read(int pack, long offset, byte[] target) throws IOException {
-        readAnywhere(pack, offset, target, true);
+        readLocalOrBucket(pack, offset, target, true);
     }
 
-    private void readAnywhere(int pack, long offset, byte[] target, boolean readsOn)
+    private void readLocalOrBucket(int pack, long offset, byte[] target, boolean readAhead)
             throws IOException {
-        PackLocationMap map = maps.of(pack);
+        PackLocationMap map = locationMaps.get(pack);
         while (true) {
-            if (isHere(map, offset, target.length)) {
+            if (isLocal(map, offset, target.length)) {
                 local.read(pack, offset, target);
-                map = maps.of(pack); // the uploader may have punched holes meanwhile
-                if (isHere(map, offset, target.length)) {
+                map = locationMaps.get(pack); // the uploader may have punched holes meanwhile
+                if (isLocal(map, offset, target.length)) {
                     return;
                 }
             }
             try {
-                readFromBucket(map, offset, target, readsOn);
+                readFromBucket(map, offset, target, readAhead);
                 return;
             } catch (IOException e) {
                 PackLocationMap before = map;
-                map = maps.of(pack); // the uploader may have replaced the object with a smaller one
-                if (map.data.equals(before.data)) {
-                    backlog.readFailed(PackBackend.isLost(e));
+                map =
+                        locationMaps.get(
+                                pack); // the uploader may have replaced the object with a smaller
+                // one
+                if (map.dataObject.equals(before.dataObject)) {
+                    backlog.onReadFailed(PackBackend.isLost(e));
                     throw e;
                 }
             }
@@ -170,18 +173,19 @@ final class BucketPackBackend implements PackBackend {
     public void read(ChunkIndex.Located at, byte[] record, byte[] frame) throws IOException {
         boolean isNode = at.kind() == FrameKind.NODE;
         if (isNode) {
-            if (has(local::readNode, at, record, frame)
-                    || (shelf.has(at.pack()) && has(shelf::read, at, record, frame))) {
+            if (tryRead(local::readNode, at, record, frame)
+                    || (nodeCache.containsPack(at.pack())
+                            && tryRead(nodeCache::read, at, record, frame))) {
                 return;
             }
-            shelf.missed(maps.of(at.pack()));
+            nodeCache.recordMiss(locationMaps.get(at.pack()));
         }
-        readAnywhere(at.pack(), at.offset() - record.length, record, !isNode);
-        readAnywhere(at.pack(), at.offset(), frame, !isNode);
+        readLocalOrBucket(at.pack(), at.offset() - record.length, record, !isNode);
+        readLocalOrBucket(at.pack(), at.offset(), frame, !isNode);
     }
 
     /** Returns whether {@code copy} has the frame intact. Errors are left for the fallback read to report. */
-    private static boolean has(
+    private static boolean tryRead(
             ManifestNodeReadAhead.Packs copy, ChunkIndex.Located at, byte[] record, byte[] frame) {
         try {
             copy.read(at.pack(), at.offset() - record.length, record);
@@ -196,32 +200,35 @@ final class BucketPackBackend implements PackBackend {
     }
 
     @Override
-    public boolean isFar(ChunkIndex.Located at) {
-        return !has(
-                local::readNode, at, new byte[PackFormat.RECORD_BYTES], new byte[at.frameBytes()]);
+    public boolean isRemote(ChunkIndex.Located at) {
+        return !tryRead(
+                local::readNode,
+                at,
+                new byte[PackFormat.RECORD_HEADER_BYTES],
+                new byte[at.frameBytes()]);
     }
 
-    private static boolean isHere(PackLocationMap map, long offset, int length) {
-        return !map.isInBucket() || map.here.bytes(offset, offset + length) == length;
+    private static boolean isLocal(PackLocationMap map, long offset, int length) {
+        return !map.isInBucket() || map.localRanges.bytesWithin(offset, offset + length) == length;
     }
 
-    private void readFromBucket(PackLocationMap map, long offset, byte[] target, boolean readsOn)
+    private void readFromBucket(PackLocationMap map, long offset, byte[] target, boolean readAhead)
             throws IOException {
         if (offset + target.length > map.length) {
             throw new EOFException("ends before byte " + (offset + target.length));
         }
-        if (map.kept.bytes(offset, offset + target.length) < target.length) {
+        if (map.liveRanges.bytesWithin(offset, offset + target.length) < target.length) {
             Arrays.fill(target, (byte) 0);
         }
-        for (ByteRange part : map.kept.within(offset, offset + target.length)) {
+        for (ByteRange part : map.liveRanges.within(offset, offset + target.length)) {
             cache.read(
-                    map.data,
-                    map.stored.bytes(),
-                    map.stored.squeezed(part.from()),
+                    map.dataObject,
+                    map.storedRanges.bytes(),
+                    map.storedRanges.toObjectOffset(part.from()),
                     target,
                     (int) (part.from() - offset),
                     (int) (part.to() - part.from()),
-                    readsOn);
+                    readAhead);
         }
     }
 
@@ -229,15 +236,15 @@ final class BucketPackBackend implements PackBackend {
     public void refresh() throws IOException {
         local.refresh();
         cache.clear();
-        shelf.clearIfIdle();
+        nodeCache.clearIfIdle();
     }
 
     @Override
     public Reader open(int pack) throws IOException {
         return new Reader() {
             @Override
-            public long bytes() throws IOException {
-                return local.bytes(pack);
+            public long length() throws IOException {
+                return local.length(pack);
             }
 
             @Override
@@ -263,11 +270,11 @@ final class BucketPackBackend implements PackBackend {
     }
 
     @Override
-    public long bytes(int pack) throws IOException {
+    public long length(int pack) throws IOException {
         if (backlog.isLost(pack)) {
             throw new NoSuchFileException(packName(pack));
         }
-        return local.bytes(pack);
+        return local.length(pack);
     }
 
     @Override
@@ -278,34 +285,34 @@ final class BucketPackBackend implements PackBackend {
     @Override
     public void drop(int pack) throws IOException {
         local.drop(pack);
-        backlog.dropped(pack);
+        backlog.onPackDropped(pack);
     }
 
     @Override
-    public void keepOnly(int pack, List<ByteRange> stretches) throws IOException {
-        ByteRanges stay = ByteRanges.of(stretches);
-        synchronized (replacing) {
-            maps.update(
+    public void keepOnly(int pack, List<ByteRange> ranges) throws IOException {
+        ByteRanges retained = ByteRanges.of(ranges);
+        synchronized (replaceLock) {
+            locationMaps.update(
                     pack,
                     map -> {
-                        map.kept = map.kept.and(stay);
-                        map.here = map.here.and(stay);
-                        map.changed();
+                        map.liveRanges = map.liveRanges.intersect(retained);
+                        map.localRanges = map.localRanges.intersect(retained);
+                        map.markChanged();
                     });
-            PackLocationMap map = maps.of(pack);
-            local.keepOnly(pack, map.isInBucket() ? map.here.all() : stretches);
+            PackLocationMap map = locationMaps.get(pack);
+            local.keepOnly(pack, map.isInBucket() ? map.localRanges.toList() : ranges);
         }
     }
 
     /** Punches holes in the local file for the ranges that the map assigns to the bucket only. */
-    void punch(int pack) throws IOException {
-        synchronized (replacing) {
-            maps.update(
+    void punchHoles(int pack) throws IOException {
+        synchronized (replaceLock) {
+            locationMaps.update(
                     pack,
                     map -> {
-                        if (!map.punched) {
-                            local.keepOnly(pack, map.here.all());
-                            map.punched = true;
+                        if (!map.holesPunched) {
+                            local.keepOnly(pack, map.localRanges.toList());
+                            map.holesPunched = true;
                         }
                     });
         }
@@ -319,9 +326,9 @@ final class BucketPackBackend implements PackBackend {
     @Override
     public String packName(int pack) {
         try {
-            PackLocationMap map = maps.of(pack);
+            PackLocationMap map = locationMaps.get(pack);
             return map.isInBucket()
-                    ? settings.location() + "/" + map.data.key()
+                    ? settings.location() + "/" + map.dataObject.key()
                     : local.packName(pack);
         } catch (IOException e) {
             return local.packName(pack);
@@ -335,7 +342,7 @@ final class BucketPackBackend implements PackBackend {
 
     @Override
     public void close() throws IOException {
-        maps.close();
+        locationMaps.close();
         synchronized (this) {
             closed = true;
             Bucket open = bucket;
@@ -343,7 +350,7 @@ final class BucketPackBackend implements PackBackend {
                 open.close();
             }
         }
-        shelf.clear();
+        nodeCache.clear();
         local.close();
     }
 }

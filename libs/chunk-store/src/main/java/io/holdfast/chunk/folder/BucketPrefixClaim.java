@@ -22,16 +22,16 @@ import java.util.regex.Pattern;
  *
  * @param owner eight random hex digits that name the folder
  * @param round counts the rounds in which the bucket was changed
- * @param sent no pack above this one has holes where the bucket has its bytes; all up to it have a map
+ * @param highestSent no pack above this one has holes where the bucket has its bytes; all up to it have a map
  * @param replaces for a folder rebuilt from the bucket, the digest of the {@code OWNER} that it takes over
  */
-record BucketPrefixClaim(String owner, long round, int sent, String replaces) {
+record BucketPrefixClaim(String owner, long round, int highestSent, String replaces) {
     static final String FILE = BucketSettingsFile.FILE + ".claim";
-    static final String KEY = "OWNER";
+    static final String OWNER_KEY = "OWNER";
 
-    private static final String NOBODY = "-";
+    private static final String NO_PREDECESSOR = "-";
     private static final int MAX_BYTES = 256;
-    private static final Pattern TEXT =
+    private static final Pattern CLAIM_PATTERN =
             Pattern.compile(
                     """
                     holdfastClaim 1
@@ -44,17 +44,20 @@ record BucketPrefixClaim(String owner, long round, int sent, String replaces) {
     /** Returns a claim with a new random owner. */
     static BucketPrefixClaim fresh() {
         return new BucketPrefixClaim(
-                HexFormat.of().toHexDigits(new SecureRandom().nextInt()), 0, 0, NOBODY);
+                HexFormat.of().toHexDigits(new SecureRandom().nextInt()), 0, 0, NO_PREDECESSOR);
     }
 
     /** Returns the claim of a folder rebuilt from a bucket. It takes the bucket over unless {@code OWNER} changes first. */
-    static BucketPrefixClaim successor(Optional<byte[]> found, long round, int sent) {
+    static BucketPrefixClaim successor(Optional<byte[]> ownerObject, long round, int highestSent) {
         return new BucketPrefixClaim(
-                fresh().owner, round, sent, found.map(BucketPrefixClaim::digest).orElse(NOBODY));
+                fresh().owner,
+                round,
+                highestSent,
+                ownerObject.map(BucketPrefixClaim::digest).orElse(NO_PREDECESSOR));
     }
 
     /** @throws StoreException.Corrupt if the claim file is missing or damaged */
-    static BucketPrefixClaim of(Path folder) throws IOException {
+    static BucketPrefixClaim load(Path folder) throws IOException {
         Path file = folder.resolve(FILE);
         if (Files.exists(file) && Files.size(file) <= MAX_BYTES) {
             Optional<BucketPrefixClaim> claim = parse(Files.readAllBytes(file));
@@ -63,11 +66,14 @@ record BucketPrefixClaim(String owner, long round, int sent, String replaces) {
             }
         }
         throw new StoreException.Corrupt(
-                "Refused " + file + ": it is gone or damaged. " + BucketSettingsFile.FETCH_ANEW);
+                "Refused "
+                        + file
+                        + ": it is gone or damaged. "
+                        + BucketSettingsFile.REBUILD_ADVICE);
     }
 
     private static Optional<BucketPrefixClaim> parse(byte[] bytes) {
-        Matcher text = TEXT.matcher(new String(bytes, ISO_8859_1));
+        Matcher text = CLAIM_PATTERN.matcher(new String(bytes, ISO_8859_1));
         return text.matches()
                 ? Optional.of(
                         new BucketPrefixClaim(
@@ -79,7 +85,7 @@ record BucketPrefixClaim(String owner, long round, int sent, String replaces) {
     }
 
     byte[] bytes() {
-        return ("holdfastClaim 1\nowner " + owner + "\nround " + round + "\nsent " + sent)
+        return ("holdfastClaim 1\nowner " + owner + "\nround " + round + "\nsent " + highestSent)
                 .concat("\nreplaces " + replaces + "\n")
                 .getBytes(ISO_8859_1);
     }
@@ -93,25 +99,27 @@ record BucketPrefixClaim(String owner, long round, int sent, String replaces) {
     }
 
     BucketPrefixClaim nextRound() {
-        return new BucketPrefixClaim(owner, round + 1, sent, replaces);
+        return new BucketPrefixClaim(owner, round + 1, highestSent, replaces);
     }
 
-    BucketPrefixClaim havingSent(int pack) {
+    BucketPrefixClaim withHighestSent(int pack) {
         return new BucketPrefixClaim(owner, round, pack, replaces);
     }
 
-    static Optional<byte[]> find(Bucket bucket) throws IOException {
+    static Optional<byte[]> readOwnerObject(Bucket bucket) throws IOException {
         try {
-            return Optional.of(bucket.read(KEY, Bucket.NEWEST, 0, MAX_BYTES));
+            return Optional.of(bucket.read(OWNER_KEY, Bucket.LATEST_VERSION, 0, MAX_BYTES));
         } catch (NoSuchFileException e) {
             return Optional.empty();
         }
     }
 
     /** Whether this claim permits writing, given the content of the bucket's {@code OWNER}. */
-    boolean covers(byte[] found) {
-        return digest(found).equals(replaces)
-                || parse(found).filter(c -> c.owner.equals(owner) && c.round <= round).isPresent();
+    boolean permitsWrite(byte[] ownerObject) {
+        return digest(ownerObject).equals(replaces)
+                || parse(ownerObject)
+                        .filter(c -> c.owner.equals(owner) && c.round <= round)
+                        .isPresent();
     }
 
     /**
@@ -119,21 +127,21 @@ record BucketPrefixClaim(String owner, long round, int sent, String replaces) {
      *
      * @return whether this folder may write there
      */
-    boolean holds(Bucket bucket) throws IOException {
-        Optional<byte[]> found = find(bucket);
-        if (found.isEmpty()) {
+    boolean tryAcquire(Bucket bucket) throws IOException {
+        Optional<byte[]> ownerObject = readOwnerObject(bucket);
+        if (ownerObject.isEmpty()) {
             // A stale copy of the folder would delete the packs of later rounds.
             if (hasPack(bucket, name -> name.round() > round)) {
                 return false;
             }
             try {
-                var _ = bucket.create(KEY, bytes().length, Bucket.Content.of(bytes()));
+                var _ = bucket.create(OWNER_KEY, bytes().length, Bucket.Content.of(bytes()));
             } catch (Bucket.KeyExists e) {
                 // Another folder won the race; the check below detects that.
             }
-            found = find(bucket);
+            ownerObject = readOwnerObject(bucket);
         }
-        return found.filter(this::covers).isPresent();
+        return ownerObject.filter(this::permitsWrite).isPresent();
     }
 
     static boolean hasPack(Bucket bucket, Predicate<BucketObjectKey> wanted) throws IOException {

@@ -18,38 +18,38 @@ import java.util.function.Function;
  */
 final class BucketReconciler {
     /** Further obsolete objects are left for the next run. */
-    private static final int MAX_REPLACED = 100_000;
+    private static final int MAX_DELETES_PER_RUN = 100_000;
 
     private record Replaced(int pack, Item item) {}
 
     private final Bucket bucket;
-    private final BucketPackBackend home;
+    private final BucketPackBackend backend;
     private final Function<Kind, ObjectVersion> newestCopy;
-    private final BitSet hasData = new BitSet();
-    private final BitSet hasMap = new BitSet();
-    private final List<Replaced> replaced = new ArrayList<>();
+    private final BitSet packsWithData = new BitSet();
+    private final BitSet packsWithMap = new BitSet();
+    private final List<Replaced> obsolete = new ArrayList<>();
 
     /** @param newestCopy returns the latest upload of each of {@link Kind#FILES} */
     BucketReconciler(
-            Bucket bucket, BucketPackBackend home, Function<Kind, ObjectVersion> newestCopy) {
+            Bucket bucket, BucketPackBackend backend, Function<Kind, ObjectVersion> newestCopy) {
         this.bucket = bucket;
-        this.home = home;
+        this.backend = backend;
         this.newestCopy = newestCopy;
     }
 
     void run() throws IOException {
         try {
-            bucket.list(Kind.PACK.folder, this::found);
+            bucket.list(Kind.PACK.folder, this::classify);
         } catch (UncheckedIOException e) {
             throw e.getCause();
         }
-        for (int pack : home.packs()) {
-            check(home.maps.of(pack));
+        for (int pack : backend.packs()) {
+            checkForLoss(backend.locationMaps.get(pack));
         }
         // Maps first: a map without its bytes would look like damage.
-        replaced.sort(Comparator.comparing(old -> old.item().key().endsWith(".pack")));
-        for (Replaced old : replaced) {
-            if (hasData.get(old.pack()) && hasMap.get(old.pack())) {
+        obsolete.sort(Comparator.comparing(old -> old.item().key().endsWith(".pack")));
+        for (Replaced old : obsolete) {
+            if (packsWithData.get(old.pack()) && packsWithMap.get(old.pack())) {
                 delete(old.item());
             }
         }
@@ -59,25 +59,25 @@ final class BucketReconciler {
         deleteOldClaims();
     }
 
-    private void found(Item item) {
+    private void classify(Item item) {
         BucketObjectKey name = BucketObjectKey.parse(item.key()).orElse(null);
-        if (name == null || name.pack() > home.backlog.highestSent()) {
+        if (name == null || name.pack() > backend.backlog.highestSent()) {
             return;
         }
         PackLocationMap map;
         try {
-            map = home.maps.of(name.pack());
+            map = backend.locationMaps.get(name.pack());
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
-        if (map.data.is(item) && item.bytes() == map.stored.bytes()) {
-            hasData.set(map.pack);
-        } else if (map.map.is(item)) {
-            hasMap.set(map.pack);
-        } else if (map.told
-                && (name.kind() == Kind.PACK ? map.data : map.map).follows(name)
-                && replaced.size() < MAX_REPLACED) {
-            replaced.add(new Replaced(map.pack, item));
+        if (map.dataObject.matches(item) && item.bytes() == map.storedRanges.bytes()) {
+            packsWithData.set(map.pack);
+        } else if (map.mapObject.matches(item)) {
+            packsWithMap.set(map.pack);
+        } else if (map.mapUploaded
+                && (name.kind() == Kind.PACK ? map.dataObject : map.mapObject).isNewerThan(name)
+                && obsolete.size() < MAX_DELETES_PER_RUN) {
+            obsolete.add(new Replaced(map.pack, item));
         }
     }
 
@@ -85,21 +85,21 @@ final class BucketReconciler {
      * Schedules a lost object for upload if it is still on disk. Otherwise its chunks count as damaged and are repaired from
      * the other site.
      */
-    private void check(PackLocationMap map) throws IOException {
-        boolean gone = map.isInBucket() && !hasData.get(map.pack);
-        home.backlog.lost(map.pack, gone && !map.cached);
-        if (gone && map.cached) {
-            home.maps.update(map.pack, PackLocationMap::leaveBucket);
-        } else if (!gone && map.told && !hasMap.get(map.pack)) {
-            home.maps.update(map.pack, PackLocationMap::changed);
+    private void checkForLoss(PackLocationMap map) throws IOException {
+        boolean gone = map.isInBucket() && !packsWithData.get(map.pack);
+        backend.backlog.setLost(map.pack, gone && !map.chunksCached);
+        if (gone && map.chunksCached) {
+            backend.locationMaps.update(map.pack, PackLocationMap::resetToLocal);
+        } else if (!gone && map.mapUploaded && !packsWithMap.get(map.pack)) {
+            backend.locationMaps.update(map.pack, PackLocationMap::markChanged);
         }
     }
 
     private void deleteOldCopies(Kind kind, ObjectVersion newest) throws IOException {
         List<Item> copies = list(kind.folder);
-        if (copies.stream().anyMatch(newest::is)) {
+        if (copies.stream().anyMatch(newest::matches)) {
             for (Item copy : copies) {
-                if (BucketObjectKey.parse(copy.key()).filter(newest::follows).isPresent()) {
+                if (BucketObjectKey.parse(copy.key()).filter(newest::isNewerThan).isPresent()) {
                     delete(copy);
                 }
             }
@@ -108,8 +108,8 @@ final class BucketReconciler {
 
     /** A versioned bucket accumulates one version of the claim per round. */
     private void deleteOldClaims() throws IOException {
-        List<Item> claims = list(BucketPrefixClaim.KEY);
-        claims.removeIf(item -> !item.key().equals(BucketPrefixClaim.KEY));
+        List<Item> claims = list(BucketPrefixClaim.OWNER_KEY);
+        claims.removeIf(item -> !item.key().equals(BucketPrefixClaim.OWNER_KEY));
         claims.sort(Comparator.comparing(Item::written));
         for (Item claim : claims) {
             if (claim.written().isBefore(claims.getLast().written())) {
@@ -123,7 +123,7 @@ final class BucketReconciler {
         bucket.list(
                 prefix,
                 item -> {
-                    if (items.size() < MAX_REPLACED) {
+                    if (items.size() < MAX_DELETES_PER_RUN) {
                         items.add(item);
                     }
                 });

@@ -39,9 +39,9 @@ import java.util.stream.Stream;
  */
 public final class BucketRecovery {
     /** Exists until the fetch completes, so that an interrupted one can be repeated. */
-    private static final String UNFINISHED = BucketSettingsFile.FILE + ".fetching";
+    private static final String UNFINISHED_MARKER = BucketSettingsFile.FILE + ".fetching";
 
-    private static final int SIDE_BY_SIDE = 8;
+    private static final int FETCH_THREADS = 8;
 
     /**
      * @param bytes total size of the pack objects
@@ -58,7 +58,7 @@ public final class BucketRecovery {
 
     /** A key and its versions, oldest first. */
     private record Found(BucketObjectKey name, List<Item> versions) {
-        Item item() {
+        Item oldestVersion() {
             return versions.getFirst();
         }
     }
@@ -67,22 +67,22 @@ public final class BucketRecovery {
     private record Fetched(int pack, long bytes, Instant written, List<String> problems) {}
 
     private static final Comparator<Found> BY_AGE =
-            Comparator.comparing((Found found) -> found.item().written())
+            Comparator.comparing((Found found) -> found.oldestVersion().written())
                     .thenComparingLong(found -> found.name().round());
 
     private final Bucket bucket;
     private final Path folder;
     private final Instant asOf;
     private final FolderPackBackend local;
-    private final PackLocationMapStore maps;
-    private long newer;
+    private final PackLocationMapStore locationMaps;
+    private long ignoredNewerCount;
 
     private BucketRecovery(Bucket bucket, Path folder, Instant asOf) {
         this.bucket = bucket;
         this.folder = folder;
         this.asOf = asOf;
         this.local = new FolderPackBackend(folder, DiskIo.REAL);
-        this.maps =
+        this.locationMaps =
                 new PackLocationMapStore(
                         folder.resolve(FolderPackBackend.PACKS), DiskIo.REAL, (_, _) -> {});
     }
@@ -93,7 +93,7 @@ public final class BucketRecovery {
      * @param asOf objects written later are ignored
      * @throws StoreException.ReadOnly when the folder has files, or the bucket no store
      */
-    public static Result into(
+    public static Result fetchInto(
             Path folder, BucketSettings settings, Instant asOf, Bucket.Opener opener)
             throws IOException, InterruptedException {
         requireEmpty(folder);
@@ -103,7 +103,7 @@ public final class BucketRecovery {
     }
 
     private static void requireEmpty(Path folder) throws IOException {
-        if (Files.notExists(folder) || Files.exists(folder.resolve(UNFINISHED))) {
+        if (Files.notExists(folder) || Files.exists(folder.resolve(UNFINISHED_MARKER))) {
             return;
         }
         try (Stream<Path> files = Files.list(folder)) {
@@ -116,7 +116,7 @@ public final class BucketRecovery {
 
     /** @throws StoreException.Corrupt when a fetch into this folder has begun and not ended */
     static void requireFinished(Path folder) throws StoreException.Corrupt {
-        if (Files.exists(folder.resolve(UNFINISHED))) {
+        if (Files.exists(folder.resolve(UNFINISHED_MARKER))) {
             throw new StoreException.Corrupt(
                     "Refused store "
                             + folder
@@ -125,7 +125,7 @@ public final class BucketRecovery {
     }
 
     private Result run(BucketSettings settings) throws IOException, InterruptedException {
-        Optional<byte[]> owner = BucketPrefixClaim.find(bucket);
+        Optional<byte[]> owner = BucketPrefixClaim.readOwnerObject(bucket);
         List<Found> records = list(Kind.RECORD);
         List<Found> keyFiles = list(Kind.KEYS);
         Map<Integer, List<Found>> packs = new TreeMap<>();
@@ -144,28 +144,28 @@ public final class BucketRecovery {
                             + settings.location()
                             + (asOf.equals(Instant.MAX) ? "" : " as of " + asOf)
                             + ". Check the prefix: a store has the objects OWNER and packs/... below it."
-                            + (newer > 0 ? " " + newerObjects() : ""));
+                            + (ignoredNewerCount > 0 ? " " + ignoredObjectsMessage() : ""));
         }
-        begin();
+        prepareFolder();
         Optional<Instant> record = fetchNewest(records);
         var _ = fetchNewest(keyFiles);
-        List<Fetched> fetched = fetch(packs);
+        List<Fetched> fetched = fetchPacks(packs);
         List<Fetched> whole = fetched.stream().filter(one -> one.bytes() > 0).toList();
         BucketPrefixClaim.successor(owner, round + 1, whole.isEmpty() ? 0 : whole.getLast().pack())
                 .save(DiskIo.REAL, folder);
         BucketSettingsFile.write(folder, settings);
-        Files.delete(folder.resolve(UNFINISHED));
+        Files.delete(folder.resolve(UNFINISHED_MARKER));
         DiskIo.REAL.syncFolder(folder);
         List<String> problems = new ArrayList<>();
         fetched.forEach(one -> problems.addAll(one.problems()));
-        problems.addAll(gaps(whole));
-        if (newer > 0 && !problems.isEmpty()) {
-            problems.add(newerObjects());
+        problems.addAll(describeGaps(whole));
+        if (ignoredNewerCount > 0 && !problems.isEmpty()) {
+            problems.add(ignoredObjectsMessage());
         }
         if (!records.isEmpty()
                 && records.getLast().versions().stream().map(Item::bytes).distinct().count() > 1) {
             problems.add(
-                    records.getLast().item().key()
+                    records.getLast().oldestVersion().key()
                             + " was also written by somebody else; its oldest version is used. Fetch with --as-of a time before the key was stolen.");
         }
         return new Result(
@@ -177,7 +177,7 @@ public final class BucketRecovery {
     }
 
     /** Packs are sent in order, so one that is missing before a later one was deleted. */
-    private static List<String> gaps(List<Fetched> whole) {
+    private static List<String> describeGaps(List<Fetched> whole) {
         List<String> gaps = new ArrayList<>();
         int next = 1;
         for (Fetched one : whole) {
@@ -194,9 +194,9 @@ public final class BucketRecovery {
     }
 
     /** Writes the marker file, and removes the leftovers of an earlier attempt. */
-    private void begin() throws IOException {
+    private void prepareFolder() throws IOException {
         Files.createDirectories(folder);
-        DiskIo.REAL.replace(folder.resolve(UNFINISHED), new byte[0]);
+        DiskIo.REAL.replace(folder.resolve(UNFINISHED_MARKER), new byte[0]);
         local.create();
         try (Stream<Path> left = Files.list(Path.of(local.name()))) {
             for (Path file : left.toList()) {
@@ -225,16 +225,16 @@ public final class BucketRecovery {
 
     private boolean isOldEnough(Item item) {
         boolean later = item.written().isAfter(asOf);
-        newer += later ? 1 : 0;
+        ignoredNewerCount += later ? 1 : 0;
         return !later;
     }
 
     /** An object that was undeleted by copying, as in Azure, has the time of the copy. */
-    private String newerObjects() {
+    private String ignoredObjectsMessage() {
         return "Objects written after "
                 + asOf
                 + " were ignored: "
-                + newer
+                + ignoredNewerCount
                 + ". If some are recovered copies, fetch without --as-of.";
     }
 
@@ -247,7 +247,7 @@ public final class BucketRecovery {
         if (copies.isEmpty()) {
             return Optional.empty();
         }
-        Item newest = copies.getLast().item();
+        Item newest = copies.getLast().oldestVersion();
         try (FileOutputStream out =
                 new FileOutputStream(
                         folder.resolve(copies.getLast().name().kind().name()).toFile())) {
@@ -259,14 +259,15 @@ public final class BucketRecovery {
         return Optional.of(newest.written());
     }
 
-    private List<Fetched> fetch(Map<Integer, List<Found>> packs)
+    private List<Fetched> fetchPacks(Map<Integer, List<Found>> packs)
             throws IOException, InterruptedException {
-        try (ExecutorService threads = Executors.newFixedThreadPool(SIDE_BY_SIDE)) {
-            List<Future<Fetched>> coming = new ArrayList<>();
-            packs.forEach((pack, found) -> coming.add(threads.submit(() -> fetch(pack, found))));
+        try (ExecutorService threads = Executors.newFixedThreadPool(FETCH_THREADS)) {
+            List<Future<Fetched>> futures = new ArrayList<>();
+            packs.forEach(
+                    (pack, found) -> futures.add(threads.submit(() -> fetchPack(pack, found))));
             List<Fetched> fetched = new ArrayList<>();
             try {
-                for (Future<Fetched> one : coming) {
+                for (Future<Fetched> one : futures) {
                     fetched.add(one.get());
                 }
                 return fetched;
@@ -279,7 +280,7 @@ public final class BucketRecovery {
     }
 
     /** Uses the newest valid map whose data object exists. Data without a map is an unfinished upload. */
-    private Fetched fetch(int pack, List<Found> objects) throws IOException {
+    private Fetched fetchPack(int pack, List<Found> objects) throws IOException {
         List<String> problems = new ArrayList<>();
         List<Item> candidates =
                 objects.reversed().stream()
@@ -295,9 +296,9 @@ public final class BucketRecovery {
                 problems.add(item.key() + " is skipped: " + ErrorText.of(e) + ".");
                 continue;
             }
-            Optional<Item> data = data(parsed.map, objects);
+            Optional<Item> data = findDataObject(parsed.map, objects);
             if (data.isPresent()) {
-                lay(parsed, data.get(), item);
+                writePackFiles(parsed, data.get(), item);
                 return new Fetched(pack, data.get().bytes(), item.written(), problems);
             }
             problems.add(item.key() + " is skipped: the object with its bytes is gone.");
@@ -306,19 +307,20 @@ public final class BucketRecovery {
     }
 
     /** Returns the version that the map names, or else the oldest: a copied bucket has new version ids. */
-    private static Optional<Item> data(PackLocationMap map, List<Found> objects) {
+    private static Optional<Item> findDataObject(PackLocationMap map, List<Found> objects) {
         return objects.stream()
-                .filter(found -> found.item().key().equals(map.data.key()))
+                .filter(found -> found.oldestVersion().key().equals(map.dataObject.key()))
                 .findFirst()
                 .map(found ->
                         found.versions().stream()
-                                .filter(map.data::is)
+                                .filter(map.dataObject::matches)
                                 .findFirst()
-                                .orElse(found.item()));
+                                .orElse(found.oldestVersion()));
     }
 
     /** Writes the map, the index, and a sparse pack file that contains only the header. */
-    private void lay(PackLocationMap.Parsed parsed, Item data, Item object) throws IOException {
+    private void writePackFiles(PackLocationMap.Parsed parsed, Item data, Item object)
+            throws IOException {
         PackLocationMap map = parsed.map;
         byte[] header = bucket.read(data.key(), data.version(), 0, PackFormat.HEADER_BYTES);
         Path file = Path.of(local.packName(map.pack));
@@ -329,14 +331,14 @@ public final class BucketRecovery {
                     file, FileTime.from(map.writtenMicros, TimeUnit.MICROSECONDS));
             out.getFD().sync();
         }
-        map.data = new ObjectVersion(data.key(), data.version());
-        map.map = new ObjectVersion(object.key(), object.version());
-        map.here = map.kept.and(ByteRanges.whole(header.length));
-        map.told = true;
-        map.cached = false;
-        map.punched = true;
-        map.locked = 0;
-        DiskIo.REAL.replace(maps.file(map.pack), map.bytes(new byte[0]));
+        map.dataObject = new ObjectVersion(data.key(), data.version());
+        map.mapObject = new ObjectVersion(object.key(), object.version());
+        map.localRanges = map.liveRanges.intersect(ByteRanges.whole(header.length));
+        map.mapUploaded = true;
+        map.chunksCached = false;
+        map.holesPunched = true;
+        map.lockedUntil = 0;
+        DiskIo.REAL.replace(locationMaps.file(map.pack), map.encode(new byte[0]));
         local.seal(map.pack, parsed.index);
     }
 }

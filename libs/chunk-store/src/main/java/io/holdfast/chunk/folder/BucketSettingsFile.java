@@ -22,7 +22,7 @@ public final class BucketSettingsFile {
     /** The pack size with a bucket: small enough to upload promptly, and to rewrite when a fifth is garbage. */
     static final int PACK_BYTES = 64 << 20;
 
-    static final String FETCH_ANEW =
+    static final String REBUILD_ADVICE =
             "Move the store's folder away, and rebuild it from its bucket: holdfast storage fetch --help";
 
     private static final int MAX_BYTES = 16 << 10;
@@ -30,7 +30,7 @@ public final class BucketSettingsFile {
     private BucketSettingsFile() {}
 
     /** The settings in a store's folder; empty for a store that keeps its packs on its disk. */
-    public static Optional<BucketSettings> settings(Path folder) throws IOException {
+    public static Optional<BucketSettings> read(Path folder) throws IOException {
         Path file = folder.resolve(FILE);
         if (Files.notExists(file) || !Files.isDirectory(folder)) {
             return Optional.empty();
@@ -45,19 +45,20 @@ public final class BucketSettingsFile {
         }
     }
 
-    static PackBackend home(Path folder) throws IOException {
-        return home(folder, DiskIo.REAL, Bucket.Opener.INSTALLED, InstantSource.system());
+    static PackBackend openBackend(Path folder) throws IOException {
+        return openBackend(folder, DiskIo.REAL, Bucket.Opener.INSTALLED, InstantSource.system());
     }
 
-    static PackBackend home(Path folder, DiskIo disk, Bucket.Opener opener, InstantSource clock)
+    static PackBackend openBackend(
+            Path folder, DiskIo disk, Bucket.Opener opener, InstantSource clock)
             throws IOException {
         BucketRecovery.requireFinished(folder);
-        Optional<BucketSettings> settings = settings(folder);
+        Optional<BucketSettings> settings = read(folder);
         if (settings.isPresent()) {
             return new BucketPackBackend(folder, disk, settings.get(), opener, clock);
         }
         if (Files.exists(folder.resolve(BucketPrefixClaim.FILE))
-                && BucketPrefixClaim.of(folder).round() > 0) {
+                && BucketPrefixClaim.load(folder).round() > 0) {
             throw new StoreException.Corrupt(
                     "Refused store %s: its packs are in a bucket, and its file %s is gone. Write it again: holdfast storage attach --help"
                             .formatted(folder, FILE));
@@ -75,11 +76,11 @@ public final class BucketSettingsFile {
     public static Bucket.Capabilities attach(
             Path folder, BucketSettings settings, Bucket.Opener opener) throws IOException {
         try (Bucket bucket = opener.open(settings)) {
-            Bucket.Capabilities abilities = bucket.probe();
-            Optional<byte[]> found = BucketPrefixClaim.find(bucket);
+            Bucket.Capabilities capabilities = bucket.probe();
+            Optional<byte[]> found = BucketPrefixClaim.readOwnerObject(bucket);
             BucketPrefixClaim claim =
                     Files.exists(folder.resolve(BucketPrefixClaim.FILE))
-                            ? BucketPrefixClaim.of(folder)
+                            ? BucketPrefixClaim.load(folder)
                             : BucketPrefixClaim.fresh();
             if (found.isEmpty() && claim.round() > 0) {
                 throw new StoreException.ReadOnly(
@@ -87,19 +88,19 @@ public final class BucketSettingsFile {
                                 .formatted(folder, settings.location()));
             }
             if (found.isPresent()
-                    ? !claim.covers(found.get())
+                    ? !claim.permitsWrite(found.get())
                     : BucketPrefixClaim.hasPack(bucket, _ -> true)) {
-                throw taken(settings);
+                throw prefixInUseError(settings);
             }
             new FolderPackBackend(folder, DiskIo.REAL).create();
             if (Files.notExists(folder.resolve(BucketPrefixClaim.FILE))) {
                 claim.save(DiskIo.REAL, folder);
             }
-            if (!claim.holds(bucket)) {
-                throw taken(settings);
+            if (!claim.tryAcquire(bucket)) {
+                throw prefixInUseError(settings);
             }
             write(folder, settings);
-            return abilities;
+            return capabilities;
         }
     }
 
@@ -107,7 +108,7 @@ public final class BucketSettingsFile {
         DiskIo.REAL.replace(folder.resolve(FILE), settings.text().getBytes(UTF_8));
     }
 
-    private static StoreException taken(BucketSettings settings) {
+    private static StoreException prefixInUseError(BucketSettings settings) {
         return new StoreException.ReadOnly(
                 settings.location()
                         + " belongs to another store. Give each store a prefix of its own. To"

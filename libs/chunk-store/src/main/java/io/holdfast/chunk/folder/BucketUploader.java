@@ -28,7 +28,7 @@ import java.util.function.Predicate;
 
 /**
  * Syncs a store's bucket with its folder, on its own thread. It works in rounds; one that fails is
- * repeated after a pause that grows to a minute, for as long as it takes, and {@link #report} says why.
+ * repeated after a pause that grows to a minute, for as long as it takes, and {@link #status} says why.
  *
  * <p>A round makes sure that the prefix is this folder's ({@link BucketPrefixClaim}), and then, in this order:
  *
@@ -44,14 +44,14 @@ import java.util.function.Predicate;
  */
 public final class BucketUploader {
     /** Limits the uploads and rewrites between two checks of the claim. */
-    private static final int PACKS_A_ROUND = 8;
+    private static final int MAX_PACKS_PER_ROUND = 8;
 
-    private static final Duration LONGEST_PAUSE = Duration.ofMinutes(1);
+    private static final Duration MAX_DELAY = Duration.ofMinutes(1);
 
     /** How often an idle store contacts its bucket, to detect an expired access key before a backup does. */
-    private static final Duration LOOK = Duration.ofHours(1);
+    private static final Duration CLAIM_CHECK_INTERVAL = Duration.ofHours(1);
 
-    private static final Duration TIDY = Duration.ofDays(1);
+    private static final Duration RECONCILE_INTERVAL = Duration.ofDays(1);
 
     private interface Step {
         void run() throws IOException;
@@ -59,29 +59,29 @@ public final class BucketUploader {
 
     private final Path folder;
     private final DiskIo disk;
-    private final BucketPackBackend home;
-    private final PackLocationMapStore maps;
+    private final BucketPackBackend backend;
+    private final PackLocationMapStore locationMaps;
     private final UploadBacklog backlog;
     private final PackWriter writer;
-    private final DeferredObjectLockQueue locks;
-    private final ObjectLockBackfill catchUp;
+    private final DeferredObjectLockQueue lockQueue;
+    private final ObjectLockBackfill lockBackfill;
     private final InstantSource clock;
     private final FileStore fileStore;
-    private final Map<Kind, ClusterStateUploader> files = new EnumMap<>(Kind.class);
+    private final Map<Kind, ClusterStateUploader> fileUploaders = new EnumMap<>(Kind.class);
     private final Thread thread = Thread.ofPlatform().daemon().name("bucket").unstarted(this::run);
 
-    private volatile Optional<BucketSyncStatus.Trouble> trouble = Optional.empty();
-    private volatile Consumer<String> say = _ -> {};
+    private volatile Optional<BucketSyncStatus.Trouble> lastFailure = Optional.empty();
+    private volatile Consumer<String> eventListener = _ -> {};
     private volatile boolean closed;
 
     // Accessed only by the thread that runs the rounds.
     private BucketPrefixClaim claim;
     private boolean probed;
     private boolean hasObjectLock;
-    private boolean begun;
-    private Instant looked = Instant.EPOCH;
-    private Instant tidied = Instant.EPOCH;
-    private boolean untidy;
+    private boolean claimRenewed;
+    private Instant lastClaimCheck = Instant.EPOCH;
+    private Instant lastReconciled = Instant.EPOCH;
+    private boolean needsReconcile;
 
     /**
      * Loads the pending work from the folder, without contacting the bucket. Must run before log recovery.
@@ -91,77 +91,85 @@ public final class BucketUploader {
     BucketUploader(
             Path folder,
             DiskIo disk,
-            BucketPackBackend home,
+            BucketPackBackend backend,
             PackWriter writer,
-            ObjectLockPlanner locks)
+            ObjectLockPlanner lockPlanner)
             throws IOException {
         this.folder = folder;
         this.disk = disk;
-        this.home = home;
-        this.maps = home.maps;
-        this.backlog = home.backlog;
+        this.backend = backend;
+        this.locationMaps = backend.locationMaps;
+        this.backlog = backend.backlog;
         this.writer = writer;
-        this.locks = new DeferredObjectLockQueue(folder, disk, home, locks);
-        this.catchUp = new ObjectLockBackfill(folder, disk, home, this.locks);
-        this.clock = home.clock;
+        this.lockQueue = new DeferredObjectLockQueue(folder, disk, backend, lockPlanner);
+        this.lockBackfill = new ObjectLockBackfill(folder, disk, backend, this.lockQueue);
+        this.clock = backend.clock;
         this.fileStore = Files.getFileStore(folder);
         for (Kind kind : Kind.FILES) {
-            files.put(
+            fileUploaders.put(
                     kind,
                     new ClusterStateUploader(
-                            folder.resolve(kind.name()), home.settings.tail(), clock));
+                            folder.resolve(kind.name()), backend.settings.tail(), clock));
         }
-        this.claim = BucketPrefixClaim.of(folder);
-        SortedSet<Integer> sealed = home.indexes();
-        SortedSet<Integer> packs = home.packs();
-        if (claim.sent() > 0) {
-            requireMap(claim.sent());
+        this.claim = BucketPrefixClaim.load(folder);
+        SortedSet<Integer> sealed = backend.indexes();
+        SortedSet<Integer> packs = backend.packs();
+        if (claim.highestSent() > 0) {
+            requireMap(claim.highestSent());
         }
         for (int pack : packs) {
-            if (pack < claim.sent()) {
+            if (pack < claim.highestSent()) {
                 requireMap(pack);
             }
-            backlog.changed(new PackLocationMap(pack), maps.of(pack));
+            backlog.onMapChanged(new PackLocationMap(pack), locationMaps.get(pack));
             if (sealed.contains(pack)) {
-                backlog.sealed(maps.of(pack), home.bytes(pack));
+                backlog.onPackSealed(locationMaps.get(pack), backend.length(pack));
             }
         }
     }
 
     private void requireMap(int pack) throws StoreException.Corrupt {
-        if (Files.notExists(maps.file(pack))) {
+        if (Files.notExists(locationMaps.file(pack))) {
             throw new StoreException.Corrupt(
                     "Refused store %s: %s is gone. %s"
-                            .formatted(folder, maps.file(pack), BucketSettingsFile.FETCH_ANEW));
+                            .formatted(
+                                    folder,
+                                    locationMaps.file(pack),
+                                    BucketSettingsFile.REBUILD_ADVICE));
         }
     }
 
     public BucketSettings settings() {
-        return home.settings;
+        return backend.settings;
     }
 
     /** @param listener receives a message when a problem begins, changes or ends */
-    public void start(Consumer<String> news) {
-        say = news;
+    public void start(Consumer<String> listener) {
+        eventListener = listener;
         thread.start();
     }
 
     /** Returns the last known status, without contacting the bucket. */
-    public BucketSyncStatus report() {
+    public BucketSyncStatus status() {
         long waiting = backlog.unsentBytes();
-        for (int pack : backlog.open()) {
-            waiting += Path.of(home.local.packName(pack)).toFile().length();
+        for (int pack : backlog.openPacks()) {
+            waiting += Path.of(backend.local.packName(pack)).toFile().length();
         }
-        for (int pack : backlog.untold()) {
-            waiting += maps.file(pack).toFile().length(); // an upload is incomplete without its map
+        for (int pack : backlog.staleMaps()) {
+            waiting +=
+                    locationMaps
+                            .file(pack)
+                            .toFile()
+                            .length(); // an upload is incomplete without its map
         }
         Optional<Instant> since =
-                backlog.unsent(1).stream()
-                        .map(pack -> Path.of(home.local.packName(pack)).toFile().lastModified())
+                backlog.packsToUpload(1).stream()
+                        .map(pack -> Path.of(backend.local.packName(pack)).toFile().lastModified())
                         .filter(millis -> millis > 0)
                         .map(Instant::ofEpochMilli)
                         .findFirst();
-        return new BucketSyncStatus(trouble, waiting, since, backlog.storedBytes(), home.traffic());
+        return new BucketSyncStatus(
+                lastFailure, waiting, since, backlog.storedBytes(), backend.traffic());
     }
 
     private void run() {
@@ -169,14 +177,14 @@ public final class BucketUploader {
         try {
             while (!closed) {
                 try {
-                    boolean more = round();
+                    boolean more = runRound();
                     pause = Duration.ofSeconds(1);
                     if (!more) {
-                        backlog.await(idle());
+                        backlog.awaitChange(idleDelay());
                     }
                 } catch (IOException e) {
                     Thread.sleep(pause);
-                    pause = least(pause.multipliedBy(2), LONGEST_PAUSE);
+                    pause = min(pause.multipliedBy(2), MAX_DELAY);
                 }
             }
         } catch (InterruptedException e) {
@@ -184,14 +192,14 @@ public final class BucketUploader {
         }
     }
 
-    private Duration idle() {
-        Duration tail = home.settings.tail();
+    private Duration idleDelay() {
+        Duration tail = backend.settings.tail();
         Duration left =
                 backlog.tailAge().map(tail::minus).filter(Duration::isPositive).orElse(tail);
-        return least(left, LONGEST_PAUSE);
+        return min(left, MAX_DELAY);
     }
 
-    private static Duration least(Duration one, Duration other) {
+    private static Duration min(Duration one, Duration other) {
         return one.compareTo(other) <= 0 ? one : other;
     }
 
@@ -200,60 +208,67 @@ public final class BucketUploader {
      *
      * @return whether there was work, and so may be more
      */
-    boolean round() throws IOException {
-        return round(this::makeRoom);
+    boolean runRound() throws IOException {
+        return runRound(this::freeDiskSpace);
     }
 
     /** Runs a round with the given disk figures instead of the real ones. */
-    boolean round(long freeBytes, long diskBytes) throws IOException {
-        return round(() -> makeRoom(freeBytes, diskBytes));
+    boolean runRound(long freeBytes, long diskBytes) throws IOException {
+        return runRound(() -> freeDiskSpace(freeBytes, diskBytes));
     }
 
-    private boolean round(Step makeRoom) throws IOException {
+    private boolean runRound(Step freeDiskSpace) throws IOException {
         try {
-            boolean worked = work(makeRoom);
-            if (trouble.isPresent()) {
-                trouble = Optional.empty();
-                say.accept("Bucket " + home.settings.location() + " is in order again");
+            boolean worked = runSteps(freeDiskSpace);
+            if (lastFailure.isPresent()) {
+                lastFailure = Optional.empty();
+                eventListener.accept(
+                        "Bucket " + backend.settings.location() + " is in order again");
             }
             return worked;
         } catch (IOException | RuntimeException e) {
             String why = ErrorText.of(e);
-            if (!closed && trouble.filter(known -> known.why().equals(why)).isEmpty()) {
-                say.accept(why + ". Nothing is lost, and it is tried again");
+            if (!closed && lastFailure.filter(known -> known.why().equals(why)).isEmpty()) {
+                eventListener.accept(why + ". Nothing is lost, and it is tried again");
             }
-            Instant since = trouble.map(BucketSyncStatus.Trouble::since).orElseGet(clock::instant);
-            trouble = Optional.of(new BucketSyncStatus.Trouble(why, since));
+            Instant since =
+                    lastFailure.map(BucketSyncStatus.Trouble::since).orElseGet(clock::instant);
+            lastFailure = Optional.of(new BucketSyncStatus.Trouble(why, since));
             throw new IOException(why, e);
         }
     }
 
-    private boolean work(Step makeRoom) throws IOException {
-        begun = false;
+    private boolean runSteps(Step freeDiskSpace) throws IOException {
+        claimRenewed = false;
         List<IOException> failures = new ArrayList<>();
-        attempt(makeRoom, failures);
-        untidy |= backlog.takeMiss() || isOver(tidied, TIDY);
-        if (backlog.takeDoubt() || trouble.isPresent() || isOver(looked, LOOK)) {
-            requireOwn();
+        attempt(freeDiskSpace, failures);
+        needsReconcile |=
+                backlog.pollMissingObject() || hasElapsed(lastReconciled, RECONCILE_INTERVAL);
+        if (backlog.pollReadFailure()
+                || lastFailure.isPresent()
+                || hasElapsed(lastClaimCheck, CLAIM_CHECK_INTERVAL)) {
+            requireClaim();
         }
         // After the claim check, so that the open pack keeps filling while the bucket is
         // unreachable.
-        if (backlog.tailAge().filter(age -> age.compareTo(home.settings.tail()) >= 0).isPresent()) {
+        if (backlog.tailAge()
+                .filter(age -> age.compareTo(backend.settings.tail()) >= 0)
+                .isPresent()) {
             attempt(this::sealTail, failures);
         }
-        boolean catchingUp = hasObjectLock && !catchUp.isDone();
+        boolean catchingUp = hasObjectLock && !lockBackfill.isDone();
         if (catchingUp) {
-            attempt(catchUp::goOn, failures);
+            attempt(lockBackfill::advance, failures);
         }
-        attempt(this::sendPacks, failures);
-        attempt(() -> locks.goOn(this::need), failures);
+        attempt(this::uploadPacks, failures);
+        attempt(() -> lockQueue.advance(this::requestLock), failures);
         attempt(this::lockPacks, failures);
-        attempt(this::sendRecord, failures);
-        attempt(this::tidy, failures);
+        attempt(this::uploadClusterState, failures);
+        attempt(this::reconcileIfDue, failures);
         if (!failures.isEmpty()) {
             throw failures.getFirst();
         }
-        return begun || catchingUp || !locks.isEmpty();
+        return claimRenewed || catchingUp || !lockQueue.isEmpty();
     }
 
     /** Collects a step's failure, such as a missing permission, so that the other steps still run. */
@@ -261,54 +276,54 @@ public final class BucketUploader {
         try {
             step.run();
         } catch (IOException e) {
-            untidy |= PackBackend.isLost(e);
+            needsReconcile |= PackBackend.isLost(e);
             failures.add(e);
         }
     }
 
-    private boolean isOver(Instant last, Duration every) {
-        return Duration.between(last, clock.instant()).abs().compareTo(every) >= 0;
+    private boolean hasElapsed(Instant last, Duration interval) {
+        return Duration.between(last, clock.instant()).abs().compareTo(interval) >= 0;
     }
 
     // ---- Prefix claim
 
-    private void requireOwn() throws IOException {
+    private void requireClaim() throws IOException {
         if (!probed) {
-            var _ = home.bucket().probe();
+            var _ = backend.bucket().probe();
             probed = true;
         }
-        if (!claim.holds(home.bucket())) {
+        if (!claim.tryAcquire(backend.bucket())) {
             throw new IOException(
                     "Another store, or a newer copy of this one, writes to "
-                            + home.settings.location()
+                            + backend.settings.location()
                             + ": this one changes nothing there any more");
         }
-        hasObjectLock = home.bucket().hasObjectLock();
-        looked = clock.instant();
+        hasObjectLock = backend.bucket().hasObjectLock();
+        lastClaimCheck = clock.instant();
     }
 
     /** Checks and renews the claim before the round's first write, and returns the bucket. */
-    private Bucket begin() throws IOException {
-        if (!begun) {
-            requireOwn();
-            save(claim.nextRound());
-            home.bucket().replace(BucketPrefixClaim.KEY, claim.bytes());
-            begun = true;
+    private Bucket beginWrites() throws IOException {
+        if (!claimRenewed) {
+            requireClaim();
+            saveClaim(claim.nextRound());
+            backend.bucket().replace(BucketPrefixClaim.OWNER_KEY, claim.bytes());
+            claimRenewed = true;
         }
-        return home.bucket();
+        return backend.bucket();
     }
 
-    private void save(BucketPrefixClaim next) throws IOException {
+    private void saveClaim(BucketPrefixClaim next) throws IOException {
         claim =
-                maps.still(() -> {
+                locationMaps.withUpdateLock(() -> {
                     next.save(disk, folder);
                     return next;
                 });
     }
 
-    private ObjectVersion create(Kind kind, int pack, long bytes, Bucket.Content source)
+    private ObjectVersion createObject(Kind kind, int pack, long bytes, Bucket.Content source)
             throws IOException {
-        Bucket bucket = begin();
+        Bucket bucket = beginWrites();
         String key = new BucketObjectKey(kind, pack, claim.round(), claim.owner()).key();
         return new ObjectVersion(key, bucket.create(key, bytes, source));
     }
@@ -316,12 +331,12 @@ public final class BucketUploader {
     // ---- Packs
 
     private void sealTail() throws IOException {
-        List<Integer> open = backlog.open();
+        List<Integer> open = backlog.openPacks();
         writer.seal();
-        for (int pack : backlog.open()) {
-            if (open.contains(pack) && pack < home.packs().last()) {
+        for (int pack : backlog.openPacks()) {
+            if (open.contains(pack) && pack < backend.packs().last()) {
                 throw new IOException(
-                        home.indexName(pack)
+                        backend.indexName(pack)
                                 + " could not be written, and later packs wait for it:"
                                 + " free up space on the disk, and restart the node");
             }
@@ -329,20 +344,20 @@ public final class BucketUploader {
     }
 
     /** A round writes at most one map per pack, since the round number is part of the key. */
-    private void sendPacks() throws IOException {
-        List<Integer> untold = backlog.untold();
-        for (int pack : untold) {
-            tell(pack);
+    private void uploadPacks() throws IOException {
+        List<Integer> staleMaps = backlog.staleMaps();
+        for (int pack : staleMaps) {
+            uploadMap(pack);
         }
-        List<Integer> unsent = backlog.unsent(PACKS_A_ROUND);
+        List<Integer> unsent = backlog.packsToUpload(MAX_PACKS_PER_ROUND);
         for (int pack : unsent) {
-            if (!send(pack)) {
+            if (!uploadPack(pack)) {
                 return;
             }
         }
-        if (untold.isEmpty() && unsent.isEmpty()) {
-            for (int pack : backlog.wasteful().stream().limit(PACKS_A_ROUND).toList()) {
-                if (!backlog.untold().isEmpty()) {
+        if (staleMaps.isEmpty() && unsent.isEmpty()) {
+            for (int pack : backlog.packsToRewrite().stream().limit(MAX_PACKS_PER_ROUND).toList()) {
+                if (!backlog.staleMaps().isEmpty()) {
                     return; // the uploaded indexes may still list frames that a rewrite would drop
                 }
                 rewrite(pack);
@@ -351,184 +366,188 @@ public final class BucketUploader {
     }
 
     /** @return false when a sweep has changed the pack meanwhile: it is sent again */
-    private boolean send(int pack) throws IOException {
-        var _ = begin();
+    private boolean uploadPack(int pack) throws IOException {
+        var _ = beginWrites();
         if (hasObjectLock) {
             // A pack is sealed a moment before its last frames are published.
             if (writer.durableEnd().pack() <= pack && writer.failure().isEmpty()) {
                 var _ = writer.sync();
             }
-            if (!locks.find(pack, this::need)) {
-                say.accept(
+            if (!lockQueue.planOrDefer(pack, this::requestLock)) {
+                eventListener.accept(
                         "A backup in pack "
                                 + pack
                                 + " gets its locks in the bucket late: its manifest is very large, or has to be read from there");
             }
         }
-        PackLocationMap.Parsed before = withIndex(pack);
-        long length = home.bytes(pack);
+        PackLocationMap.Parsed before = readMapAndIndex(pack);
+        long length = backend.length(pack);
         ByteRanges kept =
-                PackIndexFile.stretches(before.index, home.indexName(pack), _ -> true)
+                PackIndexFile.byteRanges(before.index, backend.indexName(pack), _ -> true)
                         .orElse(ByteRanges.whole(length));
-        ByteRanges within = kept.and(ByteRanges.whole(length));
-        ObjectVersion data = copy(pack, within);
-        maps.update(
+        ByteRanges within = kept.intersect(ByteRanges.whole(length));
+        ObjectVersion data = uploadRanges(pack, within);
+        locationMaps.update(
                 pack,
                 map -> {
                     if (map.revision == before.map.revision) {
                         map.length = length;
-                        map.writtenMicros = home.writtenMicros(pack);
-                        map.data = data;
-                        map.stored = within;
-                        map.kept = within;
-                        map.here = within;
-                        map.cached = true;
-                        map.changed();
+                        map.writtenMicros = backend.writtenMicros(pack);
+                        map.dataObject = data;
+                        map.storedRanges = within;
+                        map.liveRanges = within;
+                        map.localRanges = within;
+                        map.chunksCached = true;
+                        map.markChanged();
                     }
                 });
-        if (!maps.of(pack).isInBucket()) {
+        if (!locationMaps.get(pack).isInBucket()) {
             return false;
         }
-        tell(pack);
+        uploadMap(pack);
         return true;
     }
 
     private void rewrite(int pack) throws IOException {
-        ByteRanges kept = maps.of(pack).kept;
-        ObjectVersion data = copy(pack, kept);
-        maps.update(
+        ByteRanges kept = locationMaps.get(pack).liveRanges;
+        ObjectVersion data = uploadRanges(pack, kept);
+        locationMaps.update(
                 pack,
                 map -> {
-                    map.data = data;
-                    map.stored = kept;
-                    map.changed();
+                    map.dataObject = data;
+                    map.storedRanges = kept;
+                    map.markChanged();
                 });
-        tell(pack);
+        uploadMap(pack);
     }
 
     /** Uploads the concatenated ranges of a pack as a new object. */
-    private ObjectVersion copy(int pack, ByteRanges stretches) throws IOException {
-        return create(
+    private ObjectVersion uploadRanges(int pack, ByteRanges ranges) throws IOException {
+        return createObject(
                 Kind.PACK,
                 pack,
-                stretches.bytes(),
+                ranges.bytes(),
                 (place, target) -> {
                     int done = 0;
-                    long end = stretches.spread(place + target.length);
-                    for (ByteRange part : stretches.within(stretches.spread(place), end)) {
+                    long end = ranges.toPackOffset(place + target.length);
+                    for (ByteRange part : ranges.within(ranges.toPackOffset(place), end)) {
                         int length = (int) (part.to() - part.from());
                         byte[] bytes = length == target.length ? target : new byte[length];
-                        home.read(pack, part.from(), bytes);
+                        backend.read(pack, part.from(), bytes);
                         System.arraycopy(bytes, 0, target, done, length);
                         done += length;
                     }
                 });
     }
 
-    private void tell(int pack) throws IOException {
-        PackLocationMap.Parsed now = withIndex(pack);
-        byte[] bytes = now.map.bytes(now.index);
-        ObjectVersion object = create(Kind.MAP, pack, bytes.length, Bucket.Content.of(bytes));
-        untidy |= !now.map.map.equals(ObjectVersion.NONE);
-        maps.update(
+    private void uploadMap(int pack) throws IOException {
+        PackLocationMap.Parsed now = readMapAndIndex(pack);
+        byte[] bytes = now.map.encode(now.index);
+        ObjectVersion object = createObject(Kind.MAP, pack, bytes.length, Bucket.Content.of(bytes));
+        needsReconcile |= !now.map.mapObject.equals(ObjectVersion.NONE);
+        locationMaps.update(
                 pack,
                 map -> {
-                    map.map = object;
-                    map.told = map.revision == now.map.revision;
-                    map.locked = 0;
+                    map.mapObject = object;
+                    map.mapUploaded = map.revision == now.map.revision;
+                    map.lockedUntil = 0;
                 });
     }
 
-    private PackLocationMap.Parsed withIndex(int pack) throws IOException {
-        return maps.still(() -> new PackLocationMap.Parsed(maps.of(pack), home.index(pack)));
+    private PackLocationMap.Parsed readMapAndIndex(int pack) throws IOException {
+        return locationMaps.withUpdateLock(
+                () -> new PackLocationMap.Parsed(locationMaps.get(pack), backend.index(pack)));
     }
 
-    private void makeRoom() throws IOException {
-        makeRoom(fileStore.getUsableSpace(), fileStore.getTotalSpace());
+    private void freeDiskSpace() throws IOException {
+        freeDiskSpace(fileStore.getUsableSpace(), fileStore.getTotalSpace());
     }
 
     /**
      * Evicts uploaded chunks beyond the cache size, or all if less than a fifth of the disk is free. Manifests stay, but only
      * up to half of the space that other files leave, since a client can label any frame a NODE.
      */
-    void makeRoom(long freeBytes, long diskBytes) throws IOException {
+    void freeDiskSpace(long freeBytes, long diskBytes) throws IOException {
         boolean tight = freeBytes < diskBytes / 5;
-        long room = freeBytes + backlog.hereBytes();
-        for (int pack : backlog.cachedBeyond(tight ? 0 : home.settings.cacheBytes())) {
-            keepHere(pack, kind -> kind != FrameKind.DATA);
+        long availableBytes = freeBytes + backlog.localBytes();
+        for (int pack : backlog.cachedPacksToEvict(tight ? 0 : backend.settings.cacheBytes())) {
+            evictExcept(pack, kind -> kind != FrameKind.DATA);
         }
-        for (int pack : backlog.stayingBeyond(Math.min(diskBytes, room) / 2)) {
-            keepHere(pack, kind -> kind == FrameKind.PIECE);
+        for (int pack : backlog.manifestPacksToEvict(Math.min(diskBytes, availableBytes) / 2)) {
+            evictExcept(pack, kind -> kind == FrameKind.PIECE);
         }
-        for (int pack : backlog.unpunched()) {
-            home.punch(pack);
+        for (int pack : backlog.packsToPunch()) {
+            backend.punchHoles(pack);
         }
     }
 
-    private void keepHere(int pack, Predicate<FrameKind> kinds) throws IOException {
-        if (claim.sent() < pack) {
-            save(claim.havingSent(backlog.highestSent()));
+    private void evictExcept(int pack, Predicate<FrameKind> kinds) throws IOException {
+        if (claim.highestSent() < pack) {
+            saveClaim(claim.withHighestSent(backlog.highestSent()));
         }
-        ByteRanges stay =
-                PackIndexFile.stretches(home.index(pack), home.indexName(pack), kinds)
+        ByteRanges retained =
+                PackIndexFile.byteRanges(backend.index(pack), backend.indexName(pack), kinds)
                         .orElse(ByteRanges.NONE);
-        PackLocationMap now = maps.of(pack);
-        if (now.cached || now.here.and(stay).bytes() < now.here.bytes()) {
-            maps.update(
+        PackLocationMap now = locationMaps.get(pack);
+        if (now.chunksCached
+                || now.localRanges.intersect(retained).bytes() < now.localRanges.bytes()) {
+            locationMaps.update(
                     pack,
                     map -> {
-                        map.here = map.here.and(stay);
-                        map.cached = false;
-                        map.punched = false;
+                        map.localRanges = map.localRanges.intersect(retained);
+                        map.chunksCached = false;
+                        map.holesPunched = false;
                     });
         }
     }
 
     // ---- Object locks, cluster state and cleanup
 
-    private void need(int pack, long until) throws IOException {
-        if (maps.of(pack).until < until) {
-            maps.update(pack, map -> map.until = until);
+    private void requestLock(int pack, long until) throws IOException {
+        if (locationMaps.get(pack).lockNeededUntil < until) {
+            locationMaps.update(pack, map -> map.lockNeededUntil = until);
         }
     }
 
     private void lockPacks() throws IOException {
-        for (int pack : backlog.unlocked()) {
-            PackLocationMap now = maps.of(pack);
-            Instant until = Instant.ofEpochSecond(now.until);
+        for (int pack : backlog.packsToLock()) {
+            PackLocationMap now = locationMaps.get(pack);
+            Instant until = Instant.ofEpochSecond(now.lockNeededUntil);
             if (until.isAfter(clock.instant())) {
-                begin().lock(now.data.key(), now.data.version(), until);
-                begin().lock(now.map.key(), now.map.version(), until);
+                beginWrites().lock(now.dataObject.key(), now.dataObject.version(), until);
+                beginWrites().lock(now.mapObject.key(), now.mapObject.version(), until);
             }
-            maps.update(pack, map -> map.locked = now.until);
+            locationMaps.update(pack, map -> map.lockedUntil = now.lockNeededUntil);
         }
     }
 
     /** Runs after the pack uploads, so that the copy lists few backups that the bucket lacks. */
-    private void sendRecord() throws IOException {
-        for (Map.Entry<Kind, ClusterStateUploader> file : files.entrySet()) {
-            if (file.getValue().isDue(backlog.horizon())) {
-                Bucket bucket = begin();
+    private void uploadClusterState() throws IOException {
+        for (Map.Entry<Kind, ClusterStateUploader> file : fileUploaders.entrySet()) {
+            if (file.getValue().isDue(backlog.lockHorizon())) {
+                Bucket bucket = beginWrites();
                 file.getValue()
-                        .send(
+                        .upload(
                                 bucket,
                                 new BucketObjectKey(file.getKey(), 0, claim.round(), claim.owner()),
-                                backlog.horizon());
+                                backlog.lockHorizon());
             }
         }
     }
 
     /** Waits until a sweep's changes are all uploaded, unless uploads are failing: a lost object may be the cause. */
-    private void tidy() throws IOException {
-        boolean sweeping = !backlog.untold().isEmpty() || !backlog.wasteful().isEmpty();
-        if (!untidy || sweeping && trouble.isEmpty()) {
+    private void reconcileIfDue() throws IOException {
+        boolean sweeping = !backlog.staleMaps().isEmpty() || !backlog.packsToRewrite().isEmpty();
+        if (!needsReconcile || sweeping && lastFailure.isEmpty()) {
             return;
         }
         new BucketReconciler(
-                        begin(), home, kind -> Objects.requireNonNull(files.get(kind)).newest())
+                        beginWrites(),
+                        backend,
+                        kind -> Objects.requireNonNull(fileUploaders.get(kind)).lastUpload())
                 .run();
-        untidy = false;
-        tidied = clock.instant();
+        needsReconcile = false;
+        lastReconciled = clock.instant();
     }
 
     /** Stops the thread. Pending uploads resume when the store is next opened. */

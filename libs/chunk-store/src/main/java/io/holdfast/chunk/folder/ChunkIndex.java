@@ -32,22 +32,22 @@ import org.jspecify.annotations.Nullable;
  */
 final class ChunkIndex {
     /** Covers a frame's bits here and in the sets of a mark, a sweep and a verification. */
-    private static final int MOST_BYTES_EACH = 2;
+    private static final int MAX_HEAP_BYTES_PER_FRAME = 2;
 
     private final IndexTables tables;
-    private final IndexRunManager folder;
+    private final IndexRunManager runManager;
     private final List<Pack> packs = new ArrayList<>();
     private final BitSet pieces = new BitSet();
     private final BitSet damaged = new BitSet();
-    private final BitSet gone = new BitSet();
+    private final BitSet removed = new BitSet();
     private int size;
-    private int durable;
-    private int goneFrames;
+    private int durableCount;
+    private int removedCount;
     private long bytes;
     private long pendingBytes;
 
     /** Maps the number of each repaired frame to that of the first frame with its id. */
-    private final Map<Integer, Integer> putBack = new ConcurrentHashMap<>();
+    private final Map<Integer, Integer> originalNumbers = new ConcurrentHashMap<>();
 
     /** Maps the number of a damaged original to that of its newest replacement. */
     private final Map<Integer, Integer> replacedBy = new ConcurrentHashMap<>();
@@ -62,9 +62,9 @@ final class ChunkIndex {
         /** No frame ends after this offset. */
         long lastByte;
 
-        int frames;
+        int liveFrames;
 
-        long bytes;
+        long liveBytes;
 
         Pack(int sequence, int first) {
             this.sequence = sequence;
@@ -82,19 +82,19 @@ final class ChunkIndex {
             int offset,
             int frameBytes,
             boolean damaged) {
-        LogPosition after() {
+        LogPosition endPosition() {
             return new LogPosition(pack, (long) offset + frameBytes);
         }
     }
 
     /** @param runFrames the number of in-heap frames at which a run file is written */
-    ChunkIndex(IndexRunManager folder, PackBackend home, int runFrames) {
-        this.folder = folder;
-        this.tables = new IndexTables(folder, home, runFrames);
+    ChunkIndex(IndexRunManager runManager, PackBackend backend, int runFrames) {
+        this.runManager = runManager;
+        this.tables = new IndexTables(runManager, backend, runFrames);
     }
 
     /** The part of this process's heap that may grow with the store. */
-    static long heapBytes() {
+    static long heapBudgetBytes() {
         return Runtime.getRuntime().maxMemory() / 5 * 2;
     }
 
@@ -103,8 +103,9 @@ final class ChunkIndex {
      * because run files cannot be written. Replication is not limited.
      */
     long freeFrames() {
-        long most = Math.min(Integer.MAX_VALUE / 8 * 7, heapBytes() / MOST_BYTES_EACH);
-        return tables.fillHeap() ? 0 : Math.max(0, most - size());
+        long maxFrames =
+                Math.min(Integer.MAX_VALUE / 8 * 7, heapBudgetBytes() / MAX_HEAP_BYTES_PER_FRAME);
+        return tables.isHeapFull() ? 0 : Math.max(0, maxFrames - size());
     }
 
     // ---- Adding frames
@@ -113,11 +114,11 @@ final class ChunkIndex {
      * Indexes each pack, then passes it to {@code consumer}; its frames are not yet published as durable. Reads a pack's index
      * file only if no run covers it. Call once, before any other method.
      */
-    void load(StoreStartupScan found, StoreStartupScan.PackConsumer taker) throws IOException {
-        NavigableMap<Integer, IndexRunFile> runs = folder.open(found);
+    void load(StoreStartupScan scan, StoreStartupScan.PackConsumer consumer) throws IOException {
+        NavigableMap<Integer, IndexRunFile> runs = runManager.open(scan);
         List<IndexRunFile> all = List.copyOf(runs.values());
         try {
-            found.load(
+            scan.load(
                     runs.values().stream().flatMap(run -> run.summary().packs().stream()).toList(),
                     pack -> {
                         IndexRunFile run = runs.remove(pack.sequence());
@@ -126,7 +127,7 @@ final class ChunkIndex {
                         } else if (!pack.inRun() && pack.end() >= PackFormat.HEADER_BYTES) {
                             add(pack);
                         }
-                        taker.take(pack);
+                        consumer.accept(pack);
                     });
         } finally {
             runs.values().forEach(IndexRunFile::close);
@@ -142,16 +143,16 @@ final class ChunkIndex {
         run.summary().damaged().stream().forEach(place -> damaged.set(first + place));
         for (Listing listing : run.summary().packs()) {
             packs.add(new Pack(listing.pack(), size));
-            grow(listing.frames(), listing.frameBytes(), listing.packBytes());
+            addToTotals(listing.frames(), listing.frameBytes(), listing.packBytes());
         }
     }
 
     private void add(StoreStartupScan.Pack pack) {
-        if (begin(pack.sequence())) {
-            tables.freeHeap();
+        if (beginPack(pack.sequence())) {
+            tables.flushHeapTables();
         }
         pack.entries().forEach(entry -> add(Row.of(pack.sequence(), entry)));
-        pack.listing().ifPresent(this::sealed);
+        pack.listing().ifPresent(this::onPackSealed);
     }
 
     /**
@@ -162,19 +163,19 @@ final class ChunkIndex {
      */
     synchronized int add(int pack, PackIndexFile.Entry entry, int replaces) {
         if (replaces >= 0) {
-            putBack.put(size, first(replaces));
-            replacedBy.put(first(replaces), size);
+            originalNumbers.put(size, originalNumber(replaces));
+            replacedBy.put(originalNumber(replaces), size);
         }
-        var _ = begin(pack);
+        var _ = beginPack(pack);
         return add(Row.of(pack, entry));
     }
 
     /** For an id without an intact frame, returns the number of its damaged frame, or -1. */
-    int damaged(ChunkId id) {
-        return anyDamaged() ? find(IdWords.of(id)) : -1;
+    int findDamaged(ChunkId id) {
+        return hasDamage() ? find(IdWords.of(id)) : -1;
     }
 
-    private synchronized boolean anyDamaged() {
+    private synchronized boolean hasDamage() {
         return !damaged.isEmpty();
     }
 
@@ -183,12 +184,12 @@ final class ChunkIndex {
      *
      * @return whether this closed the current table
      */
-    private synchronized boolean begin(int pack) {
+    private synchronized boolean beginPack(int pack) {
         if (!packs.isEmpty() && packs.getLast().sequence == pack) {
             return false;
         }
         packs.add(new Pack(pack, size));
-        return tables.begin(pack);
+        return tables.beginPack(pack);
     }
 
     private synchronized int add(Row row) {
@@ -202,41 +203,41 @@ final class ChunkIndex {
         if (row.damaged()) {
             damaged.set(size);
         }
-        grow(1, row.frameBytes(), row.end());
+        addToTotals(1, row.frameBytes(), row.end());
         return size - 1;
     }
 
-    private void grow(int frames, long frameBytes, long lastByte) {
+    private void addToTotals(int frames, long frameBytes, long lastByte) {
         size += frames;
         bytes += frameBytes;
         pendingBytes += frameBytes;
         Pack pack = packs.getLast();
         pack.end = size;
         pack.lastByte = lastByte;
-        pack.frames += frames;
-        pack.bytes += frameBytes;
+        pack.liveFrames += frames;
+        pack.liveBytes += frameBytes;
     }
 
     /** Makes the first {@code count} frames visible. */
     void publish(int count) {
         long pending = count(count, size()).bytes();
         synchronized (this) {
-            durable = count;
+            durableCount = count;
             pendingBytes = pending;
         }
     }
 
-    void sealed(Listing listing) {
-        tables.sealed(listing);
+    void onPackSealed(Listing listing) {
+        tables.onPackSealed(listing);
     }
 
     /** Writes the runs that are due after packs were sealed or swept, in the background if that takes long. */
-    void keepUp() {
-        tables.keepUp();
+    void requestMaintenance() {
+        tables.requestMaintenance();
     }
 
-    void awaitUpkeep() throws InterruptedException {
-        tables.awaitUpkeep();
+    void awaitMaintenance() throws InterruptedException {
+        tables.awaitMaintenance();
     }
 
     /** Why some frames cannot be looked up until the store is opened again. */
@@ -254,21 +255,21 @@ final class ChunkIndex {
         return size;
     }
 
-    synchronized int durable() {
-        return durable;
+    synchronized int durableCount() {
+        return durableCount;
     }
 
     synchronized long durableBytes() {
         return bytes - pendingBytes;
     }
 
-    synchronized int gone() {
-        return goneFrames;
+    synchronized int removedCount() {
+        return removedCount;
     }
 
     /** Counts the durable frames between two positions. */
-    ChunkStore.LogRange stretch(LogPosition from, LogPosition to) {
-        return count(firstAfter(from), Math.min(durable(), firstAfter(to)));
+    ChunkStore.LogRange measureRange(LogPosition from, LogPosition to) {
+        return count(firstAfter(from), Math.min(durableCount(), firstAfter(to)));
     }
 
     /** Counts the live frames in {@code [from, to)}. This is polled, so whole packs use their cached totals. */
@@ -281,13 +282,13 @@ final class ChunkIndex {
                 Pack pack = packOf(n);
                 end = Math.min(to, pack.end);
                 if (n == pack.first && end == pack.end) {
-                    frames += pack.frames;
-                    frameBytes += pack.bytes;
+                    frames += pack.liveFrames;
+                    frameBytes += pack.liveBytes;
                     n = end;
                 }
             }
             for (; n < end; n++) {
-                if (!gone(n)) {
+                if (!isRemoved(n)) {
                     frames++;
                     frameBytes += frameBytes(n);
                 }
@@ -299,19 +300,19 @@ final class ChunkIndex {
     // ---- Lookup by id
 
     private int find(IdWords key) {
-        return tables.find(key, number -> !gone(number));
+        return tables.find(key, number -> !isRemoved(number));
     }
 
     /** Number of the undamaged frame of this id, durable or not; -1 when none. */
-    int number(ChunkId id) {
+    int findIntact(ChunkId id) {
         int number = find(IdWords.of(id));
-        return number >= 0 && whole(number) ? number : -1;
+        return number >= 0 && isIntact(number) ? number : -1;
     }
 
     /** Number of the durable, undamaged frame of this id, or -1. */
-    int held(ChunkId id) {
-        int number = number(id);
-        return number < durable() ? number : -1;
+    int findDurable(ChunkId id) {
+        int number = findIntact(id);
+        return number < durableCount() ? number : -1;
     }
 
     /** False when no frame of this id was added since the index had this size. Faster than a look-up. */
@@ -320,23 +321,23 @@ final class ChunkIndex {
     }
 
     /** Number of the durable frame of this id, damaged or not; -1 when none. */
-    int place(ChunkId id) {
+    int findIncludingDamaged(ChunkId id) {
         int number = find(IdWords.of(id));
-        return number < durable() ? number : -1;
+        return number < durableCount() ? number : -1;
     }
 
     /** The durable frame of this id, damaged or not. */
     @Nullable Located locate(ChunkId id) {
-        int number = place(id);
-        return number < 0 ? null : present(number);
+        int number = findIncludingDamaged(id);
+        return number < 0 ? null : getIfPresent(number);
     }
 
     // ---- Lookup by number
 
     /** The frame with this number; null when a sweep has removed it. */
-    @Nullable Located present(int number) {
+    @Nullable Located getIfPresent(int number) {
         Located at = get(number);
-        return gone(number) ? null : at;
+        return isRemoved(number) ? null : at;
     }
 
     /**
@@ -358,7 +359,7 @@ final class ChunkIndex {
     private Row row(int number) {
         return tables.row(number)
                 .or(() -> Optional.ofNullable(replacedBy.get(number)).flatMap(tables::row))
-                .orElseGet(() -> Row.none(pack(number)));
+                .orElseGet(() -> Row.placeholder(pack(number)));
     }
 
     FrameKind kind(int number) {
@@ -374,12 +375,12 @@ final class ChunkIndex {
     }
 
     private Pack packOf(int number) {
-        return packs.get(BinarySearch.first(0, packs.size(), i -> packs.get(i).end > number));
+        return packs.get(BinarySearch.firstMatch(0, packs.size(), i -> packs.get(i).end > number));
     }
 
     /** Returns the number that the frame's id had before any repair. */
-    int first(int number) {
-        return putBack.getOrDefault(number, number);
+    int originalNumber(int number) {
+        return originalNumbers.getOrDefault(number, number);
     }
 
     /** Number of the first frame that ends after {@code from}; removed frames may be passed over. */
@@ -387,7 +388,9 @@ final class ChunkIndex {
         int first;
         int end;
         synchronized (this) {
-            int at = BinarySearch.first(0, packs.size(), i -> packs.get(i).sequence >= from.pack());
+            int at =
+                    BinarySearch.firstMatch(
+                            0, packs.size(), i -> packs.get(i).sequence >= from.pack());
             if (at == packs.size()) {
                 return size;
             }
@@ -408,22 +411,22 @@ final class ChunkIndex {
 
     /** Returns the durable PIECE frames that are not removed, including damaged ones. */
     synchronized BitSet pieces() {
-        return visible(pieces);
+        return filterVisible(pieces);
     }
 
     /** Returns the durable frames that are known to be damaged and not removed. */
-    synchronized BitSet damaged() {
-        return visible(damaged);
+    synchronized BitSet damagedFrames() {
+        return filterVisible(damaged);
     }
 
-    private BitSet visible(BitSet all) {
-        BitSet some = all.get(0, durable);
-        some.andNot(gone);
+    private BitSet filterVisible(BitSet all) {
+        BitSet some = all.get(0, durableCount);
+        some.andNot(removed);
         return some;
     }
 
-    synchronized boolean gone(int number) {
-        return gone.get(number);
+    synchronized boolean isRemoved(int number) {
+        return removed.get(number);
     }
 
     private synchronized boolean isDamaged(int number) {
@@ -431,13 +434,13 @@ final class ChunkIndex {
     }
 
     /** Whether the frame with this number is neither damaged nor removed. */
-    synchronized boolean whole(int number) {
-        return !damaged.get(number) && !gone.get(number);
+    synchronized boolean isIntact(int number) {
+        return !damaged.get(number) && !removed.get(number);
     }
 
     /** Marks a frame damaged: its id counts as missing until it is appended again. @return false if it was already damaged or removed */
     synchronized boolean markDamaged(int number) {
-        boolean whole = whole(number);
+        boolean whole = isIntact(number);
         if (whole) {
             damaged.set(number);
         }
@@ -445,31 +448,31 @@ final class ChunkIndex {
     }
 
     /** Counts the durable damaged frames that have no intact replacement. */
-    int unrepaired() {
-        return (int) damaged().stream().filter(n -> number(get(n).id()) < 0).count();
+    int unrepairedCount() {
+        return (int) damagedFrames().stream().filter(n -> findIntact(get(n).id()) < 0).count();
     }
 
     /**
      * Removes durable frames: their ids are missing until they are appended again. Their packs list them until {@link
-     * #unlist}, which the same thread calls.
+     * #rewritePackIndex}, which the same thread calls.
      *
      * @return their bytes
      */
     long remove(BitSet numbers) {
         BitSet going = (BitSet) numbers.clone();
         synchronized (this) {
-            going.andNot(gone);
-            gone.or(going);
+            going.andNot(removed);
+            removed.or(going);
         }
-        return going.stream().mapToLong(n -> uncount(n, frameBytes(n))).sum();
+        return going.stream().mapToLong(n -> subtractFromTotals(n, frameBytes(n))).sum();
     }
 
-    private synchronized int uncount(int number, int frameBytes) {
+    private synchronized int subtractFromTotals(int number, int frameBytes) {
         Pack pack = packOf(number);
-        pack.frames--;
-        pack.bytes -= frameBytes;
+        pack.liveFrames--;
+        pack.liveBytes -= frameBytes;
         bytes -= frameBytes;
-        goneFrames++;
+        removedCount++;
         return frameBytes;
     }
 
@@ -478,16 +481,16 @@ final class ChunkIndex {
      *
      * @return the pack's first frame number
      */
-    int unlist(int number) throws IOException {
+    int rewritePackIndex(int number) throws IOException {
         Pack pack;
         int end;
-        BitSet removed;
+        BitSet removedInPack;
         synchronized (this) {
             pack = packOf(number);
             end = pack.end;
-            removed = gone.get(pack.first, end);
+            removedInPack = removed.get(pack.first, end);
         }
-        tables.unlist(pack.sequence, pack.first, end, removed);
+        tables.rewritePackIndex(pack.sequence, pack.first, end, removedInPack);
         return pack.first;
     }
 }

@@ -14,64 +14,65 @@ import java.time.InstantSource;
  * any pack is locked, one copy per day is locked for as long. Not thread-safe.
  */
 final class ClusterStateUploader {
-    private static final Duration LOCK_EVERY = Duration.ofDays(1);
+    private static final Duration LOCK_INTERVAL = Duration.ofDays(1);
 
     private final Path file;
-    private final Duration every;
+    private final Duration minUploadInterval;
     private final InstantSource clock;
 
-    private ObjectVersion newest = ObjectVersion.NONE;
-    private boolean newestIsLocked;
-    private long fileMillis;
-    private Instant sent = Instant.EPOCH;
+    private ObjectVersion lastUpload = ObjectVersion.NONE;
+    private boolean lastUploadLocked;
+    private long uploadedMtimeMillis;
+    private Instant uploadedAt = Instant.EPOCH;
     private Instant lockedAt = Instant.EPOCH;
     private long lockedUntil;
 
-    ClusterStateUploader(Path file, Duration every, InstantSource clock) {
+    ClusterStateUploader(Path file, Duration minUploadInterval, InstantSource clock) {
         this.file = file;
-        this.every = every;
+        this.minUploadInterval = minUploadInterval;
         this.clock = clock;
     }
 
-    ObjectVersion newest() {
-        return newest;
+    ObjectVersion lastUpload() {
+        return lastUpload;
     }
 
     /** @param lockHorizon the latest lock expiry of any pack, in epoch seconds */
-    boolean isDue(long horizon) {
+    boolean isDue(long lockHorizon) {
         long changed = file.toFile().lastModified();
         return changed != 0
-                && (changed != fileMillis && isOver(sent, every)
-                        || horizon > lockedUntil && lasts(horizon));
+                && (changed != uploadedMtimeMillis && hasElapsed(uploadedAt, minUploadInterval)
+                        || lockHorizon > lockedUntil && isInFuture(lockHorizon));
     }
 
-    private boolean lasts(long horizon) {
-        return horizon > clock.instant().getEpochSecond();
+    private boolean isInFuture(long lockHorizon) {
+        return lockHorizon > clock.instant().getEpochSecond();
     }
 
-    private boolean isOver(Instant last, Duration time) {
+    private boolean hasElapsed(Instant last, Duration time) {
         return Duration.between(last, clock.instant()).abs().compareTo(time) >= 0;
     }
 
-    void send(Bucket bucket, BucketObjectKey name, long horizon) throws IOException {
+    void upload(Bucket bucket, BucketObjectKey name, long lockHorizon) throws IOException {
         long changed = file.toFile().lastModified();
-        ObjectVersion before = newestIsLocked ? ObjectVersion.NONE : newest;
+        ObjectVersion before = lastUploadLocked ? ObjectVersion.NONE : lastUpload;
         try (RandomAccessFile in = new RandomAccessFile(file.toFile(), "r")) {
             String version =
                     bucket.create(name.key(), in.length(), (_, target) -> in.readFully(target));
-            newest = new ObjectVersion(name.key(), version);
+            lastUpload = new ObjectVersion(name.key(), version);
         }
-        newestIsLocked = false;
-        fileMillis = changed;
-        sent = clock.instant();
+        lastUploadLocked = false;
+        uploadedMtimeMillis = changed;
+        uploadedAt = clock.instant();
         if (!before.equals(ObjectVersion.NONE)) {
             var _ = bucket.delete(before.key(), before.version());
         }
-        if (lasts(horizon) && (horizon > lockedUntil || isOver(lockedAt, LOCK_EVERY))) {
-            bucket.lock(newest.key(), newest.version(), Instant.ofEpochSecond(horizon));
-            newestIsLocked = true;
-            lockedUntil = horizon;
-            lockedAt = sent;
+        if (isInFuture(lockHorizon)
+                && (lockHorizon > lockedUntil || hasElapsed(lockedAt, LOCK_INTERVAL))) {
+            bucket.lock(lastUpload.key(), lastUpload.version(), Instant.ofEpochSecond(lockHorizon));
+            lastUploadLocked = true;
+            lockedUntil = lockHorizon;
+            lockedAt = uploadedAt;
         }
     }
 }

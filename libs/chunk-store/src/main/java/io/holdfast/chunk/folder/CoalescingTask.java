@@ -2,52 +2,52 @@ package io.holdfast.chunk.folder;
 
 /** A task that runs on request, in one thread at a time. A request during a run causes one more run. Thread-safe. */
 final class CoalescingTask {
-    private final String name;
-    private final boolean beside;
+    private final String threadName;
+    private final boolean async;
     private final Runnable work;
-    private boolean wanted;
-    private boolean working;
+    private boolean requested;
+    private boolean running;
 
     /**
      * @param async true to run on a thread of its own, which exits when idle; false to run on the first requesting thread
      * @param work must not throw
      */
-    CoalescingTask(String name, boolean beside, Runnable work) {
-        this.name = name;
-        this.beside = beside;
+    CoalescingTask(String threadName, boolean async, Runnable work) {
+        this.threadName = threadName;
+        this.async = async;
         this.work = work;
     }
 
-    void ask() {
+    void request() {
         synchronized (this) {
-            wanted = true;
-            if (working) {
+            requested = true;
+            if (running) {
                 return;
             }
-            working = true;
+            running = true;
         }
-        if (beside) {
-            Thread.ofPlatform().daemon().name(name).start(this::workWhileWanted);
+        if (async) {
+            Thread.ofPlatform().daemon().name(threadName).start(this::runWhileRequested);
         } else {
-            workWhileWanted();
+            runWhileRequested();
         }
     }
 
-    private void workWhileWanted() {
+    private void runWhileRequested() {
         while (takeRequest()) {
             work.run();
         }
     }
 
     private synchronized boolean takeRequest() {
-        working = wanted;
-        wanted = false;
+        running = requested;
+        requested = false;
         notifyAll();
-        return working;
+        return running;
     }
 
-    synchronized void await() throws InterruptedException {
-        while (working) {
+    synchronized void awaitIdle() throws InterruptedException {
+        while (running) {
             wait();
         }
     }

@@ -12,13 +12,13 @@ import java.util.Set;
  */
 final class DamageRetention {
     /** With more damaged frames than this, their ids are not held in memory and all unreplaced ones stay. */
-    private static final int MOST_FRAMES = 100_000;
+    private static final int MAX_TRACKED_FRAMES = 100_000;
 
     private final ChunkIndex index;
     private final BitSet replaced = new BitSet();
     private final BitSet unreplaced = new BitSet();
     private final Set<ChunkId> unneeded = new HashSet<>();
-    private final Set<ChunkId> nodes = new HashSet<>();
+    private final Set<ChunkId> damagedNodes = new HashSet<>();
 
     /** Whether a needed frame cannot be read, so that any other may be below it. */
     private boolean keepsAll;
@@ -27,27 +27,27 @@ final class DamageRetention {
         this.index = index;
         for (int n = damaged.nextSetBit(0); n >= 0; n = damaged.nextSetBit(n + 1)) {
             ChunkIndex.Located at = index.get(n);
-            if (index.held(at.id()) >= 0) {
+            if (index.findDurable(at.id()) >= 0) {
                 replaced.set(n);
                 continue;
             }
             unreplaced.set(n);
             keepsAll |=
-                    unneeded.size() == MOST_FRAMES
+                    unneeded.size() == MAX_TRACKED_FRAMES
                             || (at.kind() == FrameKind.PIECE && !expired.contains(at.id()));
             if (!keepsAll) {
                 unneeded.add(at.id());
                 if (at.kind() == FrameKind.NODE) {
-                    nodes.add(at.id());
+                    damagedNodes.add(at.id());
                 }
             }
         }
     }
 
     /** Records that a live frame references {@code id}, of which the store has no intact copy. */
-    void needed(ChunkId id) {
+    void markNeeded(ChunkId id) {
         unneeded.remove(id);
-        keepsAll |= nodes.contains(id);
+        keepsAll |= damagedNodes.contains(id);
     }
 
     /** The damaged frames that may become fossils, once the walk is over. */

@@ -24,20 +24,21 @@ final class DeferredObjectLockQueue {
 
     private final Path file;
     private final DiskIo disk;
-    private final PackBackend home;
-    private final ObjectLockPlanner locks;
+    private final PackBackend backend;
+    private final ObjectLockPlanner lockPlanner;
     private NavigableSet<Integer> packs = new TreeSet<>();
 
     /** The unfinished walks of the first queued pack. */
     private final Deque<ObjectLockPlanner.Walk> walks = new ArrayDeque<>();
 
     /** @throws StoreException.Corrupt if the queue file is malformed */
-    DeferredObjectLockQueue(Path folder, DiskIo disk, PackBackend home, ObjectLockPlanner locks)
+    DeferredObjectLockQueue(
+            Path folder, DiskIo disk, PackBackend backend, ObjectLockPlanner lockPlanner)
             throws IOException {
         this.file = folder.resolve(FILE);
         this.disk = disk;
-        this.home = home;
-        this.locks = locks;
+        this.backend = backend;
+        this.lockPlanner = lockPlanner;
         for (String line :
                 Files.exists(file) ? Files.readAllLines(file, ISO_8859_1) : List.<String>of()) {
             if (!line.matches("[0-9]{1,9}")) {
@@ -55,8 +56,8 @@ final class DeferredObjectLockQueue {
      *
      * @return false if it was queued
      */
-    boolean find(int pack, ObjectLockPlanner.LockListener needed) throws IOException {
-        if (locks.find(pack, needed)) {
+    boolean planOrDefer(int pack, ObjectLockPlanner.LockListener listener) throws IOException {
+        if (lockPlanner.plan(pack, listener)) {
             return true;
         }
         add(pack);
@@ -65,8 +66,8 @@ final class DeferredObjectLockQueue {
 
     /** Adds a pack that has a piece whose lock has not ended. Durable. */
     void addIfLocked(int pack, Instant now) throws IOException {
-        if (Files.exists(Path.of(home.indexName(pack)))
-                && locks.walks(pack).stream().anyMatch(walk -> walk.isLockedAt(now))) {
+        if (Files.exists(Path.of(backend.indexName(pack)))
+                && lockPlanner.newWalks(pack).stream().anyMatch(walk -> walk.isLockedAt(now))) {
             add(pack);
         }
     }
@@ -82,17 +83,17 @@ final class DeferredObjectLockQueue {
     }
 
     /** Advances the oldest walk by a few bucket requests. */
-    void goOn(ObjectLockPlanner.LockListener needed) throws IOException {
+    void advance(ObjectLockPlanner.LockListener listener) throws IOException {
         if (packs.isEmpty()) {
             return;
         }
         int pack = packs.first();
-        if (Files.notExists(Path.of(home.indexName(pack)))) {
+        if (Files.notExists(Path.of(backend.indexName(pack)))) {
             walks.clear(); // the pack was swept, so its locks have expired
         } else if (walks.isEmpty()) {
-            walks.addAll(locks.walks(pack));
+            walks.addAll(lockPlanner.newWalks(pack));
         }
-        if (!walks.isEmpty() && walks.getFirst().goOn(needed)) {
+        if (!walks.isEmpty() && walks.getFirst().advance(listener)) {
             walks.removeFirst();
         }
         if (walks.isEmpty()) {

@@ -24,10 +24,10 @@ import org.jspecify.annotations.Nullable;
  * which is why packs are not written through a {@link FileChannel}.
  */
 interface DiskIo {
-    String TEMPORARY = ".tmp";
+    String TEMP_SUFFIX = ".tmp";
 
     /** Opens a file and unlinks it, so that it disappears with the process. */
-    static RandomAccessFile unnamed(Path name) throws IOException {
+    static RandomAccessFile openUnlinked(Path name) throws IOException {
         try {
             return new RandomAccessFile(name.toFile(), "rw");
         } finally {
@@ -45,7 +45,7 @@ interface DiskIo {
      * Replaces a file with a sparse copy of the same length and modification time that has only these ranges. As durable as
      * {@link #replace}.
      */
-    void keepOnly(Path file, List<ByteRange> stretches) throws IOException;
+    void keepOnly(Path file, List<ByteRange> ranges) throws IOException;
 
     /**
      * Fsyncs a directory.
@@ -63,7 +63,7 @@ interface DiskIo {
 
                 @Override
                 public void replace(Path file, byte[] bytes) throws IOException {
-                    Path temporary = file.resolveSibling(file.getFileName() + TEMPORARY);
+                    Path temporary = file.resolveSibling(file.getFileName() + TEMP_SUFFIX);
                     try (FileOutputStream out = new FileOutputStream(temporary.toFile())) {
                         out.write(bytes);
                         out.getFD().sync();
@@ -80,16 +80,16 @@ interface DiskIo {
                 }
 
                 @Override
-                public void keepOnly(Path file, List<ByteRange> stretches) throws IOException {
-                    Path temporary = file.resolveSibling(file.getFileName() + TEMPORARY);
+                public void keepOnly(Path file, List<ByteRange> ranges) throws IOException {
+                    Path temporary = file.resolveSibling(file.getFileName() + TEMP_SUFFIX);
                     Files.deleteIfExists(temporary);
                     try (RandomAccessFile in = new RandomAccessFile(file.toFile(), "r");
                             RandomAccessFile out = new RandomAccessFile(temporary.toFile(), "rw")) {
                         byte[] buffer = new byte[1 << 20];
-                        for (ByteRange stretch : stretches) {
-                            in.seek(stretch.from());
-                            out.seek(stretch.from());
-                            long left = stretch.to() - stretch.from();
+                        for (ByteRange range : ranges) {
+                            in.seek(range.from());
+                            out.seek(range.from());
+                            long left = range.to() - range.from();
                             while (left > 0) {
                                 int some = (int) Math.min(left, buffer.length);
                                 in.readFully(buffer, 0, some);
@@ -146,14 +146,14 @@ interface DiskIo {
     final class RealAppender implements Appender {
         private final Path path;
         private final RandomAccessFile file;
-        private final @Nullable Object identity;
+        private final @Nullable Object fileKey;
 
         RealAppender(Path path, long length) throws IOException {
             this.path = path;
             file = new RandomAccessFile(path.toFile(), "rw");
             try {
                 truncate(length);
-                identity = identity();
+                fileKey = currentFileKey();
             } catch (IOException e) {
                 file.close();
                 throw e;
@@ -174,13 +174,13 @@ interface DiskIo {
 
         @Override
         public void requireInPlace() throws IOException {
-            if (!Objects.equals(identity(), identity)) {
+            if (!Objects.equals(currentFileKey(), fileKey)) {
                 throw new IOException(path + " was replaced while it was written to");
             }
         }
 
         /** Returns the key of the file now at {@code path}; null if the file system has no file keys. */
-        private @Nullable Object identity() throws IOException {
+        private @Nullable Object currentFileKey() throws IOException {
             try {
                 return Files.readAttributes(path, BasicFileAttributes.class).fileKey();
             } catch (NoSuchFileException e) {

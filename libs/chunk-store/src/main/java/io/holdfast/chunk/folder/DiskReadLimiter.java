@@ -11,12 +11,13 @@ import java.util.concurrent.locks.LockSupport;
  * carrier and are served in FIFO order. Thread-safe.
  */
 final class DiskReadLimiter {
-    static final int ALL =
+    static final int CARRIER_THREADS =
             Integer.getInteger(
                     "jdk.virtualThreadScheduler.parallelism",
                     Runtime.getRuntime().availableProcessors());
 
-    private static final Semaphore FOR_DISKS = new Semaphore(Math.max(1, ALL / 2), true);
+    private static final Semaphore READ_PERMITS =
+            new Semaphore(Math.max(1, CARRIER_THREADS / 2), true);
 
     private static final long SEEK_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
 
@@ -26,8 +27,8 @@ final class DiskReadLimiter {
      * Releases the carrier thread if an access to mapped memory was slow enough to have hit the disk. Most accesses do not, and
      * must not queue behind pack reads.
      */
-    static void giveWayAfter(long nanos) {
-        if (nanos >= SEEK_NANOS && Thread.currentThread().isVirtual()) {
+    static void yieldIfSlow(long elapsedNanos) {
+        if (elapsedNanos >= SEEK_NANOS && Thread.currentThread().isVirtual()) {
             // Park rather than yield: readers on one carrier could keep yielding only to each
             // other.
             LockSupport.parkNanos(SEEK_NANOS / 10);
@@ -39,16 +40,16 @@ final class DiskReadLimiter {
         void run() throws IOException;
     }
 
-    static void lendTo(Read read) throws IOException {
+    static void runWithPermit(Read read) throws IOException {
         if (!Thread.currentThread().isVirtual()) {
             read.run();
             return;
         }
-        FOR_DISKS.acquireUninterruptibly();
+        READ_PERMITS.acquireUninterruptibly();
         try {
             read.run();
         } finally {
-            FOR_DISKS.release();
+            READ_PERMITS.release();
         }
     }
 }

@@ -7,23 +7,23 @@ import org.jspecify.annotations.Nullable;
 
 /** Buffers the first events until a listener is registered. Thread-safe. */
 final class EarlyEventBuffer implements Consumer<String> {
-    private static final int MOST_KEPT = 100;
+    private static final int MAX_BUFFERED = 100;
 
-    private final List<String> kept = new ArrayList<>();
+    private final List<String> buffered = new ArrayList<>();
     private @Nullable Consumer<String> listener;
 
     @Override
-    public synchronized void accept(String what) {
+    public synchronized void accept(String event) {
         if (listener != null) {
-            listener.accept(what);
-        } else if (kept.size() < MOST_KEPT) {
-            kept.add(what);
+            listener.accept(event);
+        } else if (buffered.size() < MAX_BUFFERED) {
+            buffered.add(event);
         }
     }
 
-    synchronized void listen(Consumer<String> other) {
-        listener = other;
-        kept.forEach(other);
-        kept.clear();
+    synchronized void setListener(Consumer<String> newListener) {
+        listener = newListener;
+        buffered.forEach(newListener);
+        buffered.clear();
     }
 }

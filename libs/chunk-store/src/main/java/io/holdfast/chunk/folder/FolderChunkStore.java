@@ -101,26 +101,26 @@ public final class FolderChunkStore implements CollectableStore {
     }
 
     /** The name prefix of the files in a store's folder that hold its node's copy of the cluster state. */
-    public static final String RECORD = "RECORD";
+    public static final String STATE_FILE_PREFIX = "RECORD";
 
     /** The name prefix of the files, in a store's folder and beside its packs, that hold the MBR and the sealed recovery keys. */
-    public static final String KEYS = "KEYS";
+    public static final String KEYS_FILE_PREFIX = "KEYS";
 
-    private final PackBackend home;
+    private final PackBackend backend;
     private final UUID incarnation;
     private final List<StartupScanFinding> findings;
     private final ChunkIndex index;
     private final FileStore fileStore;
-    private final PieceCompletenessVerifier proof = new PieceCompletenessVerifier();
+    private final PieceCompletenessVerifier verifier = new PieceCompletenessVerifier();
     private final FolderGcExecutor collector;
     private final FrameReader reader;
     private final PackWriter writer;
-    private final Optional<BucketUploader> mover;
+    private final Optional<BucketUploader> bucketUploader;
 
-    private final EarlyEventBuffer news = new EarlyEventBuffer();
+    private final EarlyEventBuffer indexEvents = new EarlyEventBuffer();
 
     private volatile @Nullable FrameRepairer repairer;
-    private volatile PoolMembership pooling = PoolMembership.NONE;
+    private volatile PoolMembership poolMembership = PoolMembership.NONE;
 
     /**
      * Opens the store in {@code folder}, or makes one when the folder is absent or empty.
@@ -138,18 +138,22 @@ public final class FolderChunkStore implements CollectableStore {
     }
 
     static FolderChunkStore open(
-            Path folder, Options options, DiskIo disk, Bucket.Opener buckets, InstantSource clock)
+            Path folder,
+            Options options,
+            DiskIo disk,
+            Bucket.Opener bucketOpener,
+            InstantSource clock)
             throws IOException {
-        LegacyStoreDetector.refuse(folder);
+        LegacyStoreDetector.requireNotLegacy(folder);
         FolderPackBackend files = new FolderPackBackend(folder, disk);
         files.create();
-        StoreLock storeLock = StoreLock.take(folder);
+        StoreLock storeLock = StoreLock.acquire(folder);
         try {
-            Files.deleteIfExists(folder.resolve(StoreIdentityFile.NAME + DiskIo.TEMPORARY));
-            files.removeTemporary();
+            Files.deleteIfExists(folder.resolve(StoreIdentityFile.FILE_NAME + DiskIo.TEMP_SUFFIX));
+            files.deleteTempFiles();
             removeManifestCopies(folder.resolve("nodes"));
-            PackBackend home = BucketSettingsFile.home(folder, disk, buckets, clock);
-            return new FolderChunkStore(folder, home, options, disk, storeLock);
+            PackBackend backend = BucketSettingsFile.openBackend(folder, disk, bucketOpener, clock);
+            return new FolderChunkStore(folder, backend, options, disk, storeLock);
         } catch (IOException | RuntimeException e) {
             storeLock.close();
             throw e;
@@ -159,8 +163,8 @@ public final class FolderChunkStore implements CollectableStore {
     /** Release 0.2 kept a second copy of every manifest in this folder. Any other file in it stays. */
     private static void removeManifestCopies(Path nodes) {
         try {
-            for (int pack : PackFormat.sequences(nodes, ".nodes")) {
-                Files.deleteIfExists(nodes.resolve(PackFormat.name(pack, ".nodes")));
+            for (int pack : PackFormat.listPackNumbers(nodes, ".nodes")) {
+                Files.deleteIfExists(nodes.resolve(PackFormat.fileName(pack, ".nodes")));
             }
             if (Files.isDirectory(nodes, LinkOption.NOFOLLOW_LINKS)) {
                 Files.delete(nodes);
@@ -180,8 +184,8 @@ public final class FolderChunkStore implements CollectableStore {
         if (named.isPresent()) {
             return named;
         }
-        try (PackBackend home = BucketSettingsFile.home(folder)) {
-            return StoreStartupScan.look(folder, home).incarnation();
+        try (PackBackend backend = BucketSettingsFile.openBackend(folder)) {
+            return StoreStartupScan.scan(folder, backend).incarnation();
         }
     }
 
@@ -192,14 +196,14 @@ public final class FolderChunkStore implements CollectableStore {
      */
     public static List<TailEntry> readInventory(Path folder) throws IOException {
         List<TailEntry> inventory = new ArrayList<>();
-        try (PackBackend home = BucketSettingsFile.home(folder)) {
-            StoreStartupScan.look(folder, home)
+        try (PackBackend backend = BucketSettingsFile.openBackend(folder)) {
+            StoreStartupScan.scan(folder, backend)
                     .load(
                             List.of(),
                             pack -> {
                                 for (PackIndexFile.Entry entry : pack.entries()) {
                                     inventory.add(
-                                            tailed(
+                                            toTailEntry(
                                                     new ChunkIndex.Located(
                                                             0,
                                                             entry.id(),
@@ -208,7 +212,7 @@ public final class FolderChunkStore implements CollectableStore {
                                                             entry.offset(),
                                                             entry.frameBytes(),
                                                             entry.damaged()),
-                                                    home));
+                                                    backend));
                                 }
                             });
         }
@@ -217,69 +221,70 @@ public final class FolderChunkStore implements CollectableStore {
 
     /** @throws IOException if the store is open in any process, or the folder is not writable */
     public static void requireUnused(Path folder) throws IOException {
-        StoreLock.take(folder).close();
+        StoreLock.acquire(folder).close();
     }
 
     private FolderChunkStore(
-            Path folder, PackBackend home, Options options, DiskIo disk, StoreLock storeLock)
+            Path folder, PackBackend backend, Options options, DiskIo disk, StoreLock storeLock)
             throws IOException {
-        this.home = home;
+        this.backend = backend;
         this.fileStore = Files.getFileStore(folder);
-        StoreStartupScan found = StoreStartupScan.look(folder, home);
-        this.incarnation = found.incarnation().orElseGet(UUID::randomUUID);
-        IndexRunManager runs = new IndexRunManager(folder, incarnation, disk, news);
-        this.index = new ChunkIndex(runs, home, options.runFrames());
-        this.reader = new FrameReader(folder, index, home, proof);
+        StoreStartupScan scan = StoreStartupScan.scan(folder, backend);
+        this.incarnation = scan.incarnation().orElseGet(UUID::randomUUID);
+        IndexRunManager runs = new IndexRunManager(folder, incarnation, disk, indexEvents);
+        this.index = new ChunkIndex(runs, backend, options.runFrames());
+        this.reader = new FrameReader(folder, index, backend, verifier);
         this.collector =
-                new FolderGcExecutor(index, proof, this::read, folder, home, options.collection());
-        if (!found.hasStoreFile()) {
+                new FolderGcExecutor(
+                        index, verifier, this::read, folder, backend, options.collection());
+        if (!scan.hasStoreFile()) {
             StoreIdentityFile.write(disk, folder, incarnation);
         }
         this.writer =
                 new PackWriter(
                         folder,
-                        home,
+                        backend,
                         incarnation,
-                        home instanceof BucketPackBackend
+                        backend instanceof BucketPackBackend
                                 ? Math.min(options.packBytes(), BucketSettingsFile.PACK_BYTES)
                                 : options.packBytes(),
                         index,
                         collector,
                         storeLock);
-        this.mover =
-                home instanceof BucketPackBackend sent
+        this.bucketUploader =
+                backend instanceof BucketPackBackend bucketBackend
                         ? Optional.of(
                                 new BucketUploader(
                                         folder,
                                         disk,
-                                        sent,
+                                        bucketBackend,
                                         writer,
-                                        new ObjectLockPlanner(index, this::read, home)))
+                                        new ObjectLockPlanner(index, this::read, backend)))
                         : Optional.empty();
         try {
-            writer.recover(found);
+            writer.recover(scan);
         } catch (IOException | RuntimeException e) {
             index.close();
             throw e;
         }
-        this.findings = found.findings();
+        this.findings = scan.findings();
     }
 
     /**
      * Sets the listener, called from any thread, for index runs that are rebuilt or cannot be written. No data is lost, but the
      * disk may be failing. Events since opening are delivered immediately.
      */
-    public void tellOfIndex(Consumer<String> listener) {
-        news.listen(listener);
+    public void setIndexListener(Consumer<String> listener) {
+        indexEvents.setListener(listener);
     }
 
-    void awaitUpkeep() throws InterruptedException {
-        index.awaitUpkeep();
+    void awaitIndexMaintenance() throws InterruptedException {
+        index.awaitMaintenance();
     }
 
     /** Returns empty for a store without a bucket. */
-    public Optional<BucketUploader> bucket() {
-        return mover;
+    public Optional<BucketUploader> bucketUploader() {
+        return bucketUploader;
     }
 
     /** Returns the problems that opening found and handled, oldest pack first; empty after a clean close. */
@@ -296,7 +301,7 @@ public final class FolderChunkStore implements CollectableStore {
     public BitSet missing(UUID session, List<ChunkId> ids) {
         BitSet missing = new BitSet(ids.size());
         for (int i = 0; i < ids.size(); i++) {
-            int number = index.held(ids.get(i));
+            int number = index.findDurable(ids.get(i));
             missing.set(i, number < 0 || !collector.pin(session, number));
         }
         return missing;
@@ -325,23 +330,25 @@ public final class FolderChunkStore implements CollectableStore {
     @Override
     public void checkPacks() throws IOException {
         writer.checkOpenPacks();
-        home.refresh();
-        int end = index.durable();
+        backend.refresh();
+        int end = index.durableCount();
         for (int first = 0; first < end; ) {
             int pack = index.pack(first);
             int next = Math.min(end, index.firstAfter(new LogPosition(pack, Long.MAX_VALUE)));
-            for (int n = index.firstAfter(new LogPosition(pack, bytesLeft(pack))); n < next; n++) {
+            for (int n = index.firstAfter(new LogPosition(pack, packLengthOrZero(pack)));
+                    n < next;
+                    n++) {
                 if (index.markDamaged(n)) {
-                    proof.forget();
+                    verifier.invalidate();
                 }
             }
             first = next;
         }
     }
 
-    private long bytesLeft(int pack) throws IOException {
+    private long packLengthOrZero(int pack) throws IOException {
         try {
-            return home.bytes(pack);
+            return backend.length(pack);
         } catch (NoSuchFileException e) {
             return 0;
         }
@@ -366,7 +373,7 @@ public final class FolderChunkStore implements CollectableStore {
     public List<ChunkId> commitPiece(UUID session, byte[] pieceFrame) throws IOException {
         PieceHeader piece = PieceHeader.parse(pieceFrame);
         sync();
-        List<ChunkId> missing = proof.missing(piece.root(), new View(session));
+        List<ChunkId> missing = verifier.findMissing(piece.root(), new View(session));
         if (missing.isEmpty()) {
             new View(session).appendPiece(pieceFrame);
         }
@@ -379,15 +386,17 @@ public final class FolderChunkStore implements CollectableStore {
     }
 
     @Override
-    public ClientVisibleFrames.Frames mendedFrames(UUID session, FrameRepairer.Budget budget) {
-        FrameRepairer with = repairer;
+    public ClientVisibleFrames.Frames framesWithRepair(UUID session, FrameRepairer.Budget budget) {
+        FrameRepairer currentRepairer = repairer;
         ClientVisibleFrames.Frames view = frames(session);
-        return with == null ? view : new ReadRepairFrameSource(view, with, budget);
+        return currentRepairer == null
+                ? view
+                : new ReadRepairFrameSource(view, currentRepairer, budget);
     }
 
-    /** Sets the repairer for damage that {@link #mendedFrames} finds. */
-    public void mendWith(FrameRepairer other) {
-        repairer = other;
+    /** Sets the repairer for damage that {@link #framesWithRepair} finds. */
+    public void setRepairer(FrameRepairer newRepairer) {
+        repairer = newRepairer;
     }
 
     @Override
@@ -403,25 +412,25 @@ public final class FolderChunkStore implements CollectableStore {
     @Override
     public List<GcEffect> mark(GcEvent.Order order, Set<ChunkId> expired, EndedJobPieces ended)
             throws IOException {
-        PoolMembership.Marking marking = pooling.beforeMark(expired, ended);
+        PoolMembership.Marking marking = poolMembership.beforeMark(expired, ended);
         return marking instanceof PoolMembership.Later later
                 ? List.of(new GcEffect.Wait(later.reasons()))
                 : collector.mark(order, expired, ended, marking);
     }
 
-    public void poolWith(PoolMembership pool) {
-        pooling = pool;
+    public void setPoolMembership(PoolMembership pool) {
+        poolMembership = pool;
     }
 
     @Override
-    public PoolMembership pooling() {
-        return pooling;
+    public PoolMembership poolMembership() {
+        return poolMembership;
     }
 
     /** Seals the tail first, and works on later packs before earlier ones. */
     @Override
     public List<GcEffect> sweep(GcEvent.Order order, GcEvent.Standing standing) throws IOException {
-        if (collector.ready(order, standing)) {
+        if (collector.canSweep(order, standing)) {
             writer.seal();
         }
         return collector.sweep(order, standing);
@@ -429,22 +438,22 @@ public final class FolderChunkStore implements CollectableStore {
 
     @Override
     public long damagedFrames() {
-        return index.unrepaired();
+        return index.unrepairedCount();
     }
 
     @Override
-    public long damageFound() {
-        return index.damaged().cardinality();
+    public long totalDamagedFrames() {
+        return index.damagedFrames().cardinality();
     }
 
     @Override
-    public GcProgress collecting() {
-        return collector.progress.now();
+    public GcProgress gcProgress() {
+        return collector.progress.snapshot();
     }
 
     @Override
-    public GcStatus collected() {
-        return collector.collected();
+    public GcStatus gcStatus() {
+        return collector.status();
     }
 
     @Override
@@ -460,12 +469,12 @@ public final class FolderChunkStore implements CollectableStore {
 
     @Override
     public boolean holds(ChunkId id) {
-        return index.held(id) >= 0;
+        return index.findDurable(id) >= 0;
     }
 
     @Override
     public boolean holdsPiece(ChunkId id) {
-        int number = index.held(id);
+        int number = index.findDurable(id);
         return number >= 0 && index.kind(number) == FrameKind.PIECE;
     }
 
@@ -477,31 +486,31 @@ public final class FolderChunkStore implements CollectableStore {
     @Override
     public List<TailEntry> tail(LogPosition from, int maxFrames) {
         List<TailEntry> tail = new ArrayList<>();
-        int end = index.durable();
+        int end = index.durableCount();
         for (int i = index.firstAfter(from); i < end && tail.size() < maxFrames; i++) {
-            ChunkIndex.Located at = index.gone(i) ? null : index.present(i);
+            ChunkIndex.Located at = index.isRemoved(i) ? null : index.getIfPresent(i);
             if (at != null) {
-                tail.add(tailed(at, home));
+                tail.add(toTailEntry(at, backend));
             }
         }
         return tail;
     }
 
     @Override
-    public LogRange stretch(LogPosition from, LogPosition to) {
-        return index.stretch(from, to);
+    public LogRange measureRange(LogPosition from, LogPosition to) {
+        return index.measureRange(from, to);
     }
 
-    private static TailEntry tailed(ChunkIndex.Located at, PackBackend home) {
+    private static TailEntry toTailEntry(ChunkIndex.Located at, PackBackend backend) {
         return new TailEntry(
                 at.id(),
                 at.kind(),
                 at.frameBytes(),
-                at.after(),
+                at.endPosition(),
                 at.damaged()
                         ? Optional.of(
                                 "damaged in "
-                                        + home.packName(at.pack())
+                                        + backend.packName(at.pack())
                                         + " at offset "
                                         + at.offset())
                         : Optional.empty());
@@ -510,25 +519,25 @@ public final class FolderChunkStore implements CollectableStore {
     @Override
     public List<TailEntry> pieces() {
         return index.pieces().stream()
-                .mapToObj(index::present)
+                .mapToObj(index::getIfPresent)
                 .filter(Objects::nonNull)
-                .map(at -> tailed(at, home))
+                .map(at -> toTailEntry(at, backend))
                 .toList();
     }
 
     @Override
-    public List<TailEntry> pieces(LogPosition from, int most) {
+    public List<TailEntry> pieces(LogPosition from, int limit) {
         int first = index.firstAfter(from);
-        int end = index.durable();
+        int end = index.durableCount();
         if (first >= end) {
             return List.of();
         }
         return index.pieces().stream()
                 .filter(n -> n >= first && n < end)
-                .mapToObj(index::present)
+                .mapToObj(index::getIfPresent)
                 .filter(Objects::nonNull)
-                .limit(most)
-                .map(at -> tailed(at, home))
+                .limit(limit)
+                .map(at -> toTailEntry(at, backend))
                 .toList();
     }
 
@@ -551,13 +560,13 @@ public final class FolderChunkStore implements CollectableStore {
      */
     @Override
     public void close() throws IOException {
-        mover.ifPresent(BucketUploader::close);
+        bucketUploader.ifPresent(BucketUploader::close);
         writer.close();
     }
 
     /** Closes all files without syncing, as a process exit would. */
     void abandon() throws IOException {
-        mover.ifPresent(BucketUploader::close);
+        bucketUploader.ifPresent(BucketUploader::close);
         writer.abandon();
     }
 
@@ -572,7 +581,8 @@ public final class FolderChunkStore implements CollectableStore {
         @Override
         public int append(byte[] frame, int offset, int length) throws IOException {
             FrameKind kind = requireNoPiece(frame, offset, length);
-            return index.first(writer.append(session, kind, frame, offset, length).number());
+            return index.originalNumber(
+                    writer.append(session, kind, frame, offset, length).number());
         }
 
         @Override
@@ -588,7 +598,7 @@ public final class FolderChunkStore implements CollectableStore {
 
         @Override
         public long generation() {
-            return proof.generation();
+            return verifier.generation();
         }
 
         @Override
@@ -598,20 +608,22 @@ public final class FolderChunkStore implements CollectableStore {
 
         @Override
         public int find(ChunkId id) {
-            int number = index.held(id);
-            return number < 0 ? -1 : index.first(number);
+            int number = index.findDurable(id);
+            return number < 0 ? -1 : index.originalNumber(number);
         }
 
         @Override
-        public int place(ChunkId id) {
-            int number = index.place(id);
-            return number < 0 ? -1 : index.first(number);
+        public int findIncludingDamaged(ChunkId id) {
+            int number = index.findIncludingDamaged(id);
+            return number < 0 ? -1 : index.originalNumber(number);
         }
 
         @Override
         public int number(ChunkId id) {
-            int number = index.held(id);
-            return number >= 0 && collector.pin(session, number) ? index.first(number) : -1;
+            int number = index.findDurable(id);
+            return number >= 0 && collector.pin(session, number)
+                    ? index.originalNumber(number)
+                    : -1;
         }
 
         @Override

@@ -58,21 +58,21 @@ final class FolderGcExecutor {
             new GcPlan.Fate(true, "locked by the policy that it was made under");
 
     /** Bounds the node cache of {@link #explain}. Further nodes are read again on each use. */
-    private static final int MAX_REMEMBERED = 4 << 20;
+    private static final int MAX_CACHED_CHILDREN = 4 << 20;
 
     /** The fixed memory cost of a cached node, in units of one child. */
-    private static final int NODE_AS_CHILDREN = 20;
+    private static final int NODE_OVERHEAD = 20;
 
     private final ChunkIndex index;
-    private final PieceCompletenessVerifier proof;
+    private final PieceCompletenessVerifier verifier;
     private final Reader reader;
     private final Path folder;
-    private final PackBackend home;
-    private final FrameGcStates fossils = new FrameGcStates();
+    private final PackBackend backend;
+    private final FrameGcStates frameStates = new FrameGcStates();
     private final Set<UUID> sessions = new HashSet<>();
 
     /** Deleted frames that their pack's index still lists. */
-    private final BitSet leaving = new BitSet();
+    private final BitSet pendingRemoval = new BitSet();
 
     /** The frames reached by the last mark. Accessed only by the running mark or sweep. */
     private BitSet marked = new BitSet();
@@ -81,33 +81,33 @@ final class FolderGcExecutor {
     private BitSet unmarkedPieces = new BitSet();
 
     /** The last fossil count of each run. Between two marks a count can only decrease. */
-    private Map<Long, CollectableStore.Count> counted = new ConcurrentHashMap<>();
+    private Map<Long, CollectableStore.Count> fossilCountsByRun = new ConcurrentHashMap<>();
 
     final GcProgressCounter progress = new GcProgressCounter();
 
     private GcState state;
-    private boolean working;
+    private boolean running;
     private long deletedFrames;
     private long deletedBytes;
 
     FolderGcExecutor(
             ChunkIndex index,
-            PieceCompletenessVerifier proof,
+            PieceCompletenessVerifier verifier,
             Reader reader,
             Path folder,
-            PackBackend home,
+            PackBackend backend,
             GcState.Config config) {
         this.index = index;
-        this.proof = proof;
+        this.verifier = verifier;
         this.reader = reader;
         this.folder = folder;
-        this.home = home;
-        this.state = GcState.fresh(config, new Epoch(0, Site.LOCAL));
+        this.backend = backend;
+        this.state = GcState.initial(config, new Epoch(0, Site.LOCAL));
     }
 
     /** Pins a frame, and resurrects it. @return false when it is not held any more */
     synchronized boolean pin(UUID session, int number) {
-        if (!fossils.pin(session, number)) {
+        if (!frameStates.pin(session, number)) {
             return false;
         }
         begin(session);
@@ -116,12 +116,12 @@ final class FolderGcExecutor {
 
     /** Pins the frame of an id, durable or not. @return its number; -1 when there is none */
     int pin(UUID session, ChunkId id) {
-        int number = index.number(id);
+        int number = index.findIntact(id);
         return number >= 0 && pin(session, number) ? number : -1;
     }
 
     synchronized long pinBytes(UUID session) {
-        return fossils.pinBytes(session);
+        return frameStates.pinBytes(session);
     }
 
     synchronized void begin(UUID session) {
@@ -131,7 +131,7 @@ final class FolderGcExecutor {
     }
 
     synchronized void release(UUID session) {
-        fossils.release(session);
+        frameStates.release(session);
         if (sessions.remove(session)) {
             step(new GcEvent.SessionEnded(session));
         }
@@ -142,17 +142,17 @@ final class FolderGcExecutor {
      * runs from the pack's last write, which is no earlier than the commit.
      */
     private boolean isLocked(PieceHeader piece, int pack, long storeMicros) throws IOException {
-        Duration lock = lock(piece);
+        Duration lock = lockDuration(piece);
         return !piece.part()
                 && !lock.isZero()
-                && storeMicros - lock.toMillis() * 1_000 < home.writtenMicros(pack);
+                && storeMicros - lock.toMillis() * 1_000 < backend.writtenMicros(pack);
     }
 
     /**
      * A malformed lock counts as the maximum. No node writes one, but a piece sent with a stolen storage certificate may have
      * one and must not stop all garbage collection.
      */
-    static Duration lock(PieceHeader piece) {
+    static Duration lockDuration(PieceHeader piece) {
         try {
             return PolicyResource.lock(piece.record().optional());
         } catch (FormatException e) {
@@ -175,13 +175,13 @@ final class FolderGcExecutor {
             throws IOException {
         beginWork();
         try {
-            return walk(order, expired, ended, marking);
+            return runMark(order, expired, ended, marking);
         } finally {
             endWork();
         }
     }
 
-    private List<GcEffect> walk(
+    private List<GcEffect> runMark(
             GcEvent.Order order,
             Set<ChunkId> expired,
             EndedJobPieces ended,
@@ -197,12 +197,12 @@ final class FolderGcExecutor {
             if (!(decision.effects().getLast() instanceof GcEffect.Walk)) {
                 return decision.effects();
             }
-            end = index.durable();
-            pinned.or(fossils.pinned());
+            end = index.durableCount();
+            pinned.or(frameStates.pinned());
         }
         long run = ((GcEffect.Walk) decision.effects().getLast()).run();
         // The walk cannot read damaged frames, so they count as reached until it is over.
-        BitSet reached = index.damaged().get(0, end);
+        BitSet reached = index.damagedFrames().get(0, end);
         BitSet pieces = index.pieces().get(0, end);
         pieces.andNot(reached);
         try {
@@ -210,14 +210,16 @@ final class FolderGcExecutor {
             ReachableFrames.Graph graph =
                     n -> {
                         progress.step();
-                        return children(n, damage::needed);
+                        return children(n, damage::markNeeded);
                     };
             progress.reset(end);
             PartPieceRetention parts = new PartPieceRetention(order.leaderMicros());
             for (int n = pieces.nextSetBit(0); n >= 0; n = pieces.nextSetBit(n + 1)) {
                 ChunkIndex.Located at = index.get(n);
                 PieceHeader piece = PieceHeader.parse(reader.read(at.id()));
-                if (piece.part() ? !ended.disownPart(piece) : !ended.disown(piece.job(), at.id())) {
+                if (piece.part()
+                        ? !ended.isOrphanedPart(piece)
+                        : !ended.isOrphaned(piece.job(), at.id())) {
                     parts.add(n, piece);
                     roots.set(n, !piece.part() && !expired.contains(at.id()));
                 }
@@ -226,23 +228,25 @@ final class FolderGcExecutor {
                 }
             }
             BitSet keptParts = new BitSet();
-            parts.parts().forEach(part -> keptParts.set(part.frame(), !parts.isOver(part)));
+            parts.parts().forEach(part -> keptParts.set(part.frame(), !parts.isObsolete(part)));
             if (marking instanceof PoolMembership.Shared shared) {
-                reachShare(roots, shared, graph, reached);
+                markPoolShare(roots, shared, graph, reached);
             } else if (marking instanceof PoolMembership.Alone alone) {
                 try {
-                    keptParts.or(reachWhole(roots, alone, order.storeMicros(), reached));
+                    keptParts.or(markCompletePieces(roots, alone, order.storeMicros(), reached));
                 } catch (StoreException.Corrupt e) {
-                    throw refusal(e, roots, alone, order.storeMicros());
+                    throw brokenBackupsError(e, roots, alone, order.storeMicros());
                 }
             } else {
                 throw new IllegalArgumentException("No mark is to be made: " + marking);
             }
             // After the whole pieces, so that what they share with others is checked.
-            ReachableFrames.from(keptParts, graph, reached);
+            ReachableFrames.mark(keptParts, graph, reached);
             // A pinned node may not be durable yet; it is treated like one appended after the mark.
-            ReachableFrames.from(
-                    pinned, n -> n < index.durable() ? graph.children(n) : new int[0], reached);
+            ReachableFrames.mark(
+                    pinned,
+                    n -> n < index.durableCount() ? graph.children(n) : new int[0],
+                    reached);
             reached.andNot(damage.garbage());
         } catch (IOException | RuntimeException e) {
             synchronized (this) {
@@ -255,16 +259,16 @@ final class FolderGcExecutor {
         marked = reached;
         long lasted = (System.nanoTime() - began) / 1000;
         synchronized (this) {
-            fossils.resurrectAll(reached);
-            counted = new ConcurrentHashMap<>();
+            frameStates.resurrectAll(reached);
+            fossilCountsByRun = new ConcurrentHashMap<>();
             GcStepResult walked = step(new GcEvent.Walked(run, order.storeMicros() + lasted));
             for (GcEffect effect : walked.effects()) {
                 if (effect instanceof GcEffect.Fossilise made) {
-                    fossils.fossilise(run, made.adopts(), reached, end);
-                    proof.forget();
+                    frameStates.fossilise(run, made.adopts(), reached, end);
+                    verifier.invalidate();
                 }
             }
-            step(new GcEvent.Emptied(fossils.empty(state.numbers())));
+            step(new GcEvent.Emptied(frameStates.emptyRuns(state.runNumbers())));
             return walked.effects();
         }
     }
@@ -275,24 +279,24 @@ final class FolderGcExecutor {
      *
      * @return the roots that may be incomplete and are still to be marked
      */
-    private BitSet reachWhole(
+    private BitSet markCompletePieces(
             BitSet roots, PoolMembership.Alone alone, long storeMicros, BitSet reached)
             throws IOException {
         BitSet before = (BitSet) reached.clone();
-        BitSet lacking = lacking(roots, reached);
+        BitSet lacking = markAndFindIncomplete(roots, reached);
         BitSet excused = new BitSet();
         if (lacking.isEmpty()) {
             return excused;
         }
         Set<UUID> clients = new HashSet<>();
         for (int n = lacking.nextSetBit(0); n >= 0; n = lacking.nextSetBit(n + 1)) {
-            clients.add(header(n).record().client());
+            clients.add(readPieceHeader(n).record().client());
         }
         BitSet unexpirable = new BitSet();
         for (int n = roots.nextSetBit(0); n >= 0; n = roots.nextSetBit(n + 1)) {
-            PieceHeader piece = header(n);
+            PieceHeader piece = readPieceHeader(n);
             boolean suspect = clients.contains(piece.record().client());
-            if (suspect && alone.mayLack().test(piece)) {
+            if (suspect && alone.mayBePartial().test(piece)) {
                 excused.set(n);
             } else if (isLocked(piece, index.pack(n), storeMicros)
                     || suspect && alone.kinds().apply(piece) == BrokenBackups.Kind.HELD) {
@@ -307,7 +311,7 @@ final class FolderGcExecutor {
             // Mark again, since another backup may share nodes with an excused one.
             roots.andNot(excused);
             reached.and(before);
-            lacking = lacking(roots, reached);
+            lacking = markAndFindIncomplete(roots, reached);
         }
         if (!lacking.isEmpty()) {
             throw new StoreException.Corrupt(
@@ -317,11 +321,11 @@ final class FolderGcExecutor {
     }
 
     /** @return the roots with a missing frame; of those that share the affected node, only the first */
-    private BitSet lacking(BitSet roots, BitSet reached) throws IOException {
+    private BitSet markAndFindIncomplete(BitSet roots, BitSet reached) throws IOException {
         BitSet lacking = new BitSet();
         for (int n = roots.nextSetBit(0); n >= 0; n = roots.nextSetBit(n + 1)) {
             int root = n;
-            ReachableFrames.from(n, frame -> children(frame, _ -> lacking.set(root)), reached);
+            ReachableFrames.mark(n, frame -> children(frame, _ -> lacking.set(root)), reached);
         }
         return lacking;
     }
@@ -329,60 +333,60 @@ final class FolderGcExecutor {
     /** Whether the index shows every missing frame below the roots to be a damaged DATA frame. */
     private boolean lacksOnlyData(BitSet roots) throws IOException {
         AtomicBoolean onlyData = new AtomicBoolean(true);
-        Consumer<ChunkId> missing =
+        Consumer<ChunkId> onMissing =
                 id -> {
-                    int place = index.place(id);
+                    int place = index.findIncludingDamaged(id);
                     if (place < 0 || index.kind(place) != FrameKind.DATA) {
                         onlyData.set(false);
                     }
                 };
-        ReachableFrames.from(roots, frame -> children(frame, missing), new BitSet());
+        ReachableFrames.mark(roots, frame -> children(frame, onMissing), new BitSet());
         return onlyData.get();
     }
 
-    private BrokenBackups.Kind kind(int root, PoolMembership.Alone alone, long storeMicros)
+    private BrokenBackups.Kind brokenKind(int root, PoolMembership.Alone alone, long storeMicros)
             throws IOException {
-        PieceHeader piece = header(root);
+        PieceHeader piece = readPieceHeader(root);
         return isLocked(piece, index.pack(root), storeMicros)
                 ? BrokenBackups.Kind.LOCKED
                 : alone.kinds().apply(piece);
     }
 
     /** Builds the error for a failed mark, naming every backup that lacks a frame. */
-    private StoreException.Corrupt refusal(
+    private StoreException.Corrupt brokenBackupsError(
             StoreException.Corrupt cause,
             BitSet roots,
             PoolMembership.Alone alone,
             long storeMicros)
             throws IOException {
         BitSet broken =
-                ReachableFrames.incomplete(
+                ReachableFrames.incompleteRoots(
                         roots,
-                        (frame, missing) -> {
+                        (frame, onMissing) -> {
                             try {
-                                return children(frame, _ -> missing.run());
+                                return children(frame, _ -> onMissing.run());
                             } catch (StoreException.Corrupt | StoreException.Missing _) {
-                                missing.run();
+                                onMissing.run();
                                 return new int[0];
                             }
                         });
         BrokenBackups backups = new BrokenBackups();
         for (int n = broken.nextSetBit(0); n >= 0; n = broken.nextSetBit(n + 1)) {
-            backups.add(header(n).record(), kind(n, alone, storeMicros));
+            backups.add(readPieceHeader(n).record(), brokenKind(n, alone, storeMicros));
         }
         return backups.isEmpty()
                 ? cause
                 : new StoreException.Corrupt(
                         "Refused to mark: chunks of %s are missing or damaged. To repair: holdfast verify --heal. %s"
-                                .formatted(backups.which(), backups.remedy()));
+                                .formatted(backups.summary(), backups.remedy()));
     }
 
-    private PieceHeader header(int number) throws IOException {
+    private PieceHeader readPieceHeader(int number) throws IOException {
         return PieceHeader.parse(reader.read(index.get(number).id()));
     }
 
     /** Marks the pieces that are not handed over first, so that nodes they share with other pieces keep all their children. */
-    private void reachShare(
+    private void markPoolShare(
             BitSet roots, PoolMembership.Shared shared, ReachableFrames.Graph graph, BitSet reached)
             throws IOException {
         BitSet others = new BitSet();
@@ -391,11 +395,11 @@ final class FolderGcExecutor {
                 .forEach(others::set);
         shared.kept()
                 .forEach(first -> {
-                    int now = index.number(index.get(first).id());
+                    int now = index.findIntact(index.get(first).id());
                     others.set(now < 0 ? first : now);
                 });
-        ReachableFrames.from(others, graph, reached);
-        ReachableFrames.from(
+        ReachableFrames.mark(others, graph, reached);
+        ReachableFrames.mark(
                 roots,
                 n ->
                         Arrays.stream(graph.children(n))
@@ -411,7 +415,7 @@ final class FolderGcExecutor {
     }
 
     /** Returns the stored children of a frame, and passes the others to {@code onMissing}. */
-    private int[] children(int number, Consumer<ChunkId> missing) throws IOException {
+    private int[] children(int number, Consumer<ChunkId> onMissing) throws IOException {
         if (index.kind(number) == FrameKind.DATA) {
             return new int[0];
         }
@@ -424,17 +428,17 @@ final class FolderGcExecutor {
         int[] numbers = new int[children.size()];
         int held = 0;
         for (ChunkId child : children) {
-            int one = index.number(child);
+            int one = index.findIntact(child);
             if (one >= 0) {
                 numbers[held++] = one;
             } else {
-                missing.accept(child);
+                onMissing.accept(child);
             }
         }
         return Arrays.copyOf(numbers, held);
     }
 
-    synchronized boolean ready(GcEvent.Order order, GcEvent.Standing standing) {
+    synchronized boolean canSweep(GcEvent.Order order, GcEvent.Standing standing) {
         return GcStateMachine.step(state, new GcEvent.SweepOrdered(order, standing))
                         .effects()
                         .getLast()
@@ -447,7 +451,7 @@ final class FolderGcExecutor {
         try {
             List<GcEffect> effects = spareAndDelete(new GcEvent.SweepOrdered(order, standing));
             if (effects.getLast() instanceof GcEffect.Delete) {
-                leave(leaving());
+                removeFromPacks(pendingRemoval());
             }
             return effects;
         } finally {
@@ -464,14 +468,14 @@ final class FolderGcExecutor {
         while (true) {
             BitSet survivors;
             synchronized (this) {
-                fossils.resurrectAll(spared);
+                frameStates.resurrectAll(spared);
                 survivors = survivors(ordered);
                 survivors.andNot(spared);
                 if (survivors.isEmpty()) {
                     return delete(ordered);
                 }
             }
-            ReachableFrames.from(survivors, this::children, spared);
+            ReachableFrames.mark(survivors, this::children, spared);
         }
     }
 
@@ -481,8 +485,8 @@ final class FolderGcExecutor {
         if (GcStateMachine.step(state, ordered).effects().getLast()
                 instanceof GcEffect.Delete ready) {
             unmarkedPieces.stream()
-                    .filter(n -> !ready.runs().contains(fossils.run(n)))
-                    .filter(n -> index.number(index.get(n).id()) == n)
+                    .filter(n -> !ready.runs().contains(frameStates.fossilRun(n)))
+                    .filter(n -> index.findIntact(index.get(n).id()) == n)
                     .forEach(survivors::set);
         }
         return survivors;
@@ -491,50 +495,50 @@ final class FolderGcExecutor {
     private synchronized List<GcEffect> delete(GcEvent.SweepOrdered ordered) {
         List<GcEffect> effects = step(ordered).effects();
         if (effects.getLast() instanceof GcEffect.Delete ready) {
-            BitSet deleted = fossils.delete(ready.runs());
+            BitSet deleted = frameStates.delete(ready.runs());
             deletedFrames += deleted.cardinality();
-            leaving.or(deleted);
+            pendingRemoval.or(deleted);
             step(new GcEvent.Emptied(ready.runs()));
             try {
                 deletedBytes += index.remove(deleted);
             } finally {
-                proof.forget();
+                verifier.invalidate();
             }
         }
         return effects;
     }
 
-    private synchronized BitSet leaving() {
-        return (BitSet) leaving.clone();
+    private synchronized BitSet pendingRemoval() {
+        return (BitSet) pendingRemoval.clone();
     }
 
-    private void leave(BitSet gone) throws IOException {
+    private void removeFromPacks(BitSet removed) throws IOException {
         // Handles one pack at a time; its frames have consecutive numbers.
         List<Integer> rewritten = new ArrayList<>();
         try {
 
-            for (int last = gone.length() - 1; last >= 0; ) {
-                int first = index.unlist(last);
+            for (int last = removed.length() - 1; last >= 0; ) {
+                int first = index.rewritePackIndex(last);
                 synchronized (this) {
-                    leaving.clear(first, last + 1);
+                    pendingRemoval.clear(first, last + 1);
                 }
                 rewritten.add(index.pack(last));
 
-                last = gone.previousSetBit(first - 1);
+                last = removed.previousSetBit(first - 1);
             }
         } finally {
-            index.keepUp();
+            index.requestMaintenance();
         }
         progress.reset(rewritten.size());
         for (int pack : rewritten) {
-            reclaim(indexOf(pack));
+            reclaim(readPackIndex(pack));
             progress.step();
         }
     }
 
-    private PackIndexFile.Content indexOf(int pack) throws IOException {
-        String file = home.indexName(pack);
-        return PackIndexFile.parse(home.index(pack), file)
+    private PackIndexFile.Content readPackIndex(int pack) throws IOException {
+        String file = backend.indexName(pack);
+        return PackIndexFile.parse(backend.index(pack), file)
                 .orElseThrow(() ->
                         new StoreException.Corrupt(
                                 "Index "
@@ -545,36 +549,36 @@ final class FolderGcExecutor {
 
     /** Punches holes for the unindexed ranges if they make up at least a fifth of the pack. */
     private void reclaim(PackIndexFile.Content pack) throws IOException {
-        List<PackBackend.ByteRange> stretches = new ArrayList<>();
-        stretches.add(new PackBackend.ByteRange(0, PackFormat.HEADER_BYTES));
+        List<PackBackend.ByteRange> ranges = new ArrayList<>();
+        ranges.add(new PackBackend.ByteRange(0, PackFormat.HEADER_BYTES));
         long kept = PackFormat.HEADER_BYTES;
         for (PackIndexFile.Entry entry : pack.entries()) {
-            long from = (long) entry.offset() - PackFormat.RECORD_BYTES;
+            long from = (long) entry.offset() - PackFormat.RECORD_HEADER_BYTES;
             long to = (long) entry.offset() + entry.frameBytes();
             if (entry.damaged()) {
                 return; // keep a damaged pack unchanged for inspection
             }
-            stretches.add(new PackBackend.ByteRange(from, to));
+            ranges.add(new PackBackend.ByteRange(from, to));
             kept += to - from;
         }
-        if (muchGarbage(pack.packBytes() - kept, pack.packBytes())) {
-            home.keepOnly((int) pack.sequence(), stretches);
+        if (isWorthReclaiming(pack.packBytes() - kept, pack.packBytes())) {
+            backend.keepOnly((int) pack.sequence(), ranges);
         }
     }
 
-    static boolean muchGarbage(long garbage, long packBytes) {
-        return 5 * garbage >= packBytes;
+    static boolean isWorthReclaiming(long garbageBytes, long packBytes) {
+        return 5 * garbageBytes >= packBytes;
     }
 
     /** Recounts the fossils of changed runs outside the monitor, so that index reads do not block sessions. */
-    CollectableStore.GcStatus collected() {
+    CollectableStore.GcStatus status() {
         Map<Long, BitSet> all;
         Map<Long, CollectableStore.Count> known;
         GcState stateNow;
         CollectableStore.Count deleted;
         synchronized (this) {
-            all = fossils.fossils();
-            known = counted;
+            all = frameStates.fossils();
+            known = fossilCountsByRun;
             stateNow = state;
             deleted = new CollectableStore.Count(deletedFrames, deletedBytes);
         }
@@ -589,7 +593,7 @@ final class FolderGcExecutor {
             counts.put(run, count);
         });
         return new CollectableStore.GcStatus(
-                stateNow, counts, deleted.frames(), deleted.bytes(), index.unrepaired());
+                stateNow, counts, deleted.frames(), deleted.bytes(), index.unrepairedCount());
     }
 
     // ---- Dry run
@@ -600,26 +604,26 @@ final class FolderGcExecutor {
         GcState stateNow;
         int end;
         synchronized (this) {
-            fossilsNow = fossils.copy();
+            fossilsNow = frameStates.copy();
             stateNow = state;
-            end = index.durable();
+            end = index.durableCount();
         }
-        BitSet gone = fossilsNow.deleted();
-        FolderSpaceUsage files = FolderSpaceUsage.in(folder);
+        BitSet removed = fossilsNow.deleted();
+        FolderSpaceUsage files = FolderSpaceUsage.scan(folder);
         List<GcPlan.Root> roots = new ArrayList<>();
         PartPieceRetention parts = new PartPieceRetention(order.leaderMicros());
-        BitSet damaged = index.damaged().get(0, end);
+        BitSet damaged = index.damagedFrames().get(0, end);
         BitSet pieces = index.pieces().get(0, end);
         pieces.andNot(damaged);
         for (int n = pieces.nextSetBit(0); n >= 0; n = pieces.nextSetBit(n + 1)) {
             ChunkIndex.Located at = index.get(n);
             PieceHeader piece = PieceHeader.parse(reader.read(at.id()));
-            if (piece.part() && !fates.dropsPart(piece)) {
+            if (piece.part() && !fates.isOrphanedPart(piece)) {
                 parts.add(n, piece);
                 continue;
             }
-            GcPlan.Fate fate = piece.part() ? GcPlan.Fate.NOBODYS : fates.of(piece.job(), at.id());
-            boolean backup = !fate.equals(GcPlan.Fate.NOBODYS);
+            GcPlan.Fate fate = piece.part() ? GcPlan.Fate.ORPHANED : fates.of(piece.job(), at.id());
+            boolean backup = !fate.equals(GcPlan.Fate.ORPHANED);
             if (backup) {
                 parts.add(n, piece);
             }
@@ -632,7 +636,7 @@ final class FolderGcExecutor {
         }
         parts.parts()
                 .forEach(part -> {
-                    boolean over = parts.isOver(part);
+                    boolean over = parts.isObsolete(part);
                     roots.add(
                             new GcPlan.Root(
                                     part.piece(),
@@ -644,15 +648,15 @@ final class FolderGcExecutor {
                                     false));
                 });
         Map<Integer, int[]> known = new HashMap<>();
-        int[] room = {MAX_REMEMBERED};
+        int[] cacheBudget = {MAX_CACHED_CHILDREN};
         ReachableFrames.Graph graph =
                 n -> {
-                    fates.requireWanted();
+                    fates.checkCancelled();
                     int[] children = known.get(n);
                     if (children == null) {
                         children = damaged.get(n) ? new int[0] : children(n);
-                        if (children.length > 0 && children.length <= room[0]) {
-                            room[0] -= children.length + NODE_AS_CHILDREN;
+                        if (children.length > 0 && children.length <= cacheBudget[0]) {
+                            cacheBudget[0] -= children.length + NODE_OVERHEAD;
                             known.put(n, children);
                         }
                     }
@@ -660,12 +664,12 @@ final class FolderGcExecutor {
                 };
         BitSet keptDamage = (BitSet) damaged.clone();
         fossilsNow.fossils().values().forEach(keptDamage::andNot);
-        SweepRequestEstimator costs = new SweepRequestEstimator(index, home);
+        SweepRequestEstimator costs = new SweepRequestEstimator(index, backend);
         GcPlan plan =
                 GcPlan.of(
                         roots,
                         end,
-                        n -> gone.get(n) ? 0 : files.bytes(index.get(n)),
+                        n -> removed.get(n) ? 0 : files.recordBytes(index.get(n)),
                         graph,
                         keptDamage,
                         fossilsNow,
@@ -673,19 +677,20 @@ final class FolderGcExecutor {
                         order,
                         standing,
                         fates,
-                        costs::add);
-        return costs.of(plan.and(files.around(index, end, gone, home)));
+                        costs::addSweptFrame);
+        return costs.addCostTo(
+                plan.withOverhead(files.overheadGroups(index, end, removed, backend)));
     }
 
     private synchronized void beginWork() {
-        if (working) {
+        if (running) {
             throw new IllegalStateException("A mark or sweep of this store is in progress");
         }
-        working = true;
+        running = true;
     }
 
     private synchronized void endWork() {
-        working = false;
+        running = false;
         progress.reset(0);
     }
 }

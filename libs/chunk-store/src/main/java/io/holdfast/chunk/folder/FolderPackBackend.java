@@ -19,22 +19,22 @@ import java.util.concurrent.TimeUnit;
 final class FolderPackBackend implements PackBackend {
     static final String PACKS = "packs";
 
-    private final Path packs;
+    private final Path packsFolder;
     private final DiskIo disk;
     private final PooledPackReader readers;
-    private final ManifestNodeReadAhead nodes;
+    private final ManifestNodeReadAhead nodeReadAhead;
 
     /** Does no I/O; the folder need not exist. */
     FolderPackBackend(Path folder, DiskIo disk) {
-        this.packs = folder.resolve(PACKS);
+        this.packsFolder = folder.resolve(PACKS);
         this.disk = disk;
-        this.readers = new PooledPackReader(packs);
-        this.nodes = new ManifestNodeReadAhead(readers::read, System::nanoTime);
+        this.readers = new PooledPackReader(packsFolder);
+        this.nodeReadAhead = new ManifestNodeReadAhead(readers::read, System::nanoTime);
     }
 
     /** Makes the folders that are absent, each name durable before anything is put below it. */
     void create() throws IOException {
-        create(packs.toAbsolutePath());
+        create(packsFolder.toAbsolutePath());
     }
 
     private void create(Path path) throws IOException {
@@ -47,15 +47,17 @@ final class FolderPackBackend implements PackBackend {
     }
 
     /** Deletes the temporary files left by a crash. The caller holds the store's lock. */
-    void removeTemporary() throws IOException {
+    void deleteTempFiles() throws IOException {
         List<Path> left = new ArrayList<>();
         try (DirectoryStream<Path> files =
-                Files.newDirectoryStream(packs, "*" + DiskIo.TEMPORARY)) {
+                Files.newDirectoryStream(packsFolder, "*" + DiskIo.TEMP_SUFFIX)) {
             for (Path file : files) {
-                if (PackFormat.sequence(file, ".pack" + DiskIo.TEMPORARY).isPresent()
-                        || PackFormat.sequence(file, PackLocationMapStore.SUFFIX + DiskIo.TEMPORARY)
+                if (PackFormat.parsePackNumber(file, ".pack" + DiskIo.TEMP_SUFFIX).isPresent()
+                        || PackFormat.parsePackNumber(
+                                        file, PackLocationMapStore.SUFFIX + DiskIo.TEMP_SUFFIX)
                                 .isPresent()
-                        || PackFormat.sequence(file, ".idx" + DiskIo.TEMPORARY).isPresent()) {
+                        || PackFormat.parsePackNumber(file, ".idx" + DiskIo.TEMP_SUFFIX)
+                                .isPresent()) {
                     left.add(file);
                 }
             }
@@ -74,7 +76,7 @@ final class FolderPackBackend implements PackBackend {
 
     @Override
     public void syncNames() throws IOException {
-        disk.syncFolder(packs);
+        disk.syncFolder(packsFolder);
     }
 
     @Override
@@ -90,7 +92,7 @@ final class FolderPackBackend implements PackBackend {
     @Override
     public byte[] indexEnd(int pack, int bytes) throws IOException {
         try (Reader file = new OpenFile(new RandomAccessFile(indexFile(pack).toFile(), "r"))) {
-            long length = file.bytes();
+            long length = file.length();
             byte[] end = new byte[(int) Math.min(bytes, length)];
             file.read(length - end.length, end, end.length);
             return end;
@@ -105,14 +107,14 @@ final class FolderPackBackend implements PackBackend {
     @Override
     public void read(ChunkIndex.Located at, byte[] record, byte[] frame) throws IOException {
         ManifestNodeReadAhead.Packs from =
-                at.kind() == FrameKind.NODE ? nodes::read : readers::read;
+                at.kind() == FrameKind.NODE ? nodeReadAhead::read : readers::read;
         from.read(at.pack(), at.offset() - record.length, record);
         from.read(at.pack(), at.offset(), frame);
     }
 
     /** Reads a NODE frame, or its record header. */
     void readNode(int pack, long offset, byte[] target) throws IOException {
-        nodes.read(pack, offset, target);
+        nodeReadAhead.read(pack, offset, target);
     }
 
     @Override
@@ -127,16 +129,16 @@ final class FolderPackBackend implements PackBackend {
 
     @Override
     public SortedSet<Integer> packs() throws IOException {
-        return PackFormat.sequences(packs, ".pack");
+        return PackFormat.listPackNumbers(packsFolder, ".pack");
     }
 
     @Override
     public SortedSet<Integer> indexes() throws IOException {
-        return PackFormat.sequences(packs, ".idx");
+        return PackFormat.listPackNumbers(packsFolder, ".idx");
     }
 
     @Override
-    public long bytes(int pack) throws IOException {
+    public long length(int pack) throws IOException {
         return Files.size(packFile(pack));
     }
 
@@ -152,14 +154,14 @@ final class FolderPackBackend implements PackBackend {
     }
 
     @Override
-    public void keepOnly(int pack, List<ByteRange> stretches) throws IOException {
-        disk.keepOnly(packFile(pack), stretches);
+    public void keepOnly(int pack, List<ByteRange> ranges) throws IOException {
+        disk.keepOnly(packFile(pack), ranges);
         readers.reopen(pack);
     }
 
     @Override
     public String name() {
-        return packs.toString();
+        return packsFolder.toString();
     }
 
     @Override
@@ -177,7 +179,7 @@ final class FolderPackBackend implements PackBackend {
     }
 
     private Path indexFile(int pack) {
-        return packs.resolve(PackFormat.indexName(pack));
+        return packsFolder.resolve(PackFormat.indexName(pack));
     }
 
     @Override
@@ -187,7 +189,7 @@ final class FolderPackBackend implements PackBackend {
 
     private record OpenFile(RandomAccessFile file) implements Reader {
         @Override
-        public long bytes() throws IOException {
+        public long length() throws IOException {
             return file.length();
         }
 

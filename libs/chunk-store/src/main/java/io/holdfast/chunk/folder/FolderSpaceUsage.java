@@ -57,22 +57,22 @@ final class FolderSpaceUsage {
         }
     }
 
-    private final Path packs;
+    private final Path packsFolder;
     private final Map<Integer, Long> packBytes = new TreeMap<>();
     private final Map<Integer, Long> indexBytes = new TreeMap<>();
-    private final Map<Reason, Long> sums = new EnumMap<>(Reason.class);
+    private final Map<Reason, Long> bytesByReason = new EnumMap<>(Reason.class);
 
-    private FolderSpaceUsage(Path packs) {
-        this.packs = packs;
+    private FolderSpaceUsage(Path packsFolder) {
+        this.packsFolder = packsFolder;
     }
 
-    static FolderSpaceUsage in(Path folder) throws IOException {
+    static FolderSpaceUsage scan(Path folder) throws IOException {
         Path real = folder.toRealPath();
-        Path packs = real.resolve(FolderPackBackend.PACKS).toRealPath();
-        FolderSpaceUsage files = new FolderSpaceUsage(packs);
+        Path packsFolder = real.resolve(FolderPackBackend.PACKS).toRealPath();
+        FolderSpaceUsage files = new FolderSpaceUsage(packsFolder);
         files.walk(real);
-        if (!packs.startsWith(real)) {
-            files.walk(packs); // a link to another disk
+        if (!packsFolder.startsWith(real)) {
+            files.walk(packsFolder); // a link to another disk
         }
         files.indexBytes.forEach((pack, bytes) ->
                 files.add(
@@ -87,7 +87,7 @@ final class FolderSpaceUsage {
                 new SimpleFileVisitor<>() {
                     @Override
                     public FileVisitResult visitFile(Path file, BasicFileAttributes attributes) {
-                        found(root, file, attributes.size());
+                        classifyFile(root, file, attributes.size());
                         return FileVisitResult.CONTINUE;
                     }
 
@@ -103,27 +103,27 @@ final class FolderSpaceUsage {
                 });
     }
 
-    private void found(Path root, Path file, long bytes) {
+    private void classifyFile(Path root, Path file, long bytes) {
         String name = String.valueOf(file.getFileName());
-        boolean temporary = name.endsWith(DiskIo.TEMPORARY);
+        boolean temporary = name.endsWith(DiskIo.TEMP_SUFFIX);
         Path named =
                 temporary
                         ? file.resolveSibling(
-                                name.substring(0, name.length() - DiskIo.TEMPORARY.length()))
+                                name.substring(0, name.length() - DiskIo.TEMP_SUFFIX.length()))
                         : file;
-        int pack = number(named, ".pack");
-        int index = number(named, ".idx");
+        int pack = packNumber(named, ".pack");
+        int index = packNumber(named, ".idx");
         boolean store =
-                named.equals(root.resolve(StoreIdentityFile.NAME))
-                        || named.equals(root.resolve(StoreLock.NAME));
-        if (name.startsWith(FolderChunkStore.RECORD) && root.equals(file.getParent())) {
+                named.equals(root.resolve(StoreIdentityFile.FILE_NAME))
+                        || named.equals(root.resolve(StoreLock.FILE_NAME));
+        if (name.startsWith(FolderChunkStore.STATE_FILE_PREFIX) && root.equals(file.getParent())) {
             add(Reason.RECORD, bytes);
-        } else if (name.startsWith(FolderChunkStore.KEYS)) {
+        } else if (name.startsWith(FolderChunkStore.KEYS_FILE_PREFIX)) {
             add(Reason.KEYS, bytes);
-        } else if (root.resolve(IndexRunManager.NAME).equals(file.getParent())
+        } else if (root.resolve(IndexRunManager.FOLDER_NAME).equals(file.getParent())
                 && IndexRunManager.isRun(file)) {
             add(temporary ? Reason.TEMPORARY : Reason.RUNS, bytes);
-        } else if (number(named, PackLocationMapStore.SUFFIX) > 0
+        } else if (packNumber(named, PackLocationMapStore.SUFFIX) > 0
                 || name.startsWith(BucketSettingsFile.FILE) && root.equals(file.getParent())) {
             add(Reason.BUCKET, bytes);
         } else if (pack == 0 && index == 0 && !store) {
@@ -138,9 +138,9 @@ final class FolderSpaceUsage {
     }
 
     /** The number of a pack by the name of its file or index; 0 for any other file. */
-    private int number(Path file, String suffix) {
-        return packs.equals(file.getParent())
-                ? PackFormat.sequence(file, suffix)
+    private int packNumber(Path file, String suffix) {
+        return packsFolder.equals(file.getParent())
+                ? PackFormat.parsePackNumber(file, suffix)
                         .filter(n -> n <= Integer.MAX_VALUE)
                         .map(Long::intValue)
                         .orElse(0)
@@ -148,14 +148,14 @@ final class FolderSpaceUsage {
     }
 
     private void add(Reason why, long bytes) {
-        sums.merge(why, bytes, Long::sum);
+        bytesByReason.merge(why, bytes, Long::sum);
     }
 
     /** Bytes of a frame and of the record header before it; fewer where its pack ends before them. */
-    long bytes(ChunkIndex.Located at) {
-        long from = (long) at.offset() - PackFormat.RECORD_BYTES;
+    long recordBytes(ChunkIndex.Located at) {
+        long from = (long) at.offset() - PackFormat.RECORD_HEADER_BYTES;
         long left = packBytes.getOrDefault(at.pack(), 0L) - from;
-        return Math.clamp(left, 0, at.frameBytes() + PackFormat.RECORD_BYTES);
+        return Math.clamp(left, 0, at.frameBytes() + PackFormat.RECORD_HEADER_BYTES);
     }
 
     /**
@@ -164,25 +164,25 @@ final class FolderSpaceUsage {
      * @param end the number of the first frame that is not durable
      * @param removed the frames that a sweep has removed
      */
-    List<GcPlan.Group> around(ChunkIndex index, int end, BitSet gone, PackBackend home)
-            throws IOException {
+    List<GcPlan.Group> overheadGroups(
+            ChunkIndex index, int end, BitSet removed, PackBackend backend) throws IOException {
         int size = index.size();
         int n = 0;
         for (Map.Entry<Integer, Long> pack : packBytes.entrySet()) {
-            Gaps gaps = new Gaps(pack.getKey(), pack.getValue(), home);
+            Gaps gaps = new Gaps(pack.getKey(), pack.getValue(), backend);
             for (; n < size && index.pack(n) <= pack.getKey(); n++) {
                 ChunkIndex.Located at = index.get(n);
-                if (at.pack() != pack.getKey() || gone.get(n) || at.frameBytes() == 0) {
+                if (at.pack() != pack.getKey() || removed.get(n) || at.frameBytes() == 0) {
                     continue;
                 }
-                gaps.before(at);
+                gaps.advancePast(at);
                 if (n >= end) {
-                    add(Reason.WRITTEN, bytes(at));
+                    add(Reason.WRITTEN, recordBytes(at));
                 }
             }
-            gaps.end(indexBytes.containsKey(pack.getKey()));
+            gaps.finish(indexBytes.containsKey(pack.getKey()));
         }
-        return sums.entrySet().stream()
+        return bytesByReason.entrySet().stream()
                 .filter(sum -> sum.getValue() > 0)
                 .map(sum ->
                         new GcPlan.Group(
@@ -197,55 +197,58 @@ final class FolderSpaceUsage {
     private final class Gaps {
         private final int pack;
         private final long packBytes;
-        private final PackBackend home;
-        private long at;
-        private long deleted;
-        private long holes;
-        private long unreadable;
+        private final PackBackend backend;
+        private long position;
+        private long deletedBytes;
+        private long holeBytes;
+        private long unreadableBytes;
         private boolean damaged;
 
-        Gaps(int pack, long packBytes, PackBackend home) {
+        Gaps(int pack, long packBytes, PackBackend backend) {
             this.pack = pack;
             this.packBytes = packBytes;
-            this.home = home;
-            this.at = Math.min(PackFormat.HEADER_BYTES, packBytes);
-            add(Reason.HEADERS, at);
+            this.backend = backend;
+            this.position = Math.min(PackFormat.HEADER_BYTES, packBytes);
+            add(Reason.HEADERS, position);
         }
 
         /** Classifies the gap before the frame, and moves past the frame. */
-        void before(ChunkIndex.Located frame) throws IOException {
-            look(Math.min((long) frame.offset() - PackFormat.RECORD_BYTES, packBytes));
-            at = Math.min((long) frame.offset() + frame.frameBytes(), packBytes);
+        void advancePast(ChunkIndex.Located frame) throws IOException {
+            classifyUpTo(
+                    Math.min((long) frame.offset() - PackFormat.RECORD_HEADER_BYTES, packBytes));
+            position = Math.min((long) frame.offset() + frame.frameBytes(), packBytes);
             damaged |= frame.damaged();
         }
 
-        private void look(long to) throws IOException {
-            if (at < to
-                    && home instanceof BucketPackBackend sent
-                    && sent.maps.of(pack).isInBucket()) {
+        private void classifyUpTo(long to) throws IOException {
+            if (position < to
+                    && backend instanceof BucketPackBackend bucketBackend
+                    && bucketBackend.locationMaps.get(pack).isInBucket()) {
                 // Use the map, since reading each record header would cost a bucket request.
-                long stored = sent.maps.of(pack).stored.bytes(at, to);
-                deleted += stored;
-                holes += to - at - stored;
-                at = to;
+                long stored =
+                        bucketBackend.locationMaps.get(pack).storedRanges.bytesWithin(position, to);
+                deletedBytes += stored;
+                holeBytes += to - position - stored;
+                position = to;
             }
-            while (at < to) {
-                byte[] record = new byte[(int) Math.min(PackFormat.RECORD_BYTES, to - at)];
-                home.read(pack, at, record);
+            while (position < to) {
+                byte[] record =
+                        new byte[(int) Math.min(PackFormat.RECORD_HEADER_BYTES, to - position)];
+                backend.read(pack, position, record);
                 int frameBytes =
-                        record.length < PackFormat.RECORD_BYTES
+                        record.length < PackFormat.RECORD_HEADER_BYTES
                                 ? -1
                                 : PackFormat.frameBytes(record, 0);
-                long next = at + PackFormat.RECORD_BYTES + frameBytes;
+                long next = position + PackFormat.RECORD_HEADER_BYTES + frameBytes;
                 if (frameBytes > 0 && next <= to) {
-                    deleted += next - at;
-                    at = next;
+                    deletedBytes += next - position;
+                    position = next;
                 } else if (isZero(record)) {
-                    holes += to - at;
-                    at = to;
+                    holeBytes += to - position;
+                    position = to;
                 } else {
-                    unreadable += to - at;
-                    at = to;
+                    unreadableBytes += to - position;
+                    position = to;
                 }
             }
         }
@@ -260,16 +263,20 @@ final class FolderSpaceUsage {
         }
 
         /** @param sealed whether the pack has its index, so that nothing is being appended to it */
-        void end(boolean sealed) throws IOException {
+        void finish(boolean sealed) throws IOException {
             if (sealed) {
-                look(packBytes);
+                classifyUpTo(packBytes);
             } else {
-                add(Reason.WRITTEN, packBytes - at);
+                add(Reason.WRITTEN, packBytes - position);
             }
-            boolean much = FolderGcExecutor.muchGarbage(deleted + holes + unreadable, packBytes);
-            add(damaged ? Reason.DAMAGED_PACK : much ? Reason.CUT_SHORT : Reason.LITTLE, deleted);
-            add(Reason.HOLE, holes);
-            add(Reason.UNREADABLE, unreadable);
+            boolean much =
+                    FolderGcExecutor.isWorthReclaiming(
+                            deletedBytes + holeBytes + unreadableBytes, packBytes);
+            add(
+                    damaged ? Reason.DAMAGED_PACK : much ? Reason.CUT_SHORT : Reason.LITTLE,
+                    deletedBytes);
+            add(Reason.HOLE, holeBytes);
+            add(Reason.UNREADABLE, unreadableBytes);
         }
     }
 }

@@ -12,7 +12,7 @@ interface FrameIndexTable extends AutoCloseable {
     int size();
 
     /** @throws CorruptTable if the row fails its checksum */
-    Row row(int place);
+    Row row(int rowIndex);
 
     /**
      * Returns the last undamaged row before {@code end} with this key, or -1.
@@ -72,7 +72,7 @@ interface FrameIndexTable extends AutoCloseable {
         }
 
         /** Returns a placeholder for a frame of which only the pack is known. */
-        static Row none(int pack) {
+        static Row placeholder(int pack) {
             return new Row(new IdWords(0, 0, 0, 0), pack, 0, FrameKind.DATA.code() << LENGTH_BITS);
         }
 

@@ -36,7 +36,7 @@ final class FrameNumbering {
     }
 
     /** For a gap, returns the index of the next row. */
-    int place(int number) {
+    int toRowIndex(int number) {
         int at = number - first;
         int word = at >>> 6;
         return word >= gaps.length
@@ -44,12 +44,12 @@ final class FrameNumbering {
                 : rowsBefore[word] + Long.bitCount(~gaps[word] & (1L << at) - 1);
     }
 
-    int number(int place) {
-        if (place >= rowsBefore[gaps.length]) {
-            return first + Long.SIZE * gaps.length + place - rowsBefore[gaps.length];
+    int toFrameNumber(int rowIndex) {
+        if (rowIndex >= rowsBefore[gaps.length]) {
+            return first + Long.SIZE * gaps.length + rowIndex - rowsBefore[gaps.length];
         }
-        int word = BinarySearch.first(0, gaps.length, w -> rowsBefore[w + 1] > place);
-        long bit = Long.expand(1L << place - rowsBefore[word], ~gaps[word]);
+        int word = BinarySearch.firstMatch(0, gaps.length, w -> rowsBefore[w + 1] > rowIndex);
+        long bit = Long.expand(1L << rowIndex - rowsBefore[word], ~gaps[word]);
         return first + Long.SIZE * word + Long.numberOfTrailingZeros(bit);
     }
 }

@@ -13,52 +13,53 @@ import java.nio.file.Path;
  * @param folder of the store, for messages
  */
 record FrameReader(
-        Path folder, ChunkIndex index, PackBackend home, PieceCompletenessVerifier proof) {
+        Path folder, ChunkIndex index, PackBackend backend, PieceCompletenessVerifier verifier) {
     /** @throws StoreException when the frame is missing or damaged, or the disk fails */
     byte[] read(ChunkId id) throws StoreException {
-        return fromPack(whole(id));
+        return readAndVerify(locateIntact(id));
     }
 
-    private ChunkIndex.Located whole(ChunkId id) throws StoreException {
+    private ChunkIndex.Located locateIntact(ChunkId id) throws StoreException {
         ChunkIndex.Located at = index.locate(id);
         if (at == null) {
             throw new StoreException.Missing("Chunk " + id + " is not in store " + folder);
         }
         if (at.damaged()) {
-            throw damaged(at, "its bytes were found damaged before");
+            throw reportDamage(at, "its bytes were found damaged before");
         }
         return at;
     }
 
-    private byte[] fromPack(ChunkIndex.Located at) throws StoreException {
+    private byte[] readAndVerify(ChunkIndex.Located at) throws StoreException {
         ChunkId id = at.id();
-        byte[] record = new byte[PackFormat.RECORD_BYTES];
+        byte[] record = new byte[PackFormat.RECORD_HEADER_BYTES];
         byte[] frame = new byte[at.frameBytes()];
         try {
-            home.read(at, record, frame);
+            backend.read(at, record, frame);
         } catch (IOException e) {
             if (PackBackend.isLost(e)) {
-                throw damaged(at, "the pack " + e.getMessage());
+                throw reportDamage(at, "the pack " + e.getMessage());
             }
             throw new StoreException.Failed(
                     "Could not read chunk %s from %s at offset %d: %s"
-                            .formatted(id, home.packName(at.pack()), at.offset(), e.getMessage()),
+                            .formatted(
+                                    id, backend.packName(at.pack()), at.offset(), e.getMessage()),
                     e);
         }
         if (PackFormat.frameBytes(record, 0) != frame.length) {
-            throw damaged(at, "the record header before it is damaged");
+            throw reportDamage(at, "the record header before it is damaged");
         }
         if (!Frame.id(frame).equals(id)) {
-            throw damaged(at, "its bytes have another id");
+            throw reportDamage(at, "its bytes have another id");
         }
         return frame;
     }
 
-    private StoreException.Corrupt damaged(ChunkIndex.Located at, String why) {
+    private StoreException.Corrupt reportDamage(ChunkIndex.Located at, String why) {
         var _ = index.markDamaged(at.number());
-        proof.forget();
+        verifier.invalidate();
         return new StoreException.Corrupt(
                 "Chunk %s in %s at offset %d is damaged: %s. Send it again or repair it from the other site"
-                        .formatted(at.id(), home.packName(at.pack()), at.offset(), why));
+                        .formatted(at.id(), backend.packName(at.pack()), at.offset(), why));
     }
 }

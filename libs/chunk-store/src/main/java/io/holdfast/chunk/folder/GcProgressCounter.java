@@ -9,16 +9,16 @@ final class GcProgressCounter {
     private volatile long total;
 
     /** @param totalSteps 0 if unknown */
-    void reset(long steps) {
+    void reset(long totalSteps) {
         done.set(0);
-        total = steps;
+        total = totalSteps;
     }
 
     void step() {
         done.lazySet(done.get() + 1);
     }
 
-    CollectableStore.GcProgress now() {
+    CollectableStore.GcProgress snapshot() {
         long all = total;
         return new CollectableStore.GcProgress(Math.min(done.get(), all), all);
     }

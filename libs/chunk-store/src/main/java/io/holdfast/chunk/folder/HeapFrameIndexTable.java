@@ -8,20 +8,20 @@ import java.util.Arrays;
  */
 final class HeapFrameIndexTable implements FrameIndexTable {
     /** Includes unused capacity. */
-    static final int MOST_BYTES_EACH = 104;
+    static final int MAX_BYTES_PER_ROW = 104;
 
-    private static final int FIRST_ROOM = 64;
+    private static final int INITIAL_CAPACITY = 64;
 
     private final long salt;
-    private long[] keys = new long[4 * FIRST_ROOM];
+    private long[] keys = new long[4 * INITIAL_CAPACITY];
 
     /** The pack, offset and shape of each row. */
-    private int[] rest = new int[3 * FIRST_ROOM];
+    private int[] locations = new int[3 * INITIAL_CAPACITY];
 
     /** The hash chains, as row indexes plus one, so that 0 ends a chain. */
-    private int[] heads = new int[FIRST_ROOM];
+    private int[] chainHeads = new int[INITIAL_CAPACITY];
 
-    private int[] next = new int[FIRST_ROOM];
+    private int[] nextInChain = new int[INITIAL_CAPACITY];
     private int size;
 
     HeapFrameIndexTable(long salt) {
@@ -29,40 +29,40 @@ final class HeapFrameIndexTable implements FrameIndexTable {
     }
 
     synchronized void add(Row row) {
-        if (size == next.length) {
+        if (size == nextInChain.length) {
             keys = Arrays.copyOf(keys, 8 * size);
-            rest = Arrays.copyOf(rest, 6 * size);
-            heads = new int[2 * size];
-            next = new int[2 * size];
-            for (int place = 0; place < size; place++) {
-                link(place);
+            locations = Arrays.copyOf(locations, 6 * size);
+            chainHeads = new int[2 * size];
+            nextInChain = new int[2 * size];
+            for (int rowIndex = 0; rowIndex < size; rowIndex++) {
+                link(rowIndex);
             }
         }
         keys[4 * size] = row.key().a();
         keys[4 * size + 1] = row.key().b();
         keys[4 * size + 2] = row.key().c();
         keys[4 * size + 3] = row.key().d();
-        rest[3 * size] = row.pack();
-        rest[3 * size + 1] = row.offset();
-        rest[3 * size + 2] = row.shape();
+        locations[3 * size] = row.pack();
+        locations[3 * size + 1] = row.offset();
+        locations[3 * size + 2] = row.shape();
         link(size++);
     }
 
-    private void link(int place) {
-        Row row = row(place);
+    private void link(int rowIndex) {
+        Row row = row(rowIndex);
         if (!row.damaged()) {
-            int chain = chain(row.key());
-            next[place] = heads[chain];
-            heads[chain] = place + 1;
+            int chain = chainOf(row.key());
+            nextInChain[rowIndex] = chainHeads[chain];
+            chainHeads[chain] = rowIndex + 1;
         }
     }
 
-    private int chain(IdWords key) {
-        return (int) (key.hash(salt) >>> 32) & heads.length - 1;
+    private int chainOf(IdWords key) {
+        return (int) (key.hash(salt) >>> 32) & chainHeads.length - 1;
     }
 
-    private IdWords key(int place) {
-        int at = 4 * place;
+    private IdWords key(int rowIndex) {
+        int at = 4 * rowIndex;
         return new IdWords(keys[at], keys[at + 1], keys[at + 2], keys[at + 3]);
     }
 
@@ -72,16 +72,20 @@ final class HeapFrameIndexTable implements FrameIndexTable {
     }
 
     @Override
-    public synchronized Row row(int place) {
-        return new Row(key(place), rest[3 * place], rest[3 * place + 1], rest[3 * place + 2]);
+    public synchronized Row row(int rowIndex) {
+        return new Row(
+                key(rowIndex),
+                locations[3 * rowIndex],
+                locations[3 * rowIndex + 1],
+                locations[3 * rowIndex + 2]);
     }
 
     @Override
     public synchronized int find(IdWords key, int end) {
-        int place = heads[chain(key)] - 1;
-        while (place >= end || place >= 0 && !key(place).equals(key)) {
-            place = next[place] - 1;
+        int rowIndex = chainHeads[chainOf(key)] - 1;
+        while (rowIndex >= end || rowIndex >= 0 && !key(rowIndex).equals(key)) {
+            rowIndex = nextInChain[rowIndex] - 1;
         }
-        return place;
+        return rowIndex;
     }
 }

@@ -45,9 +45,9 @@ final class IndexRunFile implements FrameIndexTable {
     private static final int VERSION = 1;
     private static final int ROW_BYTES = 48;
     private static final int LISTING_BYTES = 40;
-    private static final int PLACE_BITS = 24;
-    private static final int PLACES = 1 << PLACE_BITS;
-    private static final int MOST_SUMMARY_BYTES = 64 << 20;
+    private static final int ROW_INDEX_BITS = 24;
+    private static final int MAX_ROWS = 1 << ROW_INDEX_BITS;
+    private static final int MAX_SUMMARY_BYTES = 64 << 20;
 
     private static final ValueLayout.OfLong LONG =
             ValueLayout.JAVA_LONG_UNALIGNED.withOrder(ByteOrder.BIG_ENDIAN);
@@ -88,29 +88,34 @@ final class IndexRunFile implements FrameIndexTable {
     private final long salt;
     private final int size;
     private final int buckets;
-    private final long bucketsAt;
-    private final long marksAt;
-    private final long placesAt;
+    private final long bucketsOffset;
+    private final long marksOffset;
+    private final long rowIndexesOffset;
 
     private IndexRunFile(Path path, MappedFile file) throws IOException {
         this.path = path;
         this.file = file;
-        long end = file.inOrder().byteSize() - 8;
-        int length = end < 0 ? -1 : file.atRandom().get(INT, end);
-        require(length >= 0 && length <= Math.min(end, MOST_SUMMARY_BYTES), "it is cut short");
-        byte[] bytes = file.inOrder().asSlice(end - length, length).toArray(ValueLayout.JAVA_BYTE);
-        int crc = file.atRandom().get(INT, end + 4);
+        long end = file.sequential().byteSize() - 8;
+        int length = end < 0 ? -1 : file.randomAccess().get(INT, end);
+        require(length >= 0 && length <= Math.min(end, MAX_SUMMARY_BYTES), "it is cut short");
+        byte[] bytes =
+                file.sequential().asSlice(end - length, length).toArray(ValueLayout.JAVA_BYTE);
+        int crc = file.randomAccess().get(INT, end + 4);
         require(PackFormat.crc(bytes, 0, length) == crc, "its summary is damaged");
-        this.summary = summary(ByteBuffer.wrap(bytes));
+        this.summary = parseSummary(ByteBuffer.wrap(bytes));
         long rows = summary.packs.stream().mapToLong(Listing::frames).sum();
         this.salt = summary.salt;
         this.size = (int) rows;
-        this.buckets = buckets(size);
-        this.bucketsAt = ROW_BYTES * rows;
-        this.marksAt = bucketsAt + 8L * (buckets + 1);
-        this.placesAt = marksAt + 2 * rows;
-        require(rows <= PLACES && placesAt + 4 * rows == end - length, "it has a wrong length");
-        require(Math.max(summary.pieces.length(), summary.damaged.length()) <= size, "it is malformed");
+        this.buckets = bucketCount(size);
+        this.bucketsOffset = ROW_BYTES * rows;
+        this.marksOffset = bucketsOffset + 8L * (buckets + 1);
+        this.rowIndexesOffset = marksOffset + 2 * rows;
+        require(
+                rows <= MAX_ROWS && rowIndexesOffset + 4 * rows == end - length,
+                "it has a wrong length");
+        require(
+                Math.max(summary.pieces.length(), summary.damaged.length()) <= size,
+                "it is malformed");
     }
 
     /** Maps a run and reads its summary. @throws IOException if the file is not a valid run */
@@ -124,7 +129,7 @@ final class IndexRunFile implements FrameIndexTable {
         }
     }
 
-    private static Summary summary(ByteBuffer in) throws IOException {
+    private static Summary parseSummary(ByteBuffer in) throws IOException {
         require(in.remaining() >= 36 && in.getInt() == MAGIC, "it is not an index run");
         require(in.getInt() == VERSION, "another release has written it, in another layout");
         UUID incarnation = new UUID(in.getLong(), in.getLong());
@@ -144,10 +149,10 @@ final class IndexRunFile implements FrameIndexTable {
             Listing one = packs.getLast();
             require(one.frames >= 0 && one.packBytes >= PackFormat.HEADER_BYTES, "it is malformed");
         }
-        return new Summary(incarnation, salt, packs, bits(in), bits(in));
+        return new Summary(incarnation, salt, packs, readBitSet(in), readBitSet(in));
     }
 
-    private static BitSet bits(ByteBuffer in) throws IOException {
+    private static BitSet readBitSet(ByteBuffer in) throws IOException {
         int length = in.remaining() < 4 ? -1 : in.getInt();
         require(length >= 0 && length <= in.remaining(), "it is malformed");
         byte[] bytes = new byte[length];
@@ -155,9 +160,9 @@ final class IndexRunFile implements FrameIndexTable {
         return BitSet.valueOf(bytes);
     }
 
-    private static void require(boolean sound, String otherwise) throws IOException {
-        if (!sound) {
-            throw new IOException(otherwise);
+    private static void require(boolean condition, String message) throws IOException {
+        if (!condition) {
+            throw new IOException(message);
         }
     }
 
@@ -172,7 +177,7 @@ final class IndexRunFile implements FrameIndexTable {
     /** Loads the filter into the page cache, which is much faster than faulting it in page by page. */
     void loadFilter() {
         try {
-            file.inOrder().asSlice(bucketsAt, placesAt - bucketsAt).load();
+            file.sequential().asSlice(bucketsOffset, rowIndexesOffset - bucketsOffset).load();
         } catch (InternalError e) {
             // A page is unreadable; the first lookup that needs it rebuilds the run.
         }
@@ -184,12 +189,12 @@ final class IndexRunFile implements FrameIndexTable {
     }
 
     @Override
-    public Row row(int place) {
-        return row(file.inOrder(), place);
+    public Row row(int rowIndex) {
+        return row(file.sequential(), rowIndex);
     }
 
-    private Row row(MemorySegment bytes, int place) {
-        long at = (long) ROW_BYTES * place;
+    private Row row(MemorySegment bytes, int rowIndex) {
+        long at = (long) ROW_BYTES * rowIndex;
         IdWords key =
                 new IdWords(
                         bytes.get(LONG, at),
@@ -202,61 +207,62 @@ final class IndexRunFile implements FrameIndexTable {
                         bytes.get(INT, at + 32),
                         bytes.get(INT, at + 36),
                         bytes.get(INT, at + 40));
-        if (check(row, key.hash(salt), place) != bytes.get(INT, at + 44)) {
-            throw rotten(at);
+        if (rowChecksum(row, key.hash(salt), rowIndex) != bytes.get(INT, at + 44)) {
+            throw corruptAt(at);
         }
         return row;
     }
 
     @Override
     public int find(IdWords key, int end) {
-        MemorySegment bytes = file.atRandom();
+        MemorySegment bytes = file.randomAccess();
         long sought = sortKey(key.hash(salt), 0);
         int bucket = bucket(sought, buckets);
-        long at = bucketsAt + 8L * bucket;
+        long at = bucketsOffset + 8L * bucket;
         int from = bytes.get(INT, at);
         int to = bytes.get(INT, at + 8);
         if (from < 0 || from > to || to > size) {
-            throw rotten(at);
+            throw corruptAt(at);
         }
-        long check = checkOfBucket(salt, bucket, from, to);
+        long check = bucketChecksum(salt, bucket, from, to);
         int found = -1;
         for (int i = from; i < to; i++) {
-            char mark = bytes.get(CHAR, marksAt + 2L * i);
+            char mark = bytes.get(CHAR, marksOffset + 2L * i);
             check = IdWords.mix(check, mark);
             if (mark == mark(sought)) {
-                found = Math.max(found, candidate(i, key, sought, end));
+                found = Math.max(found, matchCandidate(i, key, sought, end));
             }
         }
         if ((int) (check >>> 32) != bytes.get(INT, at + 4)) {
-            throw rotten(at);
+            throw corruptAt(at);
         }
         return found;
     }
 
     /** Returns the index of the i-th row in hash order. */
-    private int place(int i) {
-        long at = placesAt + 4L * i;
-        int stored = file.atRandom().get(INT, at);
-        int place = stored & PLACES - 1;
-        if (stored != withParity(place) || place >= size) {
-            throw rotten(at);
+    private int rowIndexAt(int i) {
+        long at = rowIndexesOffset + 4L * i;
+        int stored = file.randomAccess().get(INT, at);
+        int rowIndex = stored & MAX_ROWS - 1;
+        if (stored != withParity(rowIndex) || rowIndex >= size) {
+            throw corruptAt(at);
         }
-        return place;
+        return rowIndex;
     }
 
     /** Returns the index of the i-th row in hash order if it satisfies {@link #find}, else -1. */
-    private int candidate(int i, IdWords key, long sought, int end) {
-        int place = place(i);
-        Row row = row(file.atRandom(), place);
-        long its = sortKey(row.key().hash(salt), 0);
-        if (mark(its) != mark(sought) || bucket(its, buckets) != bucket(sought, buckets)) {
-            throw rotten(placesAt + 4L * i);
+    private int matchCandidate(int i, IdWords key, long sought, int end) {
+        int rowIndex = rowIndexAt(i);
+        Row row = row(file.randomAccess(), rowIndex);
+        long rowSortKey = sortKey(row.key().hash(salt), 0);
+        if (mark(rowSortKey) != mark(sought)
+                || bucket(rowSortKey, buckets) != bucket(sought, buckets)) {
+            throw corruptAt(rowIndexesOffset + 4L * i);
         }
-        return place < end && !row.damaged() && row.key().equals(key) ? place : -1;
+        return rowIndex < end && !row.damaged() && row.key().equals(key) ? rowIndex : -1;
     }
 
-    private CorruptTable rotten(long at) {
+    private CorruptTable corruptAt(long at) {
         return new CorruptTable("it is damaged near offset " + at);
     }
 
@@ -266,12 +272,12 @@ final class IndexRunFile implements FrameIndexTable {
         file.arena().close();
     }
 
-    private static int buckets(int rows) {
+    private static int bucketCount(int rows) {
         return rows / 16 + 1;
     }
 
-    private static long sortKey(long hash, int place) {
-        return hash >>> 1 & -PLACES | place;
+    private static long sortKey(long hash, int rowIndex) {
+        return hash >>> 1 & -MAX_ROWS | rowIndex;
     }
 
     private static int bucket(long sortKey, int buckets) {
@@ -279,80 +285,80 @@ final class IndexRunFile implements FrameIndexTable {
     }
 
     private static char mark(long sortKey) {
-        return (char) (sortKey >>> PLACE_BITS);
+        return (char) (sortKey >>> ROW_INDEX_BITS);
     }
 
-    private static int withParity(int place) {
-        return (place ^ place >>> 8 ^ place >>> 16) << PLACE_BITS | place;
+    private static int withParity(int rowIndex) {
+        return (rowIndex ^ rowIndex >>> 8 ^ rowIndex >>> 16) << ROW_INDEX_BITS | rowIndex;
     }
 
-    private static int check(Row row, long hash, int place) {
-        long check = IdWords.mix(IdWords.mix(hash, place), row.pack());
+    private static int rowChecksum(Row row, long hash, int rowIndex) {
+        long check = IdWords.mix(IdWords.mix(hash, rowIndex), row.pack());
         return (int) (IdWords.mix(IdWords.mix(check, row.offset()), row.shape()) >>> 32);
     }
 
-    private static long checkOfBucket(long salt, int bucket, int from, int to) {
+    private static long bucketChecksum(long salt, int bucket, int from, int to) {
         return IdWords.mix(IdWords.mix(IdWords.mix(salt, bucket), from), to);
     }
 
     /** Writes a run file, using 8 bytes of heap per row. Add all rows, then call {@link #finish}. Not thread-safe. */
     static final class Writer implements Closeable {
         /** Limits dirty pages, which count as memory and delay the fsyncs of packs. */
-        private static final int SYNC_BYTES = 32 << 20;
+        private static final int SYNC_INTERVAL_BYTES = 32 << 20;
 
         private final PackBackend.Appender file;
         private final Summary summary;
-        private final long[] sorted;
+        private final long[] sortKeys;
         private final ByteBuffer buffer = ByteBuffer.allocate(64 << 10);
         private int rows;
-        private int unsynced;
+        private int unsyncedBytes;
 
         /** @param file empty; is closed with this writer */
         Writer(PackBackend.Appender file, UUID incarnation, long salt, List<Listing> packs) {
             this.file = file;
             this.summary = new Summary(incarnation, salt, packs, new BitSet(), new BitSet());
-            this.sorted = new long[packs.stream().mapToInt(Listing::frames).sum()];
+            this.sortKeys = new long[packs.stream().mapToInt(Listing::frames).sum()];
         }
 
         void add(Row row) throws IOException {
             IdWords key = row.key();
             long hash = key.hash(summary.salt);
-            room().putLong(key.a()).putLong(key.b()).putLong(key.c()).putLong(key.d());
-            room().putInt(row.pack()).putInt(row.offset()).putInt(row.shape());
-            room().putInt(check(row, hash, rows));
+            bufferWithSpace().putLong(key.a()).putLong(key.b()).putLong(key.c()).putLong(key.d());
+            bufferWithSpace().putInt(row.pack()).putInt(row.offset()).putInt(row.shape());
+            bufferWithSpace().putInt(rowChecksum(row, hash, rows));
             if (row.kind() == FrameKind.PIECE) {
                 summary.pieces.set(rows);
             }
             if (row.damaged()) {
                 summary.damaged.set(rows);
             }
-            sorted[rows] = sortKey(hash, rows);
+            sortKeys[rows] = sortKey(hash, rows);
             rows++;
         }
 
         /** Writes the rest, and fsyncs. */
         void finish() throws IOException {
-            require(rows == sorted.length, "its packs list another number of frames");
-            Arrays.sort(sorted);
-            int buckets = buckets(rows);
+            require(rows == sortKeys.length, "its packs list another number of frames");
+            Arrays.sort(sortKeys);
+            int buckets = bucketCount(rows);
             int to = 0;
             for (int bucket = 0; bucket < buckets; bucket++) {
                 int from = to;
-                while (to < rows && bucket(sorted[to], buckets) == bucket) {
+                while (to < rows && bucket(sortKeys[to], buckets) == bucket) {
                     to++;
                 }
-                long check = checkOfBucket(summary.salt, bucket, from, to);
+                long check = bucketChecksum(summary.salt, bucket, from, to);
                 for (int i = from; i < to; i++) {
-                    check = IdWords.mix(check, mark(sorted[i]));
+                    check = IdWords.mix(check, mark(sortKeys[i]));
                 }
-                room().putInt(from).putInt((int) (check >>> 32));
+                bufferWithSpace().putInt(from).putInt((int) (check >>> 32));
             }
-            room().putInt(rows).putInt(0);
-            for (long key : sorted) {
-                room().putChar(mark(key));
+            bufferWithSpace().putInt(rows).putInt(0);
+            for (long key : sortKeys) {
+                bufferWithSpace().putChar(mark(key));
             }
-            for (long key : sorted) {
-                room().putInt(withParity((int) key & PLACES - 1));
+            for (long key : sortKeys) {
+                bufferWithSpace().putInt(withParity((int) key & MAX_ROWS - 1));
             }
             flush();
             byte[] end = summaryBytes();
@@ -376,7 +382,7 @@ final class IndexRunFile implements FrameIndexTable {
             return out.putInt(length).putInt(PackFormat.crc(out.array(), 0, length)).array();
         }
 
-        private ByteBuffer room() throws IOException {
+        private ByteBuffer bufferWithSpace() throws IOException {
             if (buffer.remaining() < ROW_BYTES) {
                 flush();
             }
@@ -385,11 +391,11 @@ final class IndexRunFile implements FrameIndexTable {
 
         private void flush() throws IOException {
             file.write(buffer.array(), 0, buffer.position());
-            unsynced += buffer.position();
+            unsyncedBytes += buffer.position();
             buffer.clear();
-            if (unsynced >= SYNC_BYTES) {
+            if (unsyncedBytes >= SYNC_INTERVAL_BYTES) {
                 file.sync();
-                unsynced = 0;
+                unsyncedBytes = 0;
             }
         }
 

@@ -24,17 +24,18 @@ import org.jspecify.annotations.Nullable;
  * runs became durable.
  */
 final class IndexRunManager {
-    static final String NAME = "index";
-    private static final Pattern RUN = Pattern.compile("\\d{10}-\\d{10}\\.run(\\.tmp)?");
+    static final String FOLDER_NAME = "index";
+    private static final Pattern RUN_NAME_PATTERN =
+            Pattern.compile("\\d{10}-\\d{10}\\.run(\\.tmp)?");
 
     private final Path folder;
     private final UUID incarnation;
     private final @Nullable DiskIo disk;
-    private final Consumer<String> news;
+    private final Consumer<String> listener;
 
     /** Supplies the rows of a new run. */
     interface Rows {
-        void into(Sink sink) throws IOException;
+        void writeTo(Sink sink) throws IOException;
     }
 
     interface Sink {
@@ -45,40 +46,41 @@ final class IndexRunManager {
      * @param disk null for read-only use
      * @param listener receives messages for the operator
      */
-    IndexRunManager(Path store, UUID incarnation, @Nullable DiskIo disk, Consumer<String> news) {
-        this.folder = store.resolve(NAME);
+    IndexRunManager(
+            Path store, UUID incarnation, @Nullable DiskIo disk, Consumer<String> listener) {
+        this.folder = store.resolve(FOLDER_NAME);
         this.incarnation = incarnation;
         this.disk = disk;
-        this.news = news;
+        this.listener = listener;
     }
 
     /** Whether a file in the folder has the name of a run, or of one that is being written. */
     static boolean isRun(Path file) {
-        return RUN.matcher(String.valueOf(file.getFileName())).matches();
+        return RUN_NAME_PATTERN.matcher(String.valueOf(file.getFileName())).matches();
     }
 
     UUID incarnation() {
         return incarnation;
     }
 
-    void tell(String what) {
-        news.accept(what);
+    void report(String message) {
+        listener.accept(message);
     }
 
     /** Opens the valid runs, keyed by first pack, and deletes all others. Of two overlapping runs, keeps the wider one. */
     NavigableMap<Integer, IndexRunFile> open(StoreStartupScan packs) {
         NavigableMap<Integer, IndexRunFile> runs = new TreeMap<>();
         int covered = 0;
-        for (Path path : files()) {
+        for (Path path : listRunFiles()) {
             IndexRunFile run = null;
             try {
-                if (!path.toString().endsWith(DiskIo.TEMPORARY)) {
+                if (!path.toString().endsWith(DiskIo.TEMP_SUFFIX)) {
                     run = IndexRunFile.open(path);
                     List<Listing> listed = run.summary().packs();
                     if (!run.summary().incarnation().equals(incarnation)) {
                         throw new IOException("it is another store's");
                     }
-                    if (!path.equals(path(listed)) || !packs.are(listed)) {
+                    if (!path.equals(runPath(listed)) || !packs.matchesListings(listed)) {
                         throw new IOException("its packs have changed");
                     }
                     if (listed.getFirst().pack() > covered) {
@@ -88,7 +90,7 @@ final class IndexRunManager {
                     }
                 }
             } catch (IOException e) {
-                tell(path + " is made again from the indexes of its packs: " + ErrorText.of(e));
+                report(path + " is made again from the indexes of its packs: " + ErrorText.of(e));
             }
             if (run != null) {
                 run.close();
@@ -99,13 +101,13 @@ final class IndexRunManager {
     }
 
     /** Sorted by ascending first pack, then descending last pack. */
-    private List<Path> files() {
+    private List<Path> listRunFiles() {
         List<Path> files = new ArrayList<>();
         if (Files.isDirectory(folder)) {
             try (Stream<Path> all = Files.list(folder)) {
                 all.filter(IndexRunManager::isRun).forEach(files::add);
             } catch (IOException e) {
-                tell("Could not look into " + folder + ": " + ErrorText.of(e));
+                report("Could not look into " + folder + ": " + ErrorText.of(e));
             }
         }
         Comparator<Path> byFirst =
@@ -114,7 +116,7 @@ final class IndexRunManager {
         return files;
     }
 
-    private Path path(List<Listing> packs) {
+    private Path runPath(List<Listing> packs) {
         int first = packs.getFirst().pack();
         int last = packs.getLast().pack();
         return folder.resolve(String.format(Locale.ROOT, "%010d-%010d.run", first, last));
@@ -125,15 +127,15 @@ final class IndexRunManager {
         if (disk == null) {
             throw new IOException("the store is only read");
         }
-        Path path = path(packs);
-        Path temporary = folder.resolve(path.getFileName() + DiskIo.TEMPORARY);
+        Path path = runPath(packs);
+        Path temporary = folder.resolve(path.getFileName() + DiskIo.TEMP_SUFFIX);
         if (!Files.isDirectory(folder)) {
             Files.createDirectory(folder);
         }
         try {
             try (IndexRunFile.Writer writer =
                     new IndexRunFile.Writer(disk.append(temporary, 0), incarnation, salt, packs)) {
-                rows.into(writer::add);
+                rows.writeTo(writer::add);
                 writer.finish();
             }
             Files.move(temporary, path, StandardCopyOption.ATOMIC_MOVE);
@@ -150,11 +152,11 @@ final class IndexRunManager {
                 Files.deleteIfExists(file);
             }
         } catch (IOException e) {
-            tell("Could not remove " + file + ": " + ErrorText.of(e));
+            report("Could not remove " + file + ": " + ErrorText.of(e));
         }
     }
 
-    boolean isWritten() {
+    boolean isWritable() {
         return disk != null;
     }
 }

@@ -40,29 +40,29 @@ import org.jspecify.annotations.Nullable;
  * Readers take no lock that is held while a disk is waited for: they retry if their run is closed concurrently.
  */
 final class IndexTables {
-    private static final int MOST_RUN_FRAMES = 1 << 23;
+    private static final int MAX_RUN_FRAMES = 1 << 23;
 
     /** Smaller runs are written on the requesting thread, since starting a thread would cost more. */
-    private static final int WORTH_A_THREAD = 1 << 12;
+    private static final int MIN_ASYNC_FRAMES = 1 << 12;
 
-    private static final int MOST_REPAIRS = 3;
+    private static final int MAX_REPAIRS = 3;
 
-    private final IndexRunManager folder;
-    private final PackBackend home;
+    private final IndexRunManager runManager;
+    private final PackBackend backend;
     private final int runFrames;
     private final SecureRandom salts = new SecureRandom();
 
     /** Held while runs are replaced or a pack index is written. Lock order: this lock, {@link #flushLock}, the monitor. */
-    private final ReentrantLock work = new ReentrantLock(true);
+    private final ReentrantLock mergeLock = new ReentrantLock(true);
 
     /**
      * Held while heap tables are replaced. Separate because a merge may take minutes, in which one client could fill the heap
      * and block all backups.
      */
-    private final ReentrantLock heapWork = new ReentrantLock(true);
+    private final ReentrantLock flushLock = new ReentrantLock(true);
 
-    private final CoalescingTask freeing;
-    private final CoalescingTask merging;
+    private final CoalescingTask flushTask;
+    private final CoalescingTask mergeTask;
 
     private volatile List<Part> parts = List.of();
     private volatile boolean closed;
@@ -78,9 +78,9 @@ final class IndexTables {
         final int firstPack;
 
         /** The current listing of each sealed pack. */
-        final NavigableMap<Integer, Listing> sealed = new TreeMap<>();
+        final NavigableMap<Integer, Listing> sealedPacks = new TreeMap<>();
 
-        int packs;
+        int packCount;
 
         /** The end of the frame number range, exclusive. */
         int end;
@@ -97,8 +97,8 @@ final class IndexTables {
 
         Part(FrameIndexTable table, FrameNumbering numbering, List<Listing> listings, int end) {
             this(table, numbering, listings.getFirst().pack());
-            listings.forEach(one -> sealed.put(one.pack(), one));
-            this.packs = listings.size();
+            listings.forEach(one -> sealedPacks.put(one.pack(), one));
+            this.packCount = listings.size();
             this.end = end;
         }
 
@@ -107,20 +107,21 @@ final class IndexTables {
         }
     }
 
-    IndexTables(IndexRunManager folder, PackBackend home, int runFrames) {
-        this.folder = folder;
-        this.home = home;
+    IndexTables(IndexRunManager runManager, PackBackend backend, int runFrames) {
+        this.runManager = runManager;
+        this.backend = backend;
         this.runFrames = runFrames;
-        boolean beside = runFrames >= WORTH_A_THREAD;
-        this.merging =
-                new CoalescingTask("index-merge", beside, () -> writeRuns(work, this::dueOnDisk));
-        this.freeing =
+        boolean async = runFrames >= MIN_ASYNC_FRAMES;
+        this.mergeTask =
+                new CoalescingTask(
+                        "index-merge", async, () -> writeRuns(mergeLock, this::nextToMerge));
+        this.flushTask =
                 new CoalescingTask(
                         "index",
-                        beside,
+                        async,
                         () -> {
-                            freeHeap();
-                            merging.ask();
+                            flushHeapTables();
+                            mergeTask.request();
                         });
     }
 
@@ -147,7 +148,7 @@ final class IndexTables {
      *
      * @return whether this started a new table
      */
-    synchronized boolean begin(int pack) {
+    synchronized boolean beginPack(int pack) {
 
         boolean another =
                 parts.isEmpty()
@@ -157,7 +158,7 @@ final class IndexTables {
             FrameNumbering numbering = new FrameNumbering(end(), new BitSet());
             append(new Part(new HeapFrameIndexTable(salts.nextLong()), numbering, pack));
         }
-        parts.getLast().packs++;
+        parts.getLast().packCount++;
         return another;
     }
 
@@ -168,29 +169,30 @@ final class IndexTables {
         last.end++;
     }
 
-    synchronized void sealed(Listing listing) {
-        ofPack(listing.pack()).sealed.put(listing.pack(), listing);
+    synchronized void onPackSealed(Listing listing) {
+        partOfPack(listing.pack()).sealedPacks.put(listing.pack(), listing);
     }
 
-    private Part ofPack(int pack) {
-        return last(parts, part -> part.firstPack <= pack);
+    private Part partOfPack(int pack) {
+        return lastMatching(parts, part -> part.firstPack <= pack);
     }
 
-    private static Part last(List<Part> parts, Predicate<Part> begun) {
-        return parts.get(BinarySearch.first(0, parts.size(), i -> !begun.test(parts.get(i))) - 1);
+    private static Part lastMatching(List<Part> parts, Predicate<Part> predicate) {
+        return parts.get(
+                BinarySearch.firstMatch(0, parts.size(), i -> !predicate.test(parts.get(i))) - 1);
     }
 
     /** Whether the heap tables exceed their budget, which happens when runs cannot be written. */
-    boolean fillHeap() {
+    boolean isHeapFull() {
         return !fitsHeap(0);
     }
 
-    private boolean fitsHeap(long more) {
-        long rows = more;
+    private boolean fitsHeap(long extraRows) {
+        long rows = extraRows;
         for (Part part : parts) {
             rows += part.isRun() ? 0 : part.table.size();
         }
-        return rows * HeapFrameIndexTable.MOST_BYTES_EACH <= ChunkIndex.heapBytes();
+        return rows * HeapFrameIndexTable.MAX_BYTES_PER_ROW <= ChunkIndex.heapBudgetBytes();
     }
 
     // ---- Lookup
@@ -202,7 +204,7 @@ final class IndexTables {
         do {
             found = find(key, found);
         } while (found >= 0 && !test.test(found));
-        DiskReadLimiter.giveWayAfter(System.nanoTime() - began);
+        DiskReadLimiter.yieldIfSlow(System.nanoTime() - began);
         return found;
     }
 
@@ -227,9 +229,10 @@ final class IndexTables {
                 for (; i >= 0; i--) {
                     Part part = all.get(i);
                     int first = part.numbering.first();
-                    int place = first < end ? part.table.find(key, part.numbering.place(end)) : -1;
-                    if (place >= 0) {
-                        return part.numbering.number(place);
+                    int rowIndex =
+                            first < end ? part.table.find(key, part.numbering.toRowIndex(end)) : -1;
+                    if (rowIndex >= 0) {
+                        return part.numbering.toFrameNumber(rowIndex);
                     }
                 }
                 return -1;
@@ -241,35 +244,35 @@ final class IndexTables {
 
     /** The row of a number; empty when a sweep has removed the frame and its row is gone as well. */
     Optional<Row> row(int number) {
-        return ask(
+        return query(
                 number,
                 part ->
                         part.numbering.isGap(number)
                                 ? Optional.empty()
-                                : Optional.of(part.table.row(part.numbering.place(number))));
+                                : Optional.of(part.table.row(part.numbering.toRowIndex(number))));
     }
 
     /** Returns the first frame in {@code [from, to)}, all of one pack, that ends after {@code offset}; {@code to} if none does. */
     int firstAfter(int from, int to, long offset) {
-        return ask(
+        return query(
                 from,
                 part -> {
-                    int end = part.numbering.place(to);
-                    int place =
-                            BinarySearch.first(
-                                    part.numbering.place(from),
+                    int end = part.numbering.toRowIndex(to);
+                    int rowIndex =
+                            BinarySearch.firstMatch(
+                                    part.numbering.toRowIndex(from),
                                     end,
                                     i -> part.table.row(i).end() > offset);
-                    return place == end ? to : part.numbering.number(place);
+                    return rowIndex == end ? to : part.numbering.toFrameNumber(rowIndex);
                 });
     }
 
     /** Queries the table that covers a frame number, retrying if it is replaced or corrupt. */
-    private <T> T ask(int number, Function<Part, T> question) {
+    private <T> T query(int number, Function<Part, T> query) {
         for (int repairs = 0; ; ) {
-            Part part = last(parts, one -> one.numbering.first() <= number);
+            Part part = lastMatching(parts, one -> one.numbering.first() <= number);
             try {
-                return question.apply(part);
+                return query.apply(part);
             } catch (CorruptTable | InternalError | IllegalStateException e) {
                 repairs += recover(part, e, repairs);
             }
@@ -283,28 +286,28 @@ final class IndexTables {
      * @return the number of runs rebuilt
      * @throws UncheckedIOException if lookups will fail until the store is reopened
      */
-    private int recover(Part part, Throwable why, int repairs) {
+    private int recover(Part part, Throwable cause, int repairs) {
         if (closed) {
-            throw new IllegalStateException("The store of " + home.name() + " is closed");
+            throw new IllegalStateException("The store of " + backend.name() + " is closed");
         }
         if (!parts.contains(part)) {
             return 0;
         }
-        work.lock();
+        mergeLock.lock();
         try {
             if (closed || !parts.contains(part)) {
                 return 0;
             }
             if (!(part.table instanceof IndexRunFile run)) {
-                throw new IllegalStateException(why);
+                throw new IllegalStateException(cause);
             }
-            String what = run.path() + ": " + why.getMessage();
-            folder.remove(run.path());
+            String what = run.path() + ": " + cause.getMessage();
+            runManager.remove(run.path());
             IOException failed = failure;
             try {
                 if (failed == null) {
-                    remake(part, repairs);
-                    folder.tell("Made again from the indexes of its packs: " + what);
+                    rebuild(part, repairs);
+                    runManager.report("Made again from the indexes of its packs: " + what);
                     return 1;
                 }
             } catch (IOException e) {
@@ -313,12 +316,12 @@ final class IndexTables {
             }
             throw new UncheckedIOException(failed.getMessage() + ". Open the store again", failed);
         } finally {
-            work.unlock();
+            mergeLock.unlock();
         }
     }
 
-    private void remake(Part part, int repairs) throws IOException {
-        if (repairs == MOST_REPAIRS) {
+    private void rebuild(Part part, int repairs) throws IOException {
+        if (repairs == MAX_REPAIRS) {
             throw new IOException("its disk keeps returning corrupt data");
         }
         List<Listing> listings = listings(List.of(part));
@@ -326,20 +329,21 @@ final class IndexTables {
                 sink -> {
                     for (Listing listing : listings) {
                         requireOpen();
-                        for (PackIndexFile.Entry entry : StoreStartupScan.entries(home, listing)) {
+                        for (PackIndexFile.Entry entry :
+                                StoreStartupScan.readEntries(backend, listing)) {
                             sink.add(Row.of(listing.pack(), entry));
                         }
                     }
                 };
         FrameIndexTable table;
         try {
-            table = folder.write(listings, salts.nextLong(), rows);
+            table = runManager.write(listings, salts.nextLong(), rows);
         } catch (IOException e) {
             if (!fitsHeap(part.table.size())) {
                 throw e;
             }
             HeapFrameIndexTable inHeap = new HeapFrameIndexTable(salts.nextLong());
-            rows.into(inHeap::add);
+            rows.writeTo(inHeap::add);
             table = inHeap;
         }
         replace(List.of(part), table);
@@ -359,26 +363,28 @@ final class IndexTables {
      * @param end the number after its last frame
      * @param removed all its swept frames, relative to {@code first}
      */
-    void unlist(int pack, int first, int end, BitSet gone) throws IOException {
-        work.lock();
-        heapWork.lock();
+    void rewritePackIndex(int pack, int first, int end, BitSet removed) throws IOException {
+        mergeLock.lock();
+        flushLock.lock();
         try {
             requireOpen();
             Listing old;
             synchronized (this) {
-                old = ofPack(pack).sealed.get(pack);
+                old = partOfPack(pack).sealedPacks.get(pack);
             }
             if (old == null) {
                 throw new StoreException.Corrupt(
-                        home.packName(pack) + " has no index; open the store again, then sweep");
+                        backend.packName(pack) + " has no index; open the store again, then sweep");
             }
-            List<PackIndexFile.Entry> stay = new ArrayList<>();
-            for (int n = gone.nextClearBit(0); n < end - first; n = gone.nextClearBit(n + 1)) {
+            List<PackIndexFile.Entry> retained = new ArrayList<>();
+            for (int n = removed.nextClearBit(0);
+                    n < end - first;
+                    n = removed.nextClearBit(n + 1)) {
                 Row row = row(first + n).orElseThrow();
                 // Truncation is detected at each open and not persisted, since the full pack may be
                 // restored.
                 boolean damaged = row.damaged() && row.end() <= old.fileBytes();
-                stay.add(
+                retained.add(
                         new PackIndexFile.Entry(
                                 row.key().id(),
                                 row.kind(),
@@ -386,42 +392,43 @@ final class IndexTables {
                                 row.frameBytes(),
                                 damaged));
             }
-            byte[] index = PackIndexFile.write(folder.incarnation(), pack, old.packBytes(), stay);
-            home.seal(pack, index);
+            byte[] index =
+                    PackIndexFile.write(runManager.incarnation(), pack, old.packBytes(), retained);
+            backend.seal(pack, index);
             synchronized (this) {
-                sealed(
+                onPackSealed(
                         Listing.of(
                                 pack,
-                                stay,
+                                retained,
                                 old.packBytes(),
                                 old.fileBytes(),
                                 PackIndexFile.digest(index)));
-                ofPack(pack).swept = true;
-                gone.stream().forEach(n -> unlisted.set(first + n));
+                partOfPack(pack).swept = true;
+                removed.stream().forEach(n -> unlisted.set(first + n));
             }
         } finally {
-            heapWork.unlock();
-            work.unlock();
+            flushLock.unlock();
+            mergeLock.unlock();
         }
     }
 
     // ---- Maintenance
 
     /** Starts the flushes and merges that are due. Failures are reported, and retried on the next call. */
-    void keepUp() {
-        if (!dueInHeap().isEmpty() || !dueOnDisk().isEmpty()) {
-            freeing.ask();
+    void requestMaintenance() {
+        if (!nextToFlush().isEmpty() || !nextToMerge().isEmpty()) {
+            flushTask.request();
         }
     }
 
-    void awaitUpkeep() throws InterruptedException {
-        freeing.await();
-        merging.await();
+    void awaitMaintenance() throws InterruptedException {
+        flushTask.awaitIdle();
+        mergeTask.awaitIdle();
     }
 
     /** Writes the finished heap tables to run files, on the calling thread. */
-    void freeHeap() {
-        writeRuns(heapWork, this::dueInHeap);
+    void flushHeapTables() {
+        writeRuns(flushLock, this::nextToFlush);
     }
 
     private void writeRuns(ReentrantLock lock, Supplier<List<Part>> next) {
@@ -432,13 +439,15 @@ final class IndexTables {
                 List<Part> due = next.get();
                 more = !due.isEmpty();
                 if (more) {
-                    replace(due, folder.write(listings(due), salts.nextLong(), s -> copy(due, s)));
+                    replace(
+                            due,
+                            runManager.write(listings(due), salts.nextLong(), s -> copy(due, s)));
                 }
             } catch (Replaced e) {
-                more = ++repairs <= MOST_REPAIRS;
+                more = ++repairs <= MAX_REPAIRS;
             } catch (IOException | RuntimeException | InternalError e) {
                 if (!closed) {
-                    folder.tell("A run of the index is written later: " + ErrorText.of(e));
+                    runManager.report("A run of the index is written later: " + ErrorText.of(e));
                 }
                 return;
             } finally {
@@ -448,22 +457,22 @@ final class IndexTables {
     }
 
     private boolean mayWrite() {
-        return !closed && failure == null && folder.isWritten();
+        return !closed && failure == null && runManager.isWritable();
     }
 
     /** Returns at most one heap table whose packs are all sealed. */
-    private synchronized List<Part> dueInHeap() {
+    private synchronized List<Part> nextToFlush() {
         return parts.stream()
                 .filter(part -> mayWrite() && !part.isRun() && part != parts.getLast())
-                .filter(part -> part.sealed.size() == part.packs)
+                .filter(part -> part.sealedPacks.size() == part.packCount)
                 .limit(1)
                 .toList();
     }
 
     /** Returns the next runs to merge, or a swept run to rewrite; empty if nothing is due. */
-    private synchronized List<Part> dueOnDisk() {
+    private synchronized List<Part> nextToMerge() {
         for (int first = 0; mayWrite() && first < parts.size(); first++) {
-            List<Part> merged = merged(first);
+            List<Part> merged = mergeCandidates(first);
             if (merged.size() > 1) {
                 return merged;
             }
@@ -478,13 +487,13 @@ final class IndexTables {
      * Returns the runs from {@code first} on that fit into one, if the first has at most a third of their rows (half, if no
      * more fit). A row is thus written about five times, and at most eight runs are less than half full.
      */
-    private List<Part> merged(int first) {
-        long most = Math.min(64L * runFrames, MOST_RUN_FRAMES);
+    private List<Part> mergeCandidates(int first) {
+        long maxRows = Math.min(64L * runFrames, MAX_RUN_FRAMES);
         long rows = 0;
         int times = 3;
         int end = first;
         for (; end < parts.size() && parts.get(end).isRun(); end++) {
-            if (rows + parts.get(end).table.size() > most) {
+            if (rows + parts.get(end).table.size() > maxRows) {
                 times = 2;
                 break;
             }
@@ -494,13 +503,13 @@ final class IndexTables {
         return worth ? parts.subList(first, end) : List.of();
     }
 
-    private synchronized List<Listing> listings(List<Part> of) {
-        return of.stream().flatMap(part -> part.sealed.values().stream()).toList();
+    private synchronized List<Listing> listings(List<Part> selected) {
+        return selected.stream().flatMap(part -> part.sealedPacks.values().stream()).toList();
     }
 
     /** Returns the unlisted frames of adjacent tables, relative to their first number. */
-    private synchronized BitSet gaps(List<Part> of) {
-        return unlisted.get(of.getFirst().numbering.first(), of.getLast().end);
+    private synchronized BitSet gaps(List<Part> selected) {
+        return unlisted.get(selected.getFirst().numbering.first(), selected.getLast().end);
     }
 
     private void copy(List<Part> from, IndexRunManager.Sink sink) throws IOException {
@@ -509,10 +518,10 @@ final class IndexTables {
             FrameNumbering numbering = part.numbering;
             int rows = part.table.size();
             try {
-                for (int place = 0; place < rows; place++) {
+                for (int rowIndex = 0; rowIndex < rows; rowIndex++) {
                     requireOpen();
-                    if (!gaps.get(numbering.number(place) - numbering.first())) {
-                        sink.add(part.table.row(place));
+                    if (!gaps.get(numbering.toFrameNumber(rowIndex) - numbering.first())) {
+                        sink.add(part.table.row(rowIndex));
                     }
                 }
             } catch (CorruptTable | InternalError e) {
@@ -544,14 +553,14 @@ final class IndexTables {
             part.table.close();
             if (part.table instanceof IndexRunFile run
                     && !(table instanceof IndexRunFile made && made.path().equals(run.path()))) {
-                folder.remove(run.path());
+                runManager.remove(run.path());
             }
         }
     }
 
     private void requireOpen() throws IOException {
         if (closed) {
-            throw new IOException("The store of " + home.name() + " is closed");
+            throw new IOException("The store of " + backend.name() + " is closed");
         }
     }
 
@@ -563,13 +572,13 @@ final class IndexTables {
             }
             closed = true;
         }
-        work.lock();
-        heapWork.lock();
+        mergeLock.lock();
+        flushLock.lock();
         try {
             parts.forEach(part -> part.table.close());
         } finally {
-            heapWork.unlock();
-            work.unlock();
+            flushLock.unlock();
+            mergeLock.unlock();
         }
     }
 }

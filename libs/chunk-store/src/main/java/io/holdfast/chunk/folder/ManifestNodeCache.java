@@ -22,17 +22,17 @@ import org.jspecify.annotations.Nullable;
  */
 final class ManifestNodeCache {
     private final Path folder;
-    private final PackBackend home;
-    private final Map<Integer, Integer> misses = new HashMap<>();
+    private final PackBackend backend;
+    private final Map<Integer, Integer> missesByPack = new HashMap<>();
     private @Nullable Scratch scratch;
-    private boolean used;
+    private boolean recentlyUsed;
 
     private static final class Scratch {
         final RandomAccessFile file;
         final FileStore disk;
 
         /** Where each pack begins in the file, once all its nodes are there. */
-        final Map<Integer, Long> starts = new HashMap<>();
+        final Map<Integer, Long> offsetsByPack = new HashMap<>();
 
         long end;
         long takenBytes;
@@ -41,9 +41,9 @@ final class ManifestNodeCache {
         Scratch(Path folder) throws IOException {
             Path name =
                     Files.isWritable(folder)
-                            ? Files.createTempFile(folder, "nodes", DiskIo.TEMPORARY)
-                            : Files.createTempFile("holdfast-nodes", DiskIo.TEMPORARY);
-            file = DiskIo.unnamed(name);
+                            ? Files.createTempFile(folder, "nodes", DiskIo.TEMP_SUFFIX)
+                            : Files.createTempFile("holdfast-nodes", DiskIo.TEMP_SUFFIX);
+            file = DiskIo.openUnlinked(name);
             try {
                 disk = Files.getFileStore(name.resolveSibling("."));
             } catch (IOException e) {
@@ -54,20 +54,20 @@ final class ManifestNodeCache {
     }
 
     /** @param folder where the cache file is created */
-    ManifestNodeCache(Path folder, PackBackend home) {
+    ManifestNodeCache(Path folder, PackBackend backend) {
         this.folder = folder;
-        this.home = home;
+        this.backend = backend;
     }
 
-    synchronized boolean has(int pack) {
-        used = true;
-        return scratch != null && scratch.starts.containsKey(pack);
+    synchronized boolean containsPack(int pack) {
+        recentlyUsed = true;
+        return scratch != null && scratch.offsetsByPack.containsKey(pack);
     }
 
     /** Reads a NODE frame, or its record header. @throws IOException also when its pack is not here */
     synchronized void read(int pack, long offset, byte[] target) throws IOException {
         Scratch open = scratch;
-        Long start = open == null ? null : open.starts.get(pack);
+        Long start = open == null ? null : open.offsetsByPack.get(pack);
         if (open == null || start == null) {
             throw new IOException("Pack " + pack + " is not in the manifest cache");
         }
@@ -76,8 +76,8 @@ final class ManifestNodeCache {
     }
 
     /** Counts a node that the disk lacks, and fetches all nodes of its pack when that is due. */
-    void missed(PackLocationMap map) {
-        if (map.isInBucket() && !has(map.pack) && isDue(map)) {
+    void recordMiss(PackLocationMap map) {
+        if (map.isInBucket() && !containsPack(map.pack) && countMissAndCheckDue(map)) {
             try {
                 fetch(map);
             } catch (IOException e) {
@@ -87,16 +87,16 @@ final class ManifestNodeCache {
     }
 
     /** True again after each further round of misses, since the last fetch may have lacked disk space. */
-    private synchronized boolean isDue(PackLocationMap map) {
-        long blocks = Math.ceilDiv(map.stored.bytes(), BucketCache.BLOCK_BYTES);
-        return misses.merge(map.pack, 1, Integer::sum) % (blocks + 1) == 0;
+    private synchronized boolean countMissAndCheckDue(PackLocationMap map) {
+        long blocks = Math.ceilDiv(map.storedRanges.bytes(), BucketCache.BLOCK_BYTES);
+        return missesByPack.merge(map.pack, 1, Integer::sum) % (blocks + 1) == 0;
     }
 
     private void fetch(PackLocationMap map) throws IOException {
         Optional<ByteRanges> nodes =
-                PackIndexFile.stretches(
-                        home.index(map.pack),
-                        home.indexName(map.pack),
+                PackIndexFile.byteRanges(
+                        backend.index(map.pack),
+                        backend.indexName(map.pack),
                         kind -> kind == FrameKind.NODE);
         if (nodes.isEmpty()) {
             return;
@@ -107,44 +107,45 @@ final class ManifestNodeCache {
             open = scratch != null ? scratch : new Scratch(folder);
             scratch = open;
             long bytes =
-                    (long) UploadBacklog.BLOCK_BYTES
-                            * nodes.get().blocks(UploadBacklog.BLOCK_BYTES);
+                    (long) UploadBacklog.DISK_BLOCK_BYTES
+                            * nodes.get().blockCount(UploadBacklog.DISK_BLOCK_BYTES);
             if (open.takenBytes + bytes > open.disk.getUsableSpace() - bytes) {
                 return;
             }
             start = open.end;
             open.end +=
-                    Math.ceilDiv(map.length, UploadBacklog.BLOCK_BYTES) * UploadBacklog.BLOCK_BYTES;
+                    Math.ceilDiv(map.length, UploadBacklog.DISK_BLOCK_BYTES)
+                            * UploadBacklog.DISK_BLOCK_BYTES;
             open.takenBytes += bytes;
         }
-        for (ByteRange part : nodes.get().all()) {
+        for (ByteRange part : nodes.get().toList()) {
             for (long at = part.from(); at < part.to(); at += BucketCache.SPAN_BYTES) {
                 byte[] bytes = new byte[(int) Math.min(BucketCache.SPAN_BYTES, part.to() - at)];
-                home.read(map.pack, at, bytes);
+                backend.read(map.pack, at, bytes);
                 synchronized (this) {
-                    used = true;
+                    recentlyUsed = true;
                     open.file.seek(start + at);
                     open.file.write(bytes);
                 }
             }
         }
         synchronized (this) {
-            open.starts.put(map.pack, start);
+            open.offsetsByPack.put(map.pack, start);
         }
     }
 
     /** Frees the file if no node was requested since the last call. */
     synchronized void clearIfIdle() throws IOException {
-        if (!used) {
+        if (!recentlyUsed) {
             clear();
         }
-        used = false;
+        recentlyUsed = false;
     }
 
     synchronized void clear() throws IOException {
         Scratch open = scratch;
         scratch = null;
-        misses.clear();
+        missesByPack.clear();
         if (open != null) {
             open.file.close();
         }

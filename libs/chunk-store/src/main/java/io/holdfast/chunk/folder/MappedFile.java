@@ -15,10 +15,10 @@ import java.nio.file.Path;
  * A file that is memory-mapped twice, readable by any thread. Kernel read-ahead speeds up scans, but for a single-page lookup it
  * would evict a hundred useful pages.
  *
- * @param inOrder for walks
- * @param atRandom the same bytes, of which the kernel reads only the page that is touched
+ * @param sequential for walks
+ * @param randomAccess the same bytes, of which the kernel reads only the page that is touched
  */
-record MappedFile(Arena arena, MemorySegment inOrder, MemorySegment atRandom) {
+record MappedFile(Arena arena, MemorySegment sequential, MemorySegment randomAccess) {
     private static final int MADV_RANDOM = 1;
     private static final MethodHandle MADVISE = madvise();
 
@@ -33,7 +33,8 @@ record MappedFile(Arena arena, MemorySegment inOrder, MemorySegment atRandom) {
                     return new MappedFile(
                             arena,
                             channel.map(FileChannel.MapMode.READ_ONLY, 0, bytes, arena),
-                            atRandom(channel.map(FileChannel.MapMode.READ_ONLY, 0, bytes, arena)));
+                            adviseRandom(
+                                    channel.map(FileChannel.MapMode.READ_ONLY, 0, bytes, arena)));
                 } catch (ClosedByInterruptException e) {
                     arena.close();
                     interrupted |= Thread.interrupted();
@@ -49,7 +50,7 @@ record MappedFile(Arena arena, MemorySegment inOrder, MemorySegment atRandom) {
         }
     }
 
-    private static MemorySegment atRandom(MemorySegment mapping) throws IOException {
+    private static MemorySegment adviseRandom(MemorySegment mapping) throws IOException {
         try {
             // Only a hint: a failure merely causes more read-ahead.
             var _ = (int) MADVISE.invokeExact(mapping, mapping.byteSize(), MADV_RANDOM);

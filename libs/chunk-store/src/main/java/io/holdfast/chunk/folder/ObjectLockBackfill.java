@@ -13,37 +13,37 @@ import java.nio.file.Path;
 final class ObjectLockBackfill {
     static final String FILE = BucketSettingsFile.FILE + ".catchup";
 
-    private static final int PACKS_A_ROUND = 64;
+    private static final int MAX_PACKS_PER_ROUND = 64;
 
     private final Path file;
     private final DiskIo disk;
-    private final BucketPackBackend home;
-    private final DeferredObjectLockQueue locks;
-    private int next;
+    private final BucketPackBackend backend;
+    private final DeferredObjectLockQueue lockQueue;
+    private int nextPack;
 
     ObjectLockBackfill(
-            Path folder, DiskIo disk, BucketPackBackend home, DeferredObjectLockQueue locks)
+            Path folder, DiskIo disk, BucketPackBackend backend, DeferredObjectLockQueue lockQueue)
             throws IOException {
         this.file = folder.resolve(FILE);
         this.disk = disk;
-        this.home = home;
-        this.locks = locks;
+        this.backend = backend;
+        this.lockQueue = lockQueue;
         String saved = Files.exists(file) ? Files.readString(file, ISO_8859_1).strip() : "";
-        this.next = saved.matches("[0-9]{1,9}") ? Integer.parseInt(saved) : Integer.MAX_VALUE;
+        this.nextPack = saved.matches("[0-9]{1,9}") ? Integer.parseInt(saved) : Integer.MAX_VALUE;
     }
 
     boolean isDone() {
-        return next == 0;
+        return nextPack == 0;
     }
 
     /** Queues the next batch of packs. Call only if the bucket has object lock. */
-    void goOn() throws IOException {
-        int from = Math.min(next, home.backlog.highestSent());
-        int to = Math.max(0, from - PACKS_A_ROUND);
+    void advance() throws IOException {
+        int from = Math.min(nextPack, backend.backlog.highestSent());
+        int to = Math.max(0, from - MAX_PACKS_PER_ROUND);
         for (int pack = from; pack > to; pack--) {
-            locks.addIfLocked(pack, home.clock.instant());
+            lockQueue.addIfLocked(pack, backend.clock.instant());
         }
         disk.replace(file, (to + "\n").getBytes(ISO_8859_1));
-        next = to;
+        nextPack = to;
     }
 }

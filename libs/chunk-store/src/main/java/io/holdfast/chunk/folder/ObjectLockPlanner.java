@@ -22,37 +22,37 @@ import java.util.Map;
  * number, at any nesting depth.
  *
  * <p>Each node that is only in the bucket costs a request, and a compromised client controls their number. So one step of a walk
- * reads at most {@link #FAR_READS} of them and {@link #STEPS} others. Not thread-safe.
+ * reads at most {@link #MAX_REMOTE_READS} of them and {@link #MAX_LOCAL_READS} others. Not thread-safe.
  */
 final class ObjectLockPlanner {
-    private static final Duration LONGEST_STEP = Duration.ofDays(7);
-    private static final int MAX_REMEMBERED = 4;
-    private static final int FAR_READS = 32;
+    private static final Duration MAX_ROUNDING = Duration.ofDays(7);
+    private static final int MAX_CACHED_EXPIRIES = 4;
+    private static final int MAX_REMOTE_READS = 32;
 
     /** A few seconds of work for small nodes on disk. */
-    private static final int STEPS = 1 << 17;
+    private static final int MAX_LOCAL_READS = 1 << 17;
 
     /** Receives each pack that must be locked, with the expiry in epoch seconds. */
     interface LockListener {
-        void until(int pack, long seconds) throws IOException;
+        void lockUntil(int pack, long seconds) throws IOException;
     }
 
     private final ChunkIndex index;
     private final FolderGcExecutor.Reader reader;
-    private final PackBackend home;
+    private final PackBackend backend;
 
     /** For the last few expiry times, the nodes whose subtrees are already covered. */
-    private final Map<Long, FrameSet> walked = new LinkedHashMap<>();
+    private final Map<Long, FrameSet> coveredByExpiry = new LinkedHashMap<>();
 
-    ObjectLockPlanner(ChunkIndex index, FolderGcExecutor.Reader reader, PackBackend home) {
+    ObjectLockPlanner(ChunkIndex index, FolderGcExecutor.Reader reader, PackBackend backend) {
         this.index = index;
         this.reader = reader;
-        this.home = home;
+        this.backend = backend;
     }
 
     /** Returns the rounded-up expiry of an object lock, in epoch seconds. */
-    static long until(long beganMicros, Duration lock) {
-        long step = Math.clamp(lock.toSeconds() / 8, 1, LONGEST_STEP.toSeconds());
+    static long lockExpiry(long beganMicros, Duration lock) {
+        long step = Math.clamp(lock.toSeconds() / 8, 1, MAX_ROUNDING.toSeconds());
         return Math.ceilDiv(Math.ceilDiv(beganMicros, 1_000_000) + lock.toSeconds(), step) * step;
     }
 
@@ -62,19 +62,19 @@ final class ObjectLockPlanner {
      *
      * @return false if unfinished; use {@link #newWalks} to complete it
      */
-    boolean find(int pack, LockListener needed) throws IOException {
+    boolean plan(int pack, LockListener listener) throws IOException {
         boolean all = true;
-        for (Walk walk : walks(pack)) {
-            all &= walk.goOn(needed);
+        for (Walk walk : newWalks(pack)) {
+            all &= walk.advance(listener);
         }
         return all;
     }
 
     /** Creates a walk for each locked piece in a sealed pack. */
-    List<Walk> walks(int pack) throws IOException {
+    List<Walk> newWalks(int pack) throws IOException {
         List<Walk> walks = new ArrayList<>();
         List<PackIndexFile.Entry> entries =
-                PackIndexFile.parse(home.index(pack), home.indexName(pack))
+                PackIndexFile.parse(backend.index(pack), backend.indexName(pack))
                         .map(PackIndexFile.Content::entries)
                         .orElse(List.of());
         for (PackIndexFile.Entry entry : entries) {
@@ -87,9 +87,11 @@ final class ObjectLockPlanner {
             } catch (StoreException.Missing | StoreException.Corrupt e) {
                 continue; // swept, or repaired into a later pack and handled there
             }
-            Duration lock = FolderGcExecutor.lock(piece);
+            Duration lock = FolderGcExecutor.lockDuration(piece);
             if (!piece.part() && !lock.isZero()) {
-                walks.add(new Walk(pack, piece.root(), until(home.writtenMicros(pack), lock)));
+                walks.add(
+                        new Walk(
+                                pack, piece.root(), lockExpiry(backend.writtenMicros(pack), lock)));
             }
         }
         return walks;
@@ -99,21 +101,21 @@ final class ObjectLockPlanner {
     final class Walk {
         private final int pack;
         private final ChunkId root;
-        private final long until;
+        private final long expirySeconds;
         private final FrameSet seen = new FrameSet();
-        private final MarkQueue waiting = new MarkQueue();
+        private final MarkQueue queue = new MarkQueue();
         private final BitSet packs = new BitSet();
-        private final BitSet told = new BitSet();
+        private final BitSet reportedPacks = new BitSet();
 
-        private Walk(int pack, ChunkId root, long until) {
+        private Walk(int pack, ChunkId root, long expirySeconds) {
             this.pack = pack;
             this.root = root;
-            this.until = until;
+            this.expirySeconds = expirySeconds;
             packs.set(pack);
         }
 
         boolean isLockedAt(Instant time) {
-            return until > time.getEpochSecond();
+            return expirySeconds > time.getEpochSecond();
         }
 
         /**
@@ -121,48 +123,51 @@ final class ObjectLockPlanner {
          *
          * @return whether the walk is complete
          */
-        boolean goOn(LockListener needed) throws IOException {
-            FrameSet known = walked.getOrDefault(until, new FrameSet());
-            reach(root, known);
-            for (int steps = 0; steps < STEPS && !waiting.isEmpty(); ) {
-                int number = waiting.next();
+        boolean advance(LockListener listener) throws IOException {
+            FrameSet known = coveredByExpiry.getOrDefault(expirySeconds, new FrameSet());
+            visit(root, known);
+            for (int steps = 0; steps < MAX_LOCAL_READS && !queue.isEmpty(); ) {
+                int number = queue.next();
                 try {
                     ChunkIndex.Located at = index.get(number);
-                    steps += home.isFar(at) ? STEPS / FAR_READS : 1 + at.frameBytes() / 512;
+                    steps +=
+                            backend.isRemote(at)
+                                    ? MAX_LOCAL_READS / MAX_REMOTE_READS
+                                    : 1 + at.frameBytes() / 512;
                     byte[] node = reader.read(at.id());
-                    Frame.parse(node, 0, node.length).children().forEach(id -> reach(id, known));
+                    Frame.parse(node, 0, node.length).children().forEach(id -> visit(id, known));
                 } catch (StoreException.Missing | StoreException.Corrupt e) {
                     // The children of a damaged node are unknown, so lock all earlier packs.
-                    home.packs().headSet(pack).forEach(packs::set);
+                    backend.packs().headSet(pack).forEach(packs::set);
                 } catch (IOException | RuntimeException e) {
-                    waiting.add(number);
+                    queue.add(number);
                     throw e;
                 }
             }
-            packs.andNot(told);
+            packs.andNot(reportedPacks);
             for (int one = packs.nextSetBit(0); one >= 0; one = packs.nextSetBit(one + 1)) {
-                needed.until(one, until);
-                told.set(one);
+                listener.lockUntil(one, expirySeconds);
+                reportedPacks.set(one);
             }
-            if (!waiting.isEmpty()) {
+            if (!queue.isEmpty()) {
                 return false;
             }
             known.addAll(seen);
             seen.clear();
-            walked.remove(until);
-            walked.put(until, known);
-            if (walked.size() > MAX_REMEMBERED) {
-                walked.remove(walked.keySet().iterator().next());
+            coveredByExpiry.remove(expirySeconds);
+            coveredByExpiry.put(expirySeconds, known);
+            if (coveredByExpiry.size() > MAX_CACHED_EXPIRIES) {
+                coveredByExpiry.remove(coveredByExpiry.keySet().iterator().next());
             }
             return true;
         }
 
-        private void reach(ChunkId id, FrameSet known) {
+        private void visit(ChunkId id, FrameSet known) {
             ChunkIndex.Located at = index.locate(id);
             if (at != null && !known.contains(at.number()) && !seen.contains(at.number())) {
                 packs.set(at.pack());
                 if (at.kind() == FrameKind.NODE && seen.add(at.number())) {
-                    waiting.add(at.number());
+                    queue.add(at.number());
                 }
             }
         }

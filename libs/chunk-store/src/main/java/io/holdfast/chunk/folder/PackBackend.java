@@ -66,7 +66,7 @@ interface PackBackend extends Closeable {
     }
 
     /** Whether reading the frame may need a bucket request. */
-    default boolean isFar(ChunkIndex.Located at) {
+    default boolean isRemote(ChunkIndex.Located at) {
         return false;
     }
 
@@ -83,7 +83,7 @@ interface PackBackend extends Closeable {
     SortedSet<Integer> indexes() throws IOException;
 
     /** The length of a pack, holes included. */
-    long bytes(int pack) throws IOException;
+    long length(int pack) throws IOException;
 
     /** When a pack was last appended to, in microseconds since 1970. The lock of a piece counts from then. */
     long writtenMicros(int pack) throws IOException;
@@ -95,7 +95,7 @@ interface PackBackend extends Closeable {
      * Drops all of a sealed pack but these ranges, which keep their offsets; the rest reads as zeros.
      * The pack keeps its length and its time. A failure leaves the old pack or the new one.
      */
-    void keepOnly(int pack, List<ByteRange> stretches) throws IOException;
+    void keepOnly(int pack, List<ByteRange> ranges) throws IOException;
 
     /** Returns the backend's location, for messages. */
     String name();
@@ -127,7 +127,7 @@ interface PackBackend extends Closeable {
 
     /** Reads one pack. Not thread-safe. */
     interface Reader extends Closeable {
-        long bytes() throws IOException;
+        long length() throws IOException;
 
         /**
          * Reads {@code length} bytes from {@code offset} on into the beginning of {@code target}.

@@ -44,7 +44,7 @@ import java.util.zip.CRC32C;
  */
 final class PackFormat {
     static final int HEADER_BYTES = 64;
-    static final int RECORD_BYTES = 48;
+    static final int RECORD_HEADER_BYTES = 48;
     static final int DIGEST_BYTES = 32;
 
     /** Frames after which a pack is sealed however small it is: its index is in memory while it is written. */
@@ -61,24 +61,24 @@ final class PackFormat {
     private PackFormat() {}
 
     static String packName(long sequence) {
-        return name(sequence, ".pack");
+        return fileName(sequence, ".pack");
     }
 
     static String indexName(long sequence) {
-        return name(sequence, ".idx");
+        return fileName(sequence, ".idx");
     }
 
-    static String name(long sequence, String suffix) {
+    static String fileName(long sequence, String suffix) {
         return String.format(Locale.ROOT, "%010d%s", sequence, suffix);
     }
 
     /** Returns the numbers of the packs that have a file with this suffix; empty if the folder is absent. */
-    static SortedSet<Integer> sequences(Path folder, String suffix) throws IOException {
+    static SortedSet<Integer> listPackNumbers(Path folder, String suffix) throws IOException {
         SortedSet<Integer> numbers = new TreeSet<>();
         if (Files.isDirectory(folder)) {
             try (Stream<Path> all = Files.list(folder)) {
                 all.forEach(file ->
-                        sequence(file, suffix)
+                        parsePackNumber(file, suffix)
                                 .filter(n -> n > 0 && n <= Integer.MAX_VALUE)
                                 .ifPresent(n -> numbers.add(n.intValue())));
             }
@@ -87,7 +87,7 @@ final class PackFormat {
     }
 
     /** The sequence number of a pack or index by its file name, or empty for other files. */
-    static Optional<Long> sequence(Path file, String suffix) {
+    static Optional<Long> parsePackNumber(Path file, String suffix) {
         String name = String.valueOf(file.getFileName());
         if (name.length() != NAME_DIGITS + suffix.length()
                 || !name.endsWith(suffix)
@@ -101,7 +101,7 @@ final class PackFormat {
         return new SecureRandom().ints().filter(n -> n != NO_STAMP).findFirst().orElseThrow();
     }
 
-    static byte[] header(UUID incarnation, long sequence, int stamp) {
+    static byte[] encodeHeader(UUID incarnation, long sequence, int stamp) {
         byte[] header = new byte[HEADER_BYTES];
         ByteBuffer out = ByteBuffer.wrap(header);
         out.putInt(MAGIC).putInt(VERSION);
@@ -142,7 +142,7 @@ final class PackFormat {
     static void writeRecord(byte[] target, int frameBytes, ChunkId id, int stamp) {
         ByteBuffer out = ByteBuffer.wrap(target);
         out.putInt(RECORD_MAGIC).putInt(frameBytes).put(id.bytes()).putInt(stamp);
-        out.putInt(crc(target, 0, RECORD_BYTES - 4));
+        out.putInt(crc(target, 0, RECORD_HEADER_BYTES - 4));
     }
 
     /** Returns the frame length from the record header at {@code offset}, or -1 if the header is damaged. */
@@ -152,8 +152,8 @@ final class PackFormat {
         return in.getInt(offset) == RECORD_MAGIC
                         && frameBytes > 0
                         && frameBytes <= Frame.MAX_BYTES
-                        && in.getInt(offset + RECORD_BYTES - 4)
-                                == crc(bytes, offset, RECORD_BYTES - 4)
+                        && in.getInt(offset + RECORD_HEADER_BYTES - 4)
+                                == crc(bytes, offset, RECORD_HEADER_BYTES - 4)
                 ? frameBytes
                 : -1;
     }

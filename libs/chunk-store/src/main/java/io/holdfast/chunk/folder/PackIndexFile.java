@@ -43,8 +43,8 @@ final class PackIndexFile {
     static final int ENTRY_BYTES = 44;
     private static final int MAGIC = 0x48464958;
     private static final int VERSION = 2;
-    private static final int HEAD_BYTES = 48;
-    private static final int DAMAGED = 1;
+    private static final int HEADER_BYTES = 48;
+    private static final int DAMAGED_FLAG = 1;
 
     private PackIndexFile() {}
 
@@ -56,7 +56,7 @@ final class PackIndexFile {
 
     static byte[] write(UUID incarnation, long sequence, long packBytes, List<Entry> entries) {
         byte[] bytes =
-                new byte[HEAD_BYTES + ENTRY_BYTES * entries.size() + PackFormat.DIGEST_BYTES];
+                new byte[HEADER_BYTES + ENTRY_BYTES * entries.size() + PackFormat.DIGEST_BYTES];
         ByteBuffer out = ByteBuffer.wrap(bytes);
         out.putInt(MAGIC).putInt(VERSION);
         out.putLong(incarnation.getMostSignificantBits());
@@ -65,7 +65,7 @@ final class PackIndexFile {
         for (Entry entry : entries) {
             out.put(entry.id.bytes());
             out.putInt(entry.offset).putInt(entry.frameBytes).put((byte) entry.kind.code());
-            out.put((byte) (entry.damaged ? DAMAGED : 0)).putShort((short) 0);
+            out.put((byte) (entry.damaged ? DAMAGED_FLAG : 0)).putShort((short) 0);
         }
         byte[] checked = Arrays.copyOf(bytes, out.position());
         out.put(PackFormat.sha256().digest(checked));
@@ -79,7 +79,7 @@ final class PackIndexFile {
      */
     static Optional<Content> parse(byte[] bytes, String file) throws StoreException.Corrupt {
         int checkedBytes = bytes.length - PackFormat.DIGEST_BYTES;
-        if (checkedBytes < HEAD_BYTES || (checkedBytes - HEAD_BYTES) % ENTRY_BYTES != 0) {
+        if (checkedBytes < HEADER_BYTES || (checkedBytes - HEADER_BYTES) % ENTRY_BYTES != 0) {
             return Optional.empty();
         }
         byte[] digest = PackFormat.sha256().digest(Arrays.copyOf(bytes, checkedBytes));
@@ -101,12 +101,12 @@ final class PackIndexFile {
         long sequence = in.getLong();
         long packBytes = in.getLong();
         int count = in.getInt();
-        if (count != (checkedBytes - HEAD_BYTES) / ENTRY_BYTES) {
+        if (count != (checkedBytes - HEADER_BYTES) / ENTRY_BYTES) {
             return Optional.empty();
         }
         Entry[] entries = new Entry[count];
         for (int i = 0; i < count; i++) {
-            int at = HEAD_BYTES + ENTRY_BYTES * i;
+            int at = HEADER_BYTES + ENTRY_BYTES * i;
             Optional<FrameKind> kind = kind(bytes[at + 40]);
             if (kind.isEmpty()) {
                 return Optional.empty();
@@ -117,7 +117,7 @@ final class PackIndexFile {
                             kind.get(),
                             in.getInt(at + 32),
                             in.getInt(at + 36),
-                            (bytes[at + 41] & DAMAGED) != 0);
+                            (bytes[at + 41] & DAMAGED_FLAG) != 0);
         }
         return Optional.of(new Content(incarnation, sequence, packBytes, List.of(entries)));
     }
@@ -139,21 +139,22 @@ final class PackIndexFile {
     }
 
     /** Returns the ranges of the pack header and of the records of the given kinds; empty if the index is damaged. */
-    static Optional<ByteRanges> stretches(byte[] index, String name, Predicate<FrameKind> kinds)
+    static Optional<ByteRanges> byteRanges(byte[] index, String name, Predicate<FrameKind> kinds)
             throws IOException {
         return parse(index, name)
                 .map(content -> {
-                    List<ByteRange> stretches = new ArrayList<>();
-                    stretches.add(new ByteRange(0, PackFormat.HEADER_BYTES));
+                    List<ByteRange> ranges = new ArrayList<>();
+                    ranges.add(new ByteRange(0, PackFormat.HEADER_BYTES));
                     for (Entry entry : content.entries()) {
                         if (kinds.test(entry.kind())) {
                             long at = entry.offset();
-                            stretches.add(
+                            ranges.add(
                                     new ByteRange(
-                                            at - PackFormat.RECORD_BYTES, at + entry.frameBytes()));
+                                            at - PackFormat.RECORD_HEADER_BYTES,
+                                            at + entry.frameBytes()));
                         }
                     }
-                    return ByteRanges.of(stretches);
+                    return ByteRanges.of(ranges);
                 });
     }
 }

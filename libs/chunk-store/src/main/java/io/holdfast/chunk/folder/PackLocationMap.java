@@ -32,18 +32,18 @@ final class PackLocationMap {
 
     /** One version of an object. */
     record ObjectVersion(String key, String version) {
-        static final ObjectVersion NONE = new ObjectVersion("", Bucket.NEWEST);
+        static final ObjectVersion NONE = new ObjectVersion("", Bucket.LATEST_VERSION);
 
         /** Version ids are compared only if both sides have one. */
-        boolean is(Bucket.Item item) {
+        boolean matches(Bucket.Item item) {
             return key.equals(item.key())
-                    && (version.equals(Bucket.NEWEST)
-                            || item.version().equals(Bucket.NEWEST)
+                    && (version.equals(Bucket.LATEST_VERSION)
+                            || item.version().equals(Bucket.LATEST_VERSION)
                             || version.equals(item.version()));
         }
 
         /** Whether an object of the same pack and kind is from an earlier round than this one. */
-        boolean follows(BucketObjectKey other) {
+        boolean isNewerThan(BucketObjectKey other) {
             return BucketObjectKey.parse(key)
                     .filter(own -> own.round() > other.round())
                     .isPresent();
@@ -69,80 +69,84 @@ final class PackLocationMap {
     long revision;
 
     /** The object with the pack's bytes. While there is none, the pack's file has them all. */
-    ObjectVersion data = ObjectVersion.NONE;
+    ObjectVersion dataObject = ObjectVersion.NONE;
 
-    ObjectVersion map = ObjectVersion.NONE;
+    ObjectVersion mapObject = ObjectVersion.NONE;
 
     /** Whether {@link #mapObject} has the current revision. */
-    boolean told;
+    boolean mapUploaded;
 
     /** The ranges that {@link #dataObject} holds, concatenated. */
-    ByteRanges stored = ByteRanges.NONE;
+    ByteRanges storedRanges = ByteRanges.NONE;
 
     /** The stored ranges that no sweep has dropped; the rest reads as zeros. */
-    ByteRanges kept = ByteRanges.NONE;
+    ByteRanges liveRanges = ByteRanges.NONE;
 
     /** The live ranges that the local file also has. */
-    ByteRanges here = ByteRanges.NONE;
+    ByteRanges localRanges = ByteRanges.NONE;
 
     /** Whether the file still has the chunks, and not the manifests alone. */
-    boolean cached;
+    boolean chunksCached;
 
     /** Whether the local file has holes everywhere outside {@link #localRanges}. */
-    boolean punched = true;
+    boolean holesPunched = true;
 
     /** Until when a locked piece needs the pack, in seconds since 1970. */
-    long until;
+    long lockNeededUntil;
 
     /** Until when both objects are locked. */
-    long locked;
+    long lockedUntil;
 
     PackLocationMap(int pack) {
         this.pack = pack;
     }
 
     boolean isInBucket() {
-        return !data.equals(ObjectVersion.NONE);
+        return !dataObject.equals(ObjectVersion.NONE);
     }
 
     /** Marks the pack as local only, so that it is uploaded again. The local file must be complete. */
-    void leaveBucket() {
-        data = ObjectVersion.NONE;
-        stored = ByteRanges.NONE;
-        kept = ByteRanges.NONE;
-        here = ByteRanges.NONE;
-        cached = false;
-        punched = true;
-        changed();
+    void resetToLocal() {
+        dataObject = ObjectVersion.NONE;
+        storedRanges = ByteRanges.NONE;
+        liveRanges = ByteRanges.NONE;
+        localRanges = ByteRanges.NONE;
+        chunksCached = false;
+        holesPunched = true;
+        markChanged();
     }
 
-    void changed() {
+    void markChanged() {
         revision++;
-        told = false;
+        mapUploaded = false;
     }
 
     /** Whether so much of the object is dropped that a smaller one is worth writing. */
     boolean isWorthRewriting() {
         return isInBucket()
-                && FolderGcExecutor.muchGarbage(stored.bytes() - kept.bytes(), stored.bytes());
+                && FolderGcExecutor.isWorthReclaiming(
+                        storedRanges.bytes() - liveRanges.bytes(), storedRanges.bytes());
     }
 
-    byte[] bytes(byte[] index) throws IOException {
+    byte[] encode(byte[] index) throws IOException {
         ByteArrayOutputStream bytes = new ByteArrayOutputStream();
         DataOutputStream out = new DataOutputStream(bytes);
         for (int number : new int[] {MAGIC, VERSION, pack, (int) length}) {
             out.writeInt(number);
         }
-        for (long number : new long[] {writtenMicros, revision, until, locked}) {
+        for (long number : new long[] {writtenMicros, revision, lockNeededUntil, lockedUntil}) {
             out.writeLong(number);
         }
-        for (boolean flag : new boolean[] {told, cached, punched}) {
+        for (boolean flag : new boolean[] {mapUploaded, chunksCached, holesPunched}) {
             out.writeBoolean(flag);
         }
-        for (String text : new String[] {data.key(), data.version(), map.key(), map.version()}) {
+        for (String text :
+                new String[] {
+                    dataObject.key(), dataObject.version(), mapObject.key(), mapObject.version()
+                }) {
             out.writeUTF(text);
         }
-        for (ByteRanges some : new ByteRanges[] {stored, kept, here}) {
+        for (ByteRanges some : new ByteRanges[] {storedRanges, liveRanges, localRanges}) {
             some.write(out);
         }
         out.writeInt(index.length);
@@ -166,16 +170,16 @@ final class PackLocationMap {
         map.length = Integer.toUnsignedLong(in.readInt());
         map.writtenMicros = in.readLong();
         map.revision = in.readLong();
-        map.until = in.readLong();
-        map.locked = in.readLong();
-        map.told = in.readBoolean();
-        map.cached = in.readBoolean();
-        map.punched = in.readBoolean();
-        map.data = new ObjectVersion(in.readUTF(), in.readUTF());
-        map.map = new ObjectVersion(in.readUTF(), in.readUTF());
-        map.stored = ByteRanges.read(in, map.length);
-        map.kept = ByteRanges.read(in, map.length).and(map.stored);
-        map.here = ByteRanges.read(in, map.length).and(map.kept);
+        map.lockNeededUntil = in.readLong();
+        map.lockedUntil = in.readLong();
+        map.mapUploaded = in.readBoolean();
+        map.chunksCached = in.readBoolean();
+        map.holesPunched = in.readBoolean();
+        map.dataObject = new ObjectVersion(in.readUTF(), in.readUTF());
+        map.mapObject = new ObjectVersion(in.readUTF(), in.readUTF());
+        map.storedRanges = ByteRanges.read(in, map.length);
+        map.liveRanges = ByteRanges.read(in, map.length).intersect(map.storedRanges);
+        map.localRanges = ByteRanges.read(in, map.length).intersect(map.liveRanges);
         if (in.readInt() != in.available()) {
             throw new IOException("its index has another length than it says");
         }

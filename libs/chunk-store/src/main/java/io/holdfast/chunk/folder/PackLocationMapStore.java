@@ -17,10 +17,10 @@ import java.util.function.BiConsumer;
  */
 final class PackLocationMapStore {
     static final String SUFFIX = ".map";
-    private static final int MAX_REMEMBERED = 128;
+    private static final int MAX_CACHED_MAPS = 128;
 
     /** Counts file sizes; a parsed map takes twice that. A client can make one map 800 kB long. */
-    private static final long MAX_REMEMBERED_BYTES = 8 << 20;
+    private static final long MAX_CACHED_BYTES = 8 << 20;
 
     private static final byte[] NO_INDEX = {};
 
@@ -36,36 +36,38 @@ final class PackLocationMapStore {
 
     private record Remembered(PackLocationMap map, long fileMillis, long fileBytes) {}
 
-    private final Path packs;
+    private final Path packsFolder;
     private final DiskIo disk;
-    private final BiConsumer<PackLocationMap, PackLocationMap> changed;
-    private final Map<Integer, Remembered> remembered = new LinkedHashMap<>(16, 0.75f, true);
-    private final ReentrantLock changing = new ReentrantLock();
+    private final BiConsumer<PackLocationMap, PackLocationMap> changeListener;
+    private final Map<Integer, Remembered> cache = new LinkedHashMap<>(16, 0.75f, true);
+    private final ReentrantLock updateLock = new ReentrantLock();
     private boolean closed;
 
     /** @param changeListener receives the old and the new map of each change, in order */
     PackLocationMapStore(
-            Path packs, DiskIo disk, BiConsumer<PackLocationMap, PackLocationMap> changed) {
-        this.packs = packs;
+            Path packsFolder,
+            DiskIo disk,
+            BiConsumer<PackLocationMap, PackLocationMap> changeListener) {
+        this.packsFolder = packsFolder;
         this.disk = disk;
-        this.changed = changed;
+        this.changeListener = changeListener;
     }
 
     Path file(int pack) {
-        return packs.resolve(String.format(Locale.ROOT, "%010d%s", pack, SUFFIX));
+        return packsFolder.resolve(String.format(Locale.ROOT, "%010d%s", pack, SUFFIX));
     }
 
     /** Returns a pack's map, or an empty one if it has none. The caller must not modify it. */
-    synchronized PackLocationMap of(int pack) throws IOException {
+    synchronized PackLocationMap get(int pack) throws IOException {
         long fileMillis = file(pack).toFile().lastModified();
-        Remembered known = remembered.get(pack);
+        Remembered known = cache.get(pack);
         if (known == null || known.fileMillis() != fileMillis) {
             known = new Remembered(read(pack), fileMillis, file(pack).toFile().length());
-            remembered.put(pack, known);
-            while (remembered.size() > MAX_REMEMBERED
-                    || remembered.values().stream().mapToLong(Remembered::fileBytes).sum()
-                            > MAX_REMEMBERED_BYTES) {
-                remembered.remove(remembered.keySet().iterator().next());
+            cache.put(pack, known);
+            while (cache.size() > MAX_CACHED_MAPS
+                    || cache.values().stream().mapToLong(Remembered::fileBytes).sum()
+                            > MAX_CACHED_BYTES) {
+                cache.remove(cache.keySet().iterator().next());
             }
         }
         return known.map();
@@ -87,51 +89,51 @@ final class PackLocationMapStore {
                             + ": "
                             + ErrorText.of(e)
                             + ". "
-                            + BucketSettingsFile.FETCH_ANEW);
+                            + BucketSettingsFile.REBUILD_ADVICE);
         }
     }
 
     /** Changes the map of a pack; durable on return. */
     void update(int pack, Change change) throws IOException {
         var _ =
-                still(() -> {
-                    PackLocationMap before = of(pack);
+                withUpdateLock(() -> {
+                    PackLocationMap before = get(pack);
                     PackLocationMap after = read(pack);
                     change.apply(after);
                     try {
-                        disk.replace(file(pack), after.bytes(NO_INDEX));
+                        disk.replace(file(pack), after.encode(NO_INDEX));
                     } finally {
-                        forget(pack);
+                        invalidate(pack);
                     }
-                    changed.accept(before, after);
+                    changeListener.accept(before, after);
                     return after;
                 });
     }
 
-    private synchronized void forget(int pack) {
-        remembered.remove(pack);
+    private synchronized void invalidate(int pack) {
+        cache.remove(pack);
     }
 
     /** Runs {@code work} while no other thread changes a map. Fails after {@link #close}. */
-    <T> T still(Work<T> work) throws IOException {
-        changing.lock();
+    <T> T withUpdateLock(Work<T> work) throws IOException {
+        updateLock.lock();
         try {
             if (closed) {
-                throw new IOException("The store in " + packs.getParent() + " is closed");
+                throw new IOException("The store in " + packsFolder.getParent() + " is closed");
             }
             return work.run();
         } finally {
-            changing.unlock();
+            updateLock.unlock();
         }
     }
 
     /** No thread can write after this returns. */
     void close() {
-        changing.lock();
+        updateLock.lock();
         try {
             closed = true;
         } finally {
-            changing.unlock();
+            updateLock.unlock();
         }
     }
 }

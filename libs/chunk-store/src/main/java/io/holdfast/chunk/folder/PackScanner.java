@@ -24,18 +24,18 @@ import java.util.List;
 final class PackScanner {
     private static final int SEARCH_BYTES = 1 << 20;
 
-    private final String name;
+    private final String packName;
     private final PackBackend.Reader file;
     private final long fileBytes;
     private final List<PackIndexFile.Entry> entries = new ArrayList<>();
     private final List<Hole> holes = new ArrayList<>();
-    private byte[] frame = new byte[1 << 20];
+    private byte[] buffer = new byte[1 << 20];
 
     /** The stamp of the last record known to be the store's own; initially that of the pack. */
     private int stamp;
 
     /** Whether the position was found by searching without a stamp, and may thus be inside a frame's body. */
-    private boolean guessing;
+    private boolean positionUncertain;
 
     /** A damaged range that precedes an intact record. */
     record Hole(long from, long to) {}
@@ -47,19 +47,19 @@ final class PackScanner {
      */
     record Scan(List<PackIndexFile.Entry> entries, List<Hole> holes, long end, long fileBytes) {}
 
-    private PackScanner(String name, PackBackend.Reader file, int stamp) throws IOException {
+    private PackScanner(String packName, PackBackend.Reader file, int stamp) throws IOException {
         this.stamp = stamp;
-        this.name = name;
+        this.packName = packName;
         this.file = file;
-        this.fileBytes = file.bytes();
+        this.fileBytes = file.length();
     }
 
-    static Scan scan(PackBackend home, int pack, int stamp) throws IOException {
-        String name = home.packName(pack);
-        try (PackBackend.Reader file = home.open(pack)) {
-            return new PackScanner(name, file, stamp).scan();
+    static Scan scan(PackBackend backend, int pack, int stamp) throws IOException {
+        String packName = backend.packName(pack);
+        try (PackBackend.Reader file = backend.open(pack)) {
+            return new PackScanner(packName, file, stamp).scan();
         } catch (EOFException e) {
-            throw new StoreException.Failed("Pack " + name + " shrank while it was read", e);
+            throw new StoreException.Failed("Pack " + packName + " shrank while it was read", e);
         }
     }
 
@@ -68,10 +68,10 @@ final class PackScanner {
         long at = end;
         List<PackIndexFile.Entry> doubtful = new ArrayList<>();
         while (at < fileBytes) {
-            int frameBytes = recordAt(at);
-            if (frameBytes >= 0 && at == end && !guessing) {
-                stamp = PackFormat.stamp(frame, 0);
-            } else if (!isStamped(frame, 0)) {
+            int frameBytes = readRecordHeader(at);
+            if (frameBytes >= 0 && at == end && !positionUncertain) {
+                stamp = PackFormat.stamp(buffer, 0);
+            } else if (!isStamped(buffer, 0)) {
                 frameBytes = -1;
             }
             PackIndexFile.Entry entry = frameBytes < 0 ? null : entryAt(at, frameBytes);
@@ -82,17 +82,17 @@ final class PackScanner {
                 }
                 doubtful.clear();
                 entries.add(entry);
-                at += PackFormat.RECORD_BYTES + frameBytes;
+                at += PackFormat.RECORD_HEADER_BYTES + frameBytes;
                 end = at;
-            } else if (frameBytes >= 0 && !guessing) {
+            } else if (frameBytes >= 0 && !positionUncertain) {
                 // The record header is intact, so its length locates the next record.
                 if (entry != null) {
                     doubtful.add(entry);
                 }
-                at += PackFormat.RECORD_BYTES + frameBytes;
+                at += PackFormat.RECORD_HEADER_BYTES + frameBytes;
             } else {
-                guessing = stamp == PackFormat.NO_STAMP;
-                at = nextRecord(at + 1);
+                positionUncertain = stamp == PackFormat.NO_STAMP;
+                at = findNextRecord(at + 1);
             }
         }
         return new Scan(entries, holes, Math.min(end, fileBytes), fileBytes);
@@ -102,53 +102,53 @@ final class PackScanner {
         return stamp == PackFormat.NO_STAMP || PackFormat.stamp(bytes, offset) == stamp;
     }
 
-    private boolean complete(long at, int frameBytes) {
-        return at + PackFormat.RECORD_BYTES + frameBytes <= fileBytes;
+    private boolean fitsInFile(long at, int frameBytes) {
+        return at + PackFormat.RECORD_HEADER_BYTES + frameBytes <= fileBytes;
     }
 
     /** Returns the frame length, or -1 if there is no intact record header at this offset. */
-    private int recordAt(long at) throws IOException {
-        if (at + PackFormat.RECORD_BYTES > fileBytes) {
+    private int readRecordHeader(long at) throws IOException {
+        if (at + PackFormat.RECORD_HEADER_BYTES > fileBytes) {
             return -1;
         }
-        file.read(at, frame, PackFormat.RECORD_BYTES);
-        return PackFormat.frameBytes(frame, 0);
+        file.read(at, buffer, PackFormat.RECORD_HEADER_BYTES);
+        return PackFormat.frameBytes(buffer, 0);
     }
 
     /** Reads and verifies a record's frame; null if not even its kind can be read. */
     private PackIndexFile.@org.jspecify.annotations.Nullable Entry entryAt(long at, int frameBytes)
             throws IOException {
-        if (!complete(at, frameBytes)) {
+        if (!fitsInFile(at, frameBytes)) {
             return null;
         }
-        ChunkId id = PackFormat.id(frame);
-        if (frame.length < frameBytes) {
-            frame = new byte[frameBytes];
+        ChunkId id = PackFormat.id(buffer);
+        if (buffer.length < frameBytes) {
+            buffer = new byte[frameBytes];
         }
-        file.read(at + PackFormat.RECORD_BYTES, frame, frameBytes);
-        boolean damaged = !Frame.id(frame, 0, frameBytes).equals(id);
+        file.read(at + PackFormat.RECORD_HEADER_BYTES, buffer, frameBytes);
+        boolean damaged = !Frame.id(buffer, 0, frameBytes).equals(id);
         FrameKind kind;
         try {
-            kind = Frame.parse(frame, 0, frameBytes).kind();
+            kind = Frame.parse(buffer, 0, frameBytes).kind();
         } catch (StoreException.Corrupt e) {
-            if (!damaged && !guessing) {
+            if (!damaged && !positionUncertain) {
                 throw new StoreException.Corrupt(
                         "Refused pack %s: the frame at offset %d is whole, but: %s"
-                                .formatted(name, at, e.getMessage()));
+                                .formatted(packName, at, e.getMessage()));
             }
             return null;
         }
-        int offset = (int) (at + PackFormat.RECORD_BYTES);
+        int offset = (int) (at + PackFormat.RECORD_HEADER_BYTES);
         return new PackIndexFile.Entry(id, kind, offset, frameBytes, damaged);
     }
 
     /** Returns the offset of the next record header at or after {@code from}, or the file length if there is none. */
-    private long nextRecord(long from) throws IOException {
+    private long findNextRecord(long from) throws IOException {
         byte[] window = new byte[SEARCH_BYTES];
-        for (long at = from; at + PackFormat.RECORD_BYTES <= fileBytes; ) {
+        for (long at = from; at + PackFormat.RECORD_HEADER_BYTES <= fileBytes; ) {
             int bytes = (int) Math.min(window.length, fileBytes - at);
             file.read(at, window, bytes);
-            int last = bytes - PackFormat.RECORD_BYTES;
+            int last = bytes - PackFormat.RECORD_HEADER_BYTES;
             for (int i = 0; i <= last; i++) {
                 if (window[i] == 'H'
                         && window[i + 1] == 'F'

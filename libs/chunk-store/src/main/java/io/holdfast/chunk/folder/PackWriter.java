@@ -66,15 +66,15 @@ final class PackWriter {
     }
 
     /** Counts only frames in rolled packs. */
-    private static final int MOST_UNSYNCED = 2 * PackFormat.MAX_FRAMES;
+    private static final int MAX_UNSYNCED_FRAMES = 2 * PackFormat.MAX_FRAMES;
 
     /** The number of a frame, and whether this call wrote it. */
     record Appended(int number, boolean isNew) {}
 
     private final Path folder;
-    private final PackBackend home;
+    private final PackBackend backend;
     private final UUID incarnation;
-    private final int packBytes;
+    private final int maxPackBytes;
     private final ChunkIndex index;
     private final FolderGcExecutor collector;
     private final StoreLock storeLock;
@@ -82,14 +82,14 @@ final class PackWriter {
     /** Guards everything below, and the tail file's writes. */
     private final ReentrantLock lock = new ReentrantLock();
 
-    private final Condition synced = lock.newCondition();
-    private final byte[] recordHeader = new byte[PackFormat.RECORD_BYTES];
+    private final Condition syncFinished = lock.newCondition();
+    private final byte[] recordHeader = new byte[PackFormat.RECORD_HEADER_BYTES];
     private @Nullable OpenPack tail;
-    private final List<OpenPack> rolled = new ArrayList<>();
+    private final List<OpenPack> rolledPacks = new ArrayList<>();
     private int lastSequence;
     private int stamp;
     private int packCount;
-    private int durableNames;
+    private int lastDurableSequence;
     private boolean syncing;
 
     private boolean closed;
@@ -98,32 +98,33 @@ final class PackWriter {
 
     PackWriter(
             Path folder,
-            PackBackend home,
+            PackBackend backend,
             UUID incarnation,
-            int packBytes,
+            int maxPackBytes,
             ChunkIndex index,
             FolderGcExecutor collector,
             StoreLock storeLock) {
         this.folder = folder;
-        this.home = home;
+        this.backend = backend;
         this.incarnation = incarnation;
-        this.packBytes = packBytes;
+        this.maxPackBytes = maxPackBytes;
         this.index = index;
         this.collector = collector;
         this.storeLock = storeLock;
     }
 
     /** Takes over the scanned packs and publishes their frames. Call once, before any other method. */
-    void recover(StoreStartupScan found) throws IOException {
-        lastSequence = found.lastSequence();
-        int inherited = found.stamp(lastSequence);
+    void recover(StoreStartupScan scan) throws IOException {
+        lastSequence = scan.lastSequence();
+        int inherited = scan.stamp(lastSequence);
         stamp = inherited == PackFormat.NO_STAMP ? PackFormat.newStamp() : inherited;
-        index.load(found, pack -> adopt(pack, pack.sequence() == lastSequence, stamp == inherited));
-        home.syncNames();
-        durableNames = lastSequence;
+        index.load(scan, pack -> adopt(pack, pack.sequence() == lastSequence, stamp == inherited));
+        backend.syncNames();
+        lastDurableSequence = lastSequence;
         index.publish(index.size());
-        durableEnd = index.size() == 0 ? LogPosition.START : index.get(index.size() - 1).after();
-        index.keepUp();
+        durableEnd =
+                index.size() == 0 ? LogPosition.START : index.get(index.size() - 1).endPosition();
+        index.requestMaintenance();
     }
 
     /**
@@ -135,7 +136,7 @@ final class PackWriter {
             throws IOException {
         if (pack.end() < PackFormat.HEADER_BYTES) {
             // Never finished, holds nothing: the next append makes a pack of this number.
-            home.drop(pack.sequence());
+            backend.drop(pack.sequence());
             if (last) {
                 lastSequence = pack.sequence() - 1;
             }
@@ -146,16 +147,16 @@ final class PackWriter {
             return;
         }
         // The page cache may hold what a killed process wrote and never synced.
-        PackBackend.Appender file = home.appendTo(pack.sequence(), pack.end());
+        PackBackend.Appender file = backend.appendTo(pack.sequence(), pack.end());
         OpenPack open =
                 new OpenPack(
                         pack.sequence(),
-                        home.packName(pack.sequence()),
+                        backend.packName(pack.sequence()),
                         file,
                         pack.entries(),
                         pack.end(),
                         pack.end());
-        boolean keep = last && stamped && pack.appendable() && pack.end() < packBytes;
+        boolean keep = last && stamped && pack.appendable() && pack.end() < maxPackBytes;
         try {
             file.sync();
         } catch (IOException e) {
@@ -166,7 +167,7 @@ final class PackWriter {
             tail = open;
         } else {
             file.close();
-            tryIndex(open); // a full disk must not keep anyone from reading
+            tryWriteIndex(open); // a full disk must not keep anyone from reading
         }
     }
 
@@ -174,8 +175,8 @@ final class PackWriter {
     Appended append(UUID session, FrameKind kind, byte[] frame, int offset, int length)
             throws IOException {
         ChunkId id = Frame.id(frame, offset, length);
-        int looked = index.size();
-        int held = index.number(id);
+        int sizeAtLookup = index.size();
+        int held = index.findIntact(id);
         if (held >= 0 && collector.pin(session, held)) {
             requireWritable();
             return new Appended(held, false);
@@ -186,14 +187,14 @@ final class PackWriter {
                 var _ = syncPacks();
             }
             requireWritable();
-            held = index.mayHaveSince(id, looked) ? collector.pin(session, id) : -1;
+            held = index.mayHaveSince(id, sizeAtLookup) ? collector.pin(session, id) : -1;
             if (held >= 0) {
                 return new Appended(held, false);
             }
             OpenPack pack = tailFor(length);
-            int at = (int) pack.end + PackFormat.RECORD_BYTES;
+            int at = (int) pack.end + PackFormat.RECORD_HEADER_BYTES;
             PackIndexFile.Entry entry = new PackIndexFile.Entry(id, kind, at, length, false);
-            int damaged = index.damaged(id);
+            int damaged = index.findDamaged(id);
             write(pack, id, frame, offset, length);
             pack.end = at + (long) length;
             int number = index.add(pack.sequence, entry, damaged);
@@ -208,43 +209,43 @@ final class PackWriter {
     /** Whether the rolled packs hold so many unsynced frames that their rows could fill the heap. */
     private boolean isSyncOverdue() {
         return tail != null
-                && !rolled.isEmpty()
-                && index.size() - tail.entries.size() - index.durable() >= MOST_UNSYNCED;
+                && !rolledPacks.isEmpty()
+                && index.size() - tail.entries.size() - index.durableCount() >= MAX_UNSYNCED_FRAMES;
     }
 
-    private boolean hasRoom(OpenPack pack, int frameBytes) {
+    private boolean hasSpace(OpenPack pack, int frameBytes) {
         return pack.entries.isEmpty()
                 || pack.entries.size() < PackFormat.MAX_FRAMES
-                        && pack.end + PackFormat.RECORD_BYTES + frameBytes <= packBytes;
+                        && pack.end + PackFormat.RECORD_HEADER_BYTES + frameBytes <= maxPackBytes;
     }
 
     /** Returns the tail pack, starting a new one if the frame does not fit. */
     private OpenPack tailFor(int frameBytes) throws IOException {
         OpenPack current = tail;
-        if (current != null && hasRoom(current, frameBytes)) {
+        if (current != null && hasSpace(current, frameBytes)) {
             return current;
         }
         int sequence = lastSequence + 1;
-        String name = home.packName(sequence);
+        String name = backend.packName(sequence);
         PackBackend.Appender file = null;
         try {
-            file = home.appendTo(sequence, 0);
-            byte[] header = PackFormat.header(incarnation, sequence, stamp);
+            file = backend.appendTo(sequence, 0);
+            byte[] header = PackFormat.encodeHeader(incarnation, sequence, stamp);
             file.write(header, 0, header.length);
         } catch (IOException e) {
             // No frame is in it: removing it leaves the store as it was.
             closeQuietly(file);
             try {
-                home.drop(sequence);
+                backend.drop(sequence);
             } catch (IOException left) {
                 e.addSuppressed(left); // opening again removes it
             }
             throw PackBackend.isFull(e)
-                    ? refused("begin pack " + name, e)
-                    : notNow("begin pack " + name, e);
+                    ? handleWriteError("begin pack " + name, e)
+                    : retryableError("begin pack " + name, e);
         }
         if (current != null) {
-            rolled.add(current);
+            rolledPacks.add(current);
         }
         lastSequence = sequence;
         packCount++;
@@ -266,15 +267,16 @@ final class PackWriter {
                 e.addSuppressed(cut);
                 throw fail("cut off a frame that was written in part to " + pack.name, e);
             }
-            throw refused("append chunk " + id + " (" + length + " bytes) to " + pack.name, e);
+            throw handleWriteError(
+                    "append chunk " + id + " (" + length + " bytes) to " + pack.name, e);
         }
     }
 
     /** For a failure that changed nothing, such as too many open files. */
-    private static StoreException notNow(String what, IOException e) {
+    private static StoreException retryableError(String action, IOException e) {
         return new StoreException.Full(
                 "Could not "
-                        + what
+                        + action
                         + ": "
                         + e.getMessage()
                         + ". Nothing acknowledged is lost; send again",
@@ -282,17 +284,17 @@ final class PackWriter {
     }
 
     /** A full disk leaves the store usable; any other error fails it. */
-    private StoreException refused(String what, IOException e) {
+    private StoreException handleWriteError(String action, IOException e) {
         if (PackBackend.isFull(e)) {
             return new StoreException.Full(
                     "Refused to "
-                            + what
+                            + action
                             + ": no space left in "
                             + folder
                             + ". Nothing acknowledged is lost; free space and send again",
                     e);
         }
-        return fail(what, e);
+        return fail(action, e);
     }
 
     /** Makes all frames durable that were appended before the call, and publishes them. */
@@ -310,23 +312,23 @@ final class PackWriter {
         int target = index.size();
         while (true) {
             requireWritable();
-            if (index.durable() >= target) {
+            if (index.durableCount() >= target) {
                 return durableEnd;
             }
             if (!syncing) {
-                return lead();
+                return groupCommit();
             }
-            synced.awaitUninterruptibly();
+            syncFinished.awaitUninterruptibly();
         }
     }
 
     /** Syncs for all waiting threads. Requires the lock, and releases it during the fsyncs. */
-    private LogPosition lead() throws IOException {
+    private LogPosition groupCommit() throws IOException {
         syncing = true;
         int target = index.size();
         int names = lastSequence;
-        boolean newNames = names > durableNames;
-        List<OpenPack> sealing = List.copyOf(rolled);
+        boolean newNames = names > lastDurableSequence;
+        List<OpenPack> sealing = List.copyOf(rolledPacks);
         List<OpenPack> indexed = new ArrayList<>();
         OpenPack current = tail;
         long currentEnd = current == null ? 0 : current.end;
@@ -342,10 +344,10 @@ final class PackWriter {
                 current.file.sync();
             }
             if (newNames) {
-                home.syncNames();
+                backend.syncNames();
             }
             for (OpenPack pack : sealing) {
-                if (tryIndex(pack)) {
+                if (tryWriteIndex(pack)) {
                     indexed.add(pack);
                 }
             }
@@ -354,37 +356,37 @@ final class PackWriter {
         } finally {
             lock.lock();
             syncing = false;
-            synced.signalAll();
+            syncFinished.signalAll();
         }
         if (problem instanceof PackBackend.NotOpened) {
-            throw notNow("fsync packs in " + home.name(), problem);
+            throw retryableError("fsync packs in " + backend.name(), problem);
         }
         if (problem != null) {
-            throw fail("fsync packs in " + home.name(), problem);
+            throw fail("fsync packs in " + backend.name(), problem);
         }
         // An append may have failed meanwhile, and cut off what was just synced.
         requireWritable();
-        durableNames = names;
+        lastDurableSequence = names;
         for (OpenPack pack : sealing) {
             pack.durableEnd = pack.end;
         }
         for (OpenPack pack : indexed) {
-            rolled.remove(pack);
+            rolledPacks.remove(pack);
             closeQuietly(pack.file);
         }
         if (current != null) {
             current.durableEnd = currentEnd;
         }
         index.publish(target);
-        durableEnd = target == 0 ? LogPosition.START : index.get(target - 1).after();
+        durableEnd = target == 0 ? LogPosition.START : index.get(target - 1).endPosition();
         if (!indexed.isEmpty()) {
-            index.keepUp();
+            index.requestMaintenance();
         }
         return durableEnd;
     }
 
     /** A failure loses nothing: the write is retried, or the index is rebuilt at startup. */
-    private boolean tryIndex(OpenPack pack) {
+    private boolean tryWriteIndex(OpenPack pack) {
         try {
             writeIndex(pack);
             return true;
@@ -395,9 +397,9 @@ final class PackWriter {
 
     private void writeIndex(OpenPack pack) throws IOException {
         byte[] bytes = PackIndexFile.write(incarnation, pack.sequence, pack.end, pack.entries);
-        home.seal(pack.sequence, bytes);
+        backend.seal(pack.sequence, bytes);
         long digest = PackIndexFile.digest(bytes);
-        index.sealed(
+        index.onPackSealed(
                 IndexRunFile.Listing.of(pack.sequence, pack.entries, pack.end, pack.end, digest));
     }
 
@@ -407,23 +409,23 @@ final class PackWriter {
         try {
             requireWritable();
             while (syncing) {
-                synced.awaitUninterruptibly();
+                syncFinished.awaitUninterruptibly();
             }
             if (tail != null && !tail.entries.isEmpty()) {
-                rolled.add(tail);
+                rolledPacks.add(tail);
                 tail = null;
             }
-            if (!rolled.isEmpty()) {
-                lead();
+            if (!rolledPacks.isEmpty()) {
+                groupCommit();
             }
-            if (!rolled.isEmpty()) {
+            if (!rolledPacks.isEmpty()) {
                 throw new StoreException.Full(
                         "Refused to sweep "
                                 + folder
                                 + ": the index of "
-                                + rolled.getFirst().name
+                                + rolledPacks.getFirst().name
                                 + " could not be written. Free some space and sweep again",
-                        new IOException("no index for pack " + rolled.getFirst().sequence));
+                        new IOException("no index for pack " + rolledPacks.getFirst().sequence));
             }
         } finally {
             lock.unlock();
@@ -437,14 +439,14 @@ final class PackWriter {
             if (closed || failure != null) {
                 return;
             }
-            for (OpenPack pack : rolled) {
+            for (OpenPack pack : rolledPacks) {
                 requireInPlace(pack);
             }
             if (tail != null) {
                 requireInPlace(tail);
             }
         } catch (IOException e) {
-            var _ = fail("find the open packs in " + home.name(), e);
+            var _ = fail("find the open packs in " + backend.name(), e);
         } finally {
             lock.unlock();
         }
@@ -452,7 +454,7 @@ final class PackWriter {
 
     private void requireInPlace(OpenPack pack) throws IOException {
         pack.file.requireInPlace();
-        if (home.bytes(pack.sequence) < pack.end) {
+        if (backend.length(pack.sequence) < pack.end) {
             throw new IOException(pack.name + " was cut while it was written to");
         }
     }
@@ -461,7 +463,7 @@ final class PackWriter {
     Optional<String> failure() {
         lock.lock();
         try {
-            noteIndexFailure();
+            checkIndexFailure();
             return Optional.ofNullable(failure).map(e -> String.valueOf(e.getMessage()));
         } finally {
             lock.unlock();
@@ -469,19 +471,19 @@ final class PackWriter {
     }
 
     /** Stops all writing and truncates the unsynced bytes, which can no longer be trusted. Requires the lock. */
-    private StoreException.Failed fail(String what, IOException e) {
+    private StoreException.Failed fail(String action, IOException e) {
         if (failure == null) {
             failure = e;
-            for (OpenPack pack : rolled) {
-                cutBack(pack);
+            for (OpenPack pack : rolledPacks) {
+                truncateToDurable(pack);
             }
             if (tail != null) {
-                cutBack(tail);
+                truncateToDurable(tail);
             }
         }
         return new StoreException.Failed(
                 "Could not "
-                        + what
+                        + action
                         + ": "
                         + e.getMessage()
                         + ". What was not acknowledged is lost; the store "
@@ -491,13 +493,13 @@ final class PackWriter {
     }
 
     /** Stops writing if the index has failed. Requires the lock. */
-    private void noteIndexFailure() {
+    private void checkIndexFailure() {
         if (failure == null) {
             failure = index.failure().orElse(null);
         }
     }
 
-    private static void cutBack(OpenPack pack) {
+    private static void truncateToDurable(OpenPack pack) {
         try {
             if (pack.durableEnd < pack.end) {
                 pack.file.truncate(pack.durableEnd);
@@ -513,7 +515,7 @@ final class PackWriter {
             if (closed) {
                 throw new IllegalStateException("Store " + folder + " is closed");
             }
-            noteIndexFailure();
+            checkIndexFailure();
             if (failure != null) {
                 throw new StoreException.Failed(
                         "Refused to write to store "
@@ -532,15 +534,15 @@ final class PackWriter {
         return durableEnd;
     }
 
-    Usage usage(long free, long disk) {
+    Usage usage(long freeBytes, long diskBytes) {
         lock.lock();
         try {
             return new Usage(
-                    index.durable() - index.gone(),
+                    index.durableCount() - index.removedCount(),
                     index.durableBytes(),
                     packCount,
-                    free,
-                    disk,
+                    freeBytes,
+                    diskBytes,
                     index.freeFrames());
         } finally {
             lock.unlock();
@@ -555,12 +557,12 @@ final class PackWriter {
                 return;
             }
             try {
-                noteIndexFailure();
+                checkIndexFailure();
                 if (failure == null) {
                     sync();
                 }
             } finally {
-                letGo();
+                releaseResources();
             }
         } finally {
             lock.unlock();
@@ -571,23 +573,23 @@ final class PackWriter {
     void abandon() throws IOException {
         lock.lock();
         try {
-            letGo();
+            releaseResources();
         } finally {
             lock.unlock();
         }
     }
 
-    private void letGo() throws IOException {
+    private void releaseResources() throws IOException {
         while (syncing) {
-            synced.awaitUninterruptibly();
+            syncFinished.awaitUninterruptibly();
         }
         closed = true;
-        rolled.forEach(pack -> closeQuietly(pack.file));
+        rolledPacks.forEach(pack -> closeQuietly(pack.file));
         if (tail != null) {
             closeQuietly(tail.file);
         }
         index.close();
-        home.close();
+        backend.close();
         storeLock.close();
     }
 

@@ -17,18 +17,18 @@ import java.util.Map;
  * finishes its read and stays interrupted.
  */
 final class PooledPackReader implements Closeable {
-    private static final int MAX_OPEN = 128;
+    private static final int MAX_OPEN_FILES = 128;
 
-    private final Path packs;
-    private final Map<Integer, FileChannel> open = new LinkedHashMap<>(16, 0.75f, true);
+    private final Path packsFolder;
+    private final Map<Integer, FileChannel> channelsByPack = new LinkedHashMap<>(16, 0.75f, true);
     private boolean closed;
 
-    PooledPackReader(Path packs) {
-        this.packs = packs;
+    PooledPackReader(Path packsFolder) {
+        this.packsFolder = packsFolder;
     }
 
     Path path(int pack) {
-        return packs.resolve(PackFormat.packName(pack));
+        return packsFolder.resolve(PackFormat.packName(pack));
     }
 
     /** Fills {@code target} from {@code offset} on. @throws EOFException when the pack is shorter */
@@ -38,12 +38,12 @@ final class PooledPackReader implements Closeable {
             while (true) {
                 FileChannel channel = channel(pack);
                 try {
-                    DiskReadLimiter.lendTo(
+                    DiskReadLimiter.runWithPermit(
                             () -> readFully(channel, offset, ByteBuffer.wrap(target)));
                     return;
                 } catch (ClosedChannelException e) {
                     interrupted |= Thread.interrupted();
-                    forget(pack, channel);
+                    evict(pack, channel);
                 }
             }
         } finally {
@@ -64,15 +64,16 @@ final class PooledPackReader implements Closeable {
 
     private synchronized FileChannel channel(int pack) throws IOException {
         if (closed) {
-            throw new IOException("The store in " + packs.getParent() + " is closed");
+            throw new IOException("The store in " + packsFolder.getParent() + " is closed");
         }
-        FileChannel channel = open.get(pack);
+        FileChannel channel = channelsByPack.get(pack);
         if (channel == null) {
             channel = FileChannel.open(path(pack), StandardOpenOption.READ);
-            open.put(pack, channel);
-            if (open.size() > MAX_OPEN) {
-                Map.Entry<Integer, FileChannel> eldest = open.entrySet().iterator().next();
-                open.remove(eldest.getKey());
+            channelsByPack.put(pack, channel);
+            if (channelsByPack.size() > MAX_OPEN_FILES) {
+                Map.Entry<Integer, FileChannel> eldest =
+                        channelsByPack.entrySet().iterator().next();
+                channelsByPack.remove(eldest.getKey());
                 eldest.getValue().close();
             }
         }
@@ -81,14 +82,14 @@ final class PooledPackReader implements Closeable {
 
     /** Closes a pack's channel, so that the next read opens the replaced file. */
     synchronized void reopen(int pack) throws IOException {
-        FileChannel channel = open.remove(pack);
+        FileChannel channel = channelsByPack.remove(pack);
         if (channel != null) {
             channel.close();
         }
     }
 
-    private synchronized void forget(int pack, FileChannel channel) throws IOException {
-        if (open.remove(pack, channel)) {
+    private synchronized void evict(int pack, FileChannel channel) throws IOException {
+        if (channelsByPack.remove(pack, channel)) {
             channel.close();
         }
     }
@@ -101,9 +102,9 @@ final class PooledPackReader implements Closeable {
 
     /** Closes all channels; each is reopened by its next read. */
     synchronized void reopenAll() throws IOException {
-        for (FileChannel channel : open.values()) {
+        for (FileChannel channel : channelsByPack.values()) {
             channel.close();
         }
-        open.clear();
+        channelsByPack.clear();
     }
 }

@@ -13,31 +13,33 @@ import java.util.UUID;
  * incarnation UUID}. It makes the folder a store; the incarnation is also stored in every pack.
  */
 final class StoreIdentityFile {
-    static final String NAME = "STORE";
+    static final String FILE_NAME = "STORE";
     private static final String FIRST_LINE = "holdfastStore 1";
-    private static final String WORD = "incarnation ";
+    private static final String INCARNATION_PREFIX = "incarnation ";
 
     private StoreIdentityFile() {}
 
     static Optional<UUID> read(Path folder) throws IOException {
-        LegacyStoreDetector.refuse(folder);
-        Path file = folder.resolve(NAME);
+        LegacyStoreDetector.requireNotLegacy(folder);
+        Path file = folder.resolve(FILE_NAME);
         if (Files.notExists(file)) {
             return Optional.empty();
         }
         String[] lines = Files.readString(file, StandardCharsets.ISO_8859_1).split("\n", -1);
-        if (lines.length != 3 || !lines[0].equals(FIRST_LINE) || !lines[1].startsWith(WORD)) {
+        if (lines.length != 3
+                || !lines[0].equals(FIRST_LINE)
+                || !lines[1].startsWith(INCARNATION_PREFIX)) {
             throw new StoreException.Corrupt(
                     "Refused store "
                             + folder
                             + ": its file STORE is not '"
                             + FIRST_LINE
                             + "' and '"
-                            + WORD
+                            + INCARNATION_PREFIX
                             + "UUID'; if it is damaged, delete it: the packs name the incarnation");
         }
         try {
-            return Optional.of(UUID.fromString(lines[1].substring(WORD.length())));
+            return Optional.of(UUID.fromString(lines[1].substring(INCARNATION_PREFIX.length())));
         } catch (IllegalArgumentException e) {
             throw new StoreException.Corrupt(
                     "Refused store " + folder + ": no UUID in its file STORE: " + lines[1]);
@@ -45,7 +47,7 @@ final class StoreIdentityFile {
     }
 
     static void write(DiskIo disk, Path folder, UUID incarnation) throws IOException {
-        String text = FIRST_LINE + "\n" + WORD + incarnation + "\n";
-        disk.replace(folder.resolve(NAME), text.getBytes(StandardCharsets.ISO_8859_1));
+        String text = FIRST_LINE + "\n" + INCARNATION_PREFIX + incarnation + "\n";
+        disk.replace(folder.resolve(FILE_NAME), text.getBytes(StandardCharsets.ISO_8859_1));
     }
 }

@@ -14,8 +14,8 @@ import java.util.concurrent.ConcurrentHashMap;
  * one, because closing a second channel would release the first one's lock (POSIX).
  */
 final class StoreLock implements Closeable {
-    static final String NAME = "LOCK";
-    private static final Set<Path> OPEN_HERE = ConcurrentHashMap.newKeySet();
+    static final String FILE_NAME = "LOCK";
+    private static final Set<Path> LOCKED_FOLDERS = ConcurrentHashMap.newKeySet();
 
     private final Path folder;
     private final FileChannel file;
@@ -26,37 +26,37 @@ final class StoreLock implements Closeable {
     }
 
     /** @throws StoreException.Failed when the folder is locked */
-    static StoreLock take(Path folder) throws IOException {
+    static StoreLock acquire(Path folder) throws IOException {
         Path real = folder.toRealPath();
-        if (!OPEN_HERE.add(real)) {
-            throw refused(folder, "by this process");
+        if (!LOCKED_FOLDERS.add(real)) {
+            throw alreadyOpenError(folder, "by this process");
         }
         try {
             FileChannel file =
                     FileChannel.open(
-                            real.resolve(NAME),
+                            real.resolve(FILE_NAME),
                             StandardOpenOption.CREATE,
                             StandardOpenOption.WRITE);
             if (file.tryLock() != null) {
                 return new StoreLock(real, file);
             }
             file.close();
-            throw refused(folder, "by another process");
+            throw alreadyOpenError(folder, "by another process");
         } catch (IOException | RuntimeException e) {
-            OPEN_HERE.remove(real);
+            LOCKED_FOLDERS.remove(real);
             throw e;
         }
     }
 
-    private static StoreException.Failed refused(Path folder, String who) {
-        String message = "Refused to open store " + folder + ": it is open already " + who;
+    private static StoreException.Failed alreadyOpenError(Path folder, String holder) {
+        String message = "Refused to open store " + folder + ": it is open already " + holder;
         return new StoreException.Failed(
-                message + "; end that first", new IOException("locked " + who));
+                message + "; end that first", new IOException("locked " + holder));
     }
 
     @Override
     public void close() throws IOException {
         file.close();
-        OPEN_HERE.remove(folder);
+        LOCKED_FOLDERS.remove(folder);
     }
 }

@@ -29,12 +29,12 @@ public final class StoreReader implements Closeable {
     private static final int TABLE_FRAMES = (1 << 20) - PackFormat.MAX_FRAMES;
 
     /** The chunks of a batch are read in log order instead of manifest order, because in a bucket each seek is a request. */
-    private static final int CHUNKS_A_PASS = 500_000;
+    private static final int CHUNKS_PER_BATCH = 500_000;
 
     private final Path folder;
-    private final PackBackend home;
+    private final PackBackend backend;
     private final ChunkIndex index;
-    private final PieceCompletenessVerifier proof = new PieceCompletenessVerifier();
+    private final PieceCompletenessVerifier verifier = new PieceCompletenessVerifier();
     private final List<StartupScanFinding> findings;
 
     /**
@@ -44,29 +44,28 @@ public final class StoreReader implements Closeable {
      */
     public StoreReader(Path folder) throws IOException {
         this.folder = folder;
-        this.home = BucketSettingsFile.home(folder);
-        StoreStartupScan found = StoreStartupScan.look(folder, home);
-        if (found.incarnation().isEmpty()) {
+        this.backend = BucketSettingsFile.openBackend(folder);
+        StoreStartupScan scan = StoreStartupScan.scan(folder, backend);
+        if (scan.incarnation().isEmpty()) {
             throw new IOException(
                     "There is no chunk store at "
                             + folder
                             + ". Mount its disk, and name the folder that has the file STORE.");
         }
-        IndexRunManager runs =
-                new IndexRunManager(folder, found.incarnation().get(), null, _ -> {});
-        this.index = new ChunkIndex(runs, home, TABLE_FRAMES);
+        IndexRunManager runs = new IndexRunManager(folder, scan.incarnation().get(), null, _ -> {});
+        this.index = new ChunkIndex(runs, backend, TABLE_FRAMES);
         try {
-            index.load(found, _ -> {});
+            index.load(scan, _ -> {});
         } catch (IOException | RuntimeException e) {
             index.close();
             throw e;
         }
         index.publish(index.size());
-        this.findings = found.findings();
+        this.findings = scan.findings();
     }
 
     /** Describes the missing and damaged packs. Which pieces they held is unknown. */
-    public List<String> damage() {
+    public List<String> damageMessages() {
         return findings.stream()
                 .filter(f ->
                         f.kind() == StartupScanFinding.Kind.DAMAGE
@@ -92,10 +91,10 @@ public final class StoreReader implements Closeable {
             throw new StoreException.Missing("Chunk " + id + " is not in store " + folder);
         }
         byte[] frame = new byte[at.frameBytes()];
-        home.read(at, new byte[PackFormat.RECORD_BYTES], frame);
+        backend.read(at, new byte[PackFormat.RECORD_HEADER_BYTES], frame);
         if (!Frame.id(frame).equals(id)) {
             throw new StoreException.Corrupt(
-                    "Chunk " + id + " in " + home.packName(at.pack()) + " is damaged");
+                    "Chunk " + id + " in " + backend.packName(at.pack()) + " is damaged");
         }
         return frame;
     }
@@ -105,9 +104,9 @@ public final class StoreReader implements Closeable {
      *
      * @param beforeNode may throw to cancel the check
      */
-    public boolean isWhole(ChunkId root, Runnable beforeNode) throws IOException {
+    public boolean isComplete(ChunkId root, Runnable beforeNode) throws IOException {
         try {
-            return proof.missing(root, new Indexed(beforeNode)).isEmpty();
+            return verifier.findMissing(root, new Indexed(beforeNode)).isEmpty();
         } catch (StoreException.Corrupt e) {
             return false;
         }
@@ -120,7 +119,7 @@ public final class StoreReader implements Closeable {
      * @param onChunk receives the plaintext length of each file chunk
      * @throws IOException at the first missing, damaged or malformed frame
      */
-    public void openAll(Reference root, IntConsumer opened) throws IOException {
+    public void decryptAll(Reference root, IntConsumer onChunk) throws IOException {
         try (FrameDecoder decoder = new FrameDecoder()) {
             ManifestReader manifest =
                     new ManifestReader(node -> decoder.open(node, read(node.id())));
@@ -130,7 +129,7 @@ public final class StoreReader implements Closeable {
             SortedMap<Integer, Reference> chunks = new TreeMap<>();
             while (!nodes.isEmpty()) {
                 for (Reference child : manifest.children(nodes.pop())) {
-                    int number = index.held(child.id());
+                    int number = index.findDurable(child.id());
                     if (number < 0) {
                         throw new StoreException.Missing(
                                 "Chunk " + child.id() + " is not intact in store " + folder);
@@ -144,9 +143,9 @@ public final class StoreReader implements Closeable {
                         chunks.put(number, child);
                     }
                 }
-                if (nodes.isEmpty() || chunks.size() >= CHUNKS_A_PASS) {
+                if (nodes.isEmpty() || chunks.size() >= CHUNKS_PER_BATCH) {
                     for (Reference chunk : chunks.values()) {
-                        opened.accept(decoder.data(chunk, read(chunk.id())).length);
+                        onChunk.accept(decoder.data(chunk, read(chunk.id())).length);
                     }
                     chunks.clear();
                 }
@@ -157,7 +156,7 @@ public final class StoreReader implements Closeable {
     @Override
     public void close() throws IOException {
         index.close();
-        home.close();
+        backend.close();
     }
 
     private final class Indexed implements PieceCompletenessVerifier.StoredFrames {
@@ -169,7 +168,7 @@ public final class StoreReader implements Closeable {
 
         @Override
         public int number(ChunkId id) {
-            return index.held(id);
+            return index.findDurable(id);
         }
 
         @Override

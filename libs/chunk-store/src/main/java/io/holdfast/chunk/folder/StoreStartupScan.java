@@ -29,17 +29,17 @@ final class StoreStartupScan {
     /** How much of an index's end is read to compare it with a run. Reading less would be no faster. */
     private static final int INDEX_END_BYTES = 4096;
 
-    private static final int PACKS_IN_TURN = 64;
-    private static final int READERS = 12;
+    private static final int PACKS_PER_BATCH = 64;
+    private static final int MAX_CONCURRENT_READERS = 12;
 
     private final Path folder;
-    private final PackBackend home;
+    private final PackBackend backend;
     private final List<StartupScanFinding> findings = new ArrayList<>();
     private final SortedSet<Integer> packs;
     private final SortedSet<Integer> indexes;
-    private final Set<Integer> headless = new HashSet<>();
-    private final NavigableMap<Integer, Integer> stamps = new TreeMap<>();
-    private final boolean storeFile;
+    private final Set<Integer> packsWithBadHeader = new HashSet<>();
+    private final NavigableMap<Integer, Integer> stampsByPack = new TreeMap<>();
+    private final boolean hasStoreFile;
     private Optional<UUID> incarnation;
 
     /**
@@ -61,16 +61,16 @@ final class StoreStartupScan {
 
     /** Receives the packs, oldest first. */
     interface PackConsumer {
-        void take(Pack pack) throws IOException;
+        void accept(Pack pack) throws IOException;
     }
 
-    private StoreStartupScan(Path folder, PackBackend home) throws IOException {
+    private StoreStartupScan(Path folder, PackBackend backend) throws IOException {
         this.folder = folder;
-        this.home = home;
+        this.backend = backend;
         this.incarnation = StoreIdentityFile.read(folder);
-        this.storeFile = incarnation.isPresent();
-        this.packs = home.packs();
-        this.indexes = home.indexes();
+        this.hasStoreFile = incarnation.isPresent();
+        this.packs = backend.packs();
+        this.indexes = backend.indexes();
     }
 
     /**
@@ -78,19 +78,20 @@ final class StoreStartupScan {
      *
      * @throws StoreException.Corrupt if a pack belongs to another store, or the store's id cannot be determined
      */
-    static StoreStartupScan look(Path folder, PackBackend home) throws IOException {
-        StoreStartupScan found = new StoreStartupScan(folder, home);
+    static StoreStartupScan scan(Path folder, PackBackend backend) throws IOException {
+        StoreStartupScan found = new StoreStartupScan(folder, backend);
         List<Integer> packs = List.copyOf(found.packs);
-        Iterator<Optional<PackFormat.Header>> headers = ofEach(packs, found::header).iterator();
+        Iterator<Optional<PackFormat.Header>> headers =
+                readEach(packs, found::readHeader).iterator();
         for (int pack : packs) {
             if (!found.checkHeader(pack, headers.next())) {
-                found.headless.add(pack);
+                found.packsWithBadHeader.add(pack);
             }
         }
         for (int pack : found.indexes) {
             if (found.incarnation.isEmpty()) {
-                PackIndexFile.parse(home.index(pack), home.indexName(pack))
-                        .ifPresent(content -> found.adopt(content.incarnation()));
+                PackIndexFile.parse(backend.index(pack), backend.indexName(pack))
+                        .ifPresent(content -> found.adoptIncarnation(content.incarnation()));
             }
         }
         if (found.incarnation.isEmpty() && !found.packs.isEmpty()) {
@@ -109,7 +110,7 @@ final class StoreStartupScan {
     }
 
     boolean hasStoreFile() {
-        return storeFile;
+        return hasStoreFile;
     }
 
     /** Highest number of a pack that is or was here; 0 when there was none. */
@@ -121,7 +122,7 @@ final class StoreStartupScan {
 
     /** The stamp in a pack's header; where that is lost, in the last whole header before it. */
     int stamp(int sequence) {
-        Map.Entry<Integer, Integer> known = stamps.floorEntry(sequence);
+        Map.Entry<Integer, Integer> known = stampsByPack.floorEntry(sequence);
         return known == null ? PackFormat.NO_STAMP : known.getValue();
     }
 
@@ -131,7 +132,7 @@ final class StoreStartupScan {
     }
 
     /** Whether the listings cover a contiguous range of the store's packs, each with its current index and length. */
-    boolean are(List<Listing> listed) throws IOException {
+    boolean matchesListings(List<Listing> listed) throws IOException {
         List<Integer> numbers = listed.stream().map(Listing::pack).toList();
         int first = numbers.getFirst();
         if (!packs.contains(first)
@@ -139,30 +140,31 @@ final class StoreStartupScan {
                 || !indexes.containsAll(numbers)) {
             return false;
         }
-        return !ofEach(listed, this::is).contains(false);
+        return !readEach(listed, this::matchesListing).contains(false);
     }
 
-    private boolean is(Listing listed) throws IOException {
-        byte[] end = home.indexEnd(listed.pack(), INDEX_END_BYTES);
+    private boolean matchesListing(Listing listed) throws IOException {
+        byte[] end = backend.indexEnd(listed.pack(), INDEX_END_BYTES);
         return PackIndexFile.digest(end) == listed.digest()
-                && home.bytes(listed.pack()) == listed.fileBytes()
+                && backend.length(listed.pack()) == listed.fileBytes()
                 && (end.length == INDEX_END_BYTES
-                        || PackIndexFile.parse(end, home.indexName(listed.pack())).isPresent());
+                        || PackIndexFile.parse(end, backend.indexName(listed.pack())).isPresent());
     }
 
     /** A small read of one pack. */
     private interface PackRead<P, T> {
-        T at(P pack) throws IOException;
+        T read(P pack) throws IOException;
     }
 
     /** Reads many packs concurrently, since each read waits for the disk. The results are in input order. */
-    private static <P, T> List<T> ofEach(List<P> packs, PackRead<P, T> look) throws IOException {
+    private static <P, T> List<T> readEach(List<P> packs, PackRead<P, T> reader)
+            throws IOException {
         Function<List<P>, List<T>> ofSome =
                 some -> {
                     List<T> answers = new ArrayList<>();
                     try {
                         for (P pack : some) {
-                            answers.add(look.at(pack));
+                            answers.add(reader.read(pack));
                         }
                     } catch (IOException e) {
                         throw new UncheckedIOException(e);
@@ -170,11 +172,11 @@ final class StoreStartupScan {
                     return answers;
                 };
         try {
-            return packs.size() <= PACKS_IN_TURN
+            return packs.size() <= PACKS_PER_BATCH
                     ? ofSome.apply(packs)
                     : packs.stream()
-                            .gather(Gatherers.windowFixed(PACKS_IN_TURN))
-                            .gather(Gatherers.mapConcurrent(READERS, ofSome))
+                            .gather(Gatherers.windowFixed(PACKS_PER_BATCH))
+                            .gather(Gatherers.mapConcurrent(MAX_CONCURRENT_READERS, ofSome))
                             .flatMap(List::stream)
                             .toList();
         } catch (UncheckedIOException e) {
@@ -187,14 +189,15 @@ final class StoreStartupScan {
      *
      * @throws IOException if it is damaged or does not match the listing
      */
-    static List<PackIndexFile.Entry> entries(PackBackend home, Listing listed) throws IOException {
-        byte[] bytes = home.index(listed.pack());
-        String name = home.indexName(listed.pack());
+    static List<PackIndexFile.Entry> readEntries(PackBackend backend, Listing listed)
+            throws IOException {
+        byte[] bytes = backend.index(listed.pack());
+        String name = backend.indexName(listed.pack());
         PackIndexFile.Content index =
                 PackIndexFile.parse(bytes, name)
                         .filter(_ -> PackIndexFile.digest(bytes) == listed.digest())
                         .orElseThrow(() -> new IOException(name + " is damaged, or was replaced"));
-        return within(index, listed.fileBytes());
+        return markTruncated(index, listed.fileBytes());
     }
 
     /**
@@ -202,64 +205,68 @@ final class StoreStartupScan {
      *
      * @param inRuns packs covered by valid runs, which are not read
      */
-    void load(List<Listing> inRuns, PackConsumer taker) throws IOException {
+    void load(List<Listing> inRuns, PackConsumer consumer) throws IOException {
         Map<Integer, Listing> listed = new HashMap<>();
         inRuns.forEach(one -> listed.put(one.pack(), one));
         for (int pack : packs) {
             Listing one = listed.get(pack);
-            taker.take(
-                    one == null ? load(pack, pack == packs.last()) : indexed(one, List.of(), true));
+            consumer.accept(
+                    one == null
+                            ? load(pack, pack == packs.last())
+                            : indexedPack(one, List.of(), true));
         }
         Set<Integer> known = new HashSet<>(packs);
         indexes.forEach(sequence -> {
             if (known.add(sequence)) {
-                add(
+                addFinding(
                         StartupScanFinding.Kind.PACK_LOST,
                         "the pack of "
-                                + home.indexName(sequence)
+                                + backend.indexName(sequence)
                                 + " is gone; its chunks count as missing");
             }
         });
         int first = known.stream().mapToInt(Integer::intValue).min().orElse(1);
         for (int sequence = first; sequence < lastSequence(); sequence++) {
             if (!known.contains(sequence)) {
-                add(
+                addFinding(
                         StartupScanFinding.Kind.PACK_LOST,
-                        home.packName(sequence)
+                        backend.packName(sequence)
                                 + " and its index are gone; its chunks count as missing");
             }
         }
-        if (!storeFile && incarnation.isPresent()) {
-            add(
+        if (!hasStoreFile && incarnation.isPresent()) {
+            addFinding(
                     StartupScanFinding.Kind.STORE_FILE_REBUILT,
-                    folder.resolve(StoreIdentityFile.NAME)
+                    folder.resolve(StoreIdentityFile.FILE_NAME)
                             + " was gone; the packs say "
                             + incarnation.get());
         }
     }
 
     private Pack load(int sequence, boolean last) throws IOException {
-        String name = home.packName(sequence);
+        String name = backend.packName(sequence);
         boolean hasIndex = indexes.contains(sequence);
-        boolean headerWhole = !headless.contains(sequence);
-        long fileBytes = home.bytes(sequence);
-        byte[] bytes = hasIndex ? home.index(sequence) : new byte[0];
-        Optional<PackIndexFile.Content> index = index(sequence, bytes);
+        boolean headerWhole = !packsWithBadHeader.contains(sequence);
+        long fileBytes = backend.length(sequence);
+        byte[] bytes = hasIndex ? backend.index(sequence) : new byte[0];
+        Optional<PackIndexFile.Content> index = parseValidIndex(sequence, bytes);
         if (index.isPresent()) {
-            List<PackIndexFile.Entry> entries = within(index.get(), fileBytes);
+            List<PackIndexFile.Entry> entries = markTruncated(index.get(), fileBytes);
             long digest = PackIndexFile.digest(bytes);
             long packBytes = index.get().packBytes();
-            return indexed(
+            return indexedPack(
                     Listing.of(sequence, entries, packBytes, fileBytes, digest), entries, false);
         }
-        PackScanner.Scan scan = PackScanner.scan(home, sequence, stamp(sequence));
+        PackScanner.Scan scan = PackScanner.scan(backend, sequence, stamp(sequence));
         if (scan.entries().isEmpty() && scan.holes().isEmpty() && !headerWhole && last) {
             // A crash during creation: the pack never held a durable frame and will be recreated.
-            add(StartupScanFinding.Kind.TORN_TAIL, name + " was never finished; it holds nothing");
+            addFinding(
+                    StartupScanFinding.Kind.TORN_TAIL,
+                    name + " was never finished; it holds nothing");
             return new Pack(sequence, List.of(), 0, fileBytes, Optional.empty(), false, true);
         }
         if (hasIndex || !last) {
-            add(
+            addFinding(
                     StartupScanFinding.Kind.INDEX_REBUILT,
                     "the index of "
                             + name
@@ -269,16 +276,16 @@ final class StoreStartupScan {
                             + " frames");
         }
         if (!headerWhole) {
-            add(StartupScanFinding.Kind.DAMAGE, "the header of " + name + " is damaged");
+            addFinding(StartupScanFinding.Kind.DAMAGE, "the header of " + name + " is damaged");
         }
         for (PackScanner.Hole hole : scan.holes()) {
-            add(
+            addFinding(
                     StartupScanFinding.Kind.DAMAGE,
                     "%s is damaged from offset %d to %d; the chunks there count as missing"
                             .formatted(name, hole.from(), hole.to()));
         }
         if (scan.end() < scan.fileBytes()) {
-            add(
+            addFinding(
                     StartupScanFinding.Kind.TORN_TAIL,
                     "%s: %d bytes after offset %d are no whole frame; cut off"
                             .formatted(name, scan.fileBytes() - scan.end(), scan.end()));
@@ -293,47 +300,49 @@ final class StoreStartupScan {
                 headerWhole && scan.holes().isEmpty());
     }
 
-    private Pack indexed(Listing listing, List<PackIndexFile.Entry> entries, boolean inRun) {
+    private Pack indexedPack(Listing listing, List<PackIndexFile.Entry> entries, boolean inRun) {
         int sequence = listing.pack();
         long end = listing.packBytes();
         long fileBytes = listing.fileBytes();
-        if (headless.contains(sequence)) {
-            add(
+        if (packsWithBadHeader.contains(sequence)) {
+            addFinding(
                     StartupScanFinding.Kind.DAMAGE,
-                    "the header of " + home.packName(sequence) + " is damaged");
+                    "the header of " + backend.packName(sequence) + " is damaged");
         }
         if (fileBytes != end) {
-            add(
+            addFinding(
                     StartupScanFinding.Kind.DAMAGE,
                     "%s has %d bytes, its index says %d; chunks beyond its end count as missing"
-                            .formatted(home.packName(sequence), fileBytes, end));
+                            .formatted(backend.packName(sequence), fileBytes, end));
         }
         return new Pack(sequence, entries, end, fileBytes, Optional.of(listing), inRun, false);
     }
 
-    private static List<PackIndexFile.Entry> within(PackIndexFile.Content index, long fileBytes) {
-        return index.entries().stream().map(entry -> within(entry, fileBytes)).toList();
+    private static List<PackIndexFile.Entry> markTruncated(
+            PackIndexFile.Content index, long fileBytes) {
+        return index.entries().stream().map(entry -> markTruncated(entry, fileBytes)).toList();
     }
 
-    private static PackIndexFile.Entry within(PackIndexFile.Entry entry, long fileBytes) {
+    private static PackIndexFile.Entry markTruncated(PackIndexFile.Entry entry, long fileBytes) {
         return (long) entry.offset() + entry.frameBytes() <= fileBytes
                 ? entry
                 : new PackIndexFile.Entry(
                         entry.id(), entry.kind(), entry.offset(), entry.frameBytes(), true);
     }
 
-    private Optional<PackIndexFile.Content> index(int sequence, byte[] bytes) throws IOException {
+    private Optional<PackIndexFile.Content> parseValidIndex(int sequence, byte[] bytes)
+            throws IOException {
         Optional<PackIndexFile.Content> index =
-                PackIndexFile.parse(bytes, home.indexName(sequence));
-        return index.filter(content -> content.sequence() == sequence && sound(content))
+                PackIndexFile.parse(bytes, backend.indexName(sequence));
+        return index.filter(content -> content.sequence() == sequence && isWellFormed(content))
                 .filter(content -> incarnation.equals(Optional.of(content.incarnation())));
     }
 
     /** Whether the entries are ascending, do not overlap and fit in the pack. */
-    private static boolean sound(PackIndexFile.Content index) {
+    private static boolean isWellFormed(PackIndexFile.Content index) {
         long end = PackFormat.HEADER_BYTES;
         for (PackIndexFile.Entry entry : index.entries()) {
-            if (entry.offset() < end + PackFormat.RECORD_BYTES
+            if (entry.offset() < end + PackFormat.RECORD_HEADER_BYTES
                     || entry.frameBytes() <= 0
                     || entry.frameBytes() > io.holdfast.chunk.Frame.MAX_BYTES) {
                 return false;
@@ -343,22 +352,22 @@ final class StoreStartupScan {
         return end <= index.packBytes() && index.packBytes() <= Integer.MAX_VALUE;
     }
 
-    private void adopt(UUID found) {
+    private void adoptIncarnation(UUID found) {
         if (incarnation.isEmpty()) {
             incarnation = Optional.of(found);
         }
     }
 
     /** Returns empty if the header is damaged or incomplete. */
-    private Optional<PackFormat.Header> header(int sequence) throws IOException {
+    private Optional<PackFormat.Header> readHeader(int sequence) throws IOException {
         byte[] bytes = new byte[PackFormat.HEADER_BYTES];
-        try (PackBackend.Reader file = home.open(sequence)) {
-            if (file.bytes() < bytes.length) {
+        try (PackBackend.Reader file = backend.open(sequence)) {
+            if (file.length() < bytes.length) {
                 return Optional.empty();
             }
             file.read(0, bytes, bytes.length);
         }
-        return PackFormat.parseHeader(bytes, home.packName(sequence));
+        return PackFormat.parseHeader(bytes, backend.packName(sequence));
     }
 
     /**
@@ -370,24 +379,24 @@ final class StoreStartupScan {
         if (header.isEmpty()) {
             return false;
         }
-        adopt(header.get().incarnation());
+        adoptIncarnation(header.get().incarnation());
         if (!incarnation.equals(Optional.of(header.get().incarnation()))
                 || header.get().sequence() != sequence) {
             throw new StoreException.Corrupt(
                     "Refused store %s: %s is pack %d of store %s, not pack %d of store %s; move it away"
                             .formatted(
                                     folder,
-                                    home.packName(sequence),
+                                    backend.packName(sequence),
                                     header.get().sequence(),
                                     header.get().incarnation(),
                                     sequence,
                                     incarnation.map(UUID::toString).orElse("?")));
         }
-        stamps.put(sequence, header.get().stamp());
+        stampsByPack.put(sequence, header.get().stamp());
         return true;
     }
 
-    private void add(StartupScanFinding.Kind kind, String message) {
+    private void addFinding(StartupScanFinding.Kind kind, String message) {
         findings.add(new StartupScanFinding(kind, message));
     }
 }

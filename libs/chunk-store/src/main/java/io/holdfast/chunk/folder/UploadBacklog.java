@@ -26,171 +26,179 @@ import java.util.stream.IntStream;
  * bytes. Thread-safe.
  */
 final class UploadBacklog {
-    static final int BLOCK_BYTES = 4096;
+    static final int DISK_BLOCK_BYTES = 4096;
 
     /** The time at which each unsealed pack was opened. */
-    private final Map<Integer, Instant> open = new HashMap<>();
+    private final Map<Integer, Instant> openedAtByPack = new HashMap<>();
 
     /** Sealed packs that are not in the bucket, and their bytes. */
-    private final NavigableMap<Integer, Long> unsent = new TreeMap<>();
+    private final NavigableMap<Integer, Long> unsentPacks = new TreeMap<>();
 
     /** Packs in the bucket whose chunks are on the disk, too, and their bytes. */
-    private final NavigableMap<Integer, Long> cached = new TreeMap<>();
+    private final NavigableMap<Integer, Long> cachedPacks = new TreeMap<>();
 
-    private final NavigableSet<Integer> untold = new TreeSet<>();
-    private final NavigableSet<Integer> unlocked = new TreeSet<>();
-    private final NavigableSet<Integer> wasteful = new TreeSet<>();
-    private final NavigableSet<Integer> unpunched = new TreeSet<>();
-    private final BitSet lost = new BitSet();
-    private final Semaphore news = new Semaphore(0);
+    private final NavigableSet<Integer> staleMaps = new TreeSet<>();
+    private final NavigableSet<Integer> packsToLock = new TreeSet<>();
+    private final NavigableSet<Integer> packsToRewrite = new TreeSet<>();
+    private final NavigableSet<Integer> packsToPunch = new TreeSet<>();
+    private final BitSet lostPacks = new BitSet();
+    private final Semaphore changeSignal = new Semaphore(0);
     private final InstantSource clock;
 
     /** Per pack, the disk blocks that its manifests take after its chunks were evicted. */
-    private int[] staying = new int[0];
+    private int[] manifestBlocksByPack = new int[0];
 
-    private long stayingBlocks;
+    private long totalManifestBlocks;
     private long storedBytes;
-    private long horizon;
+    private long lockHorizon;
     private int highestSent;
-    private boolean doubted;
-    private boolean missed;
+    private boolean readFailed;
+    private boolean objectMissing;
 
     UploadBacklog(InstantSource clock) {
         this.clock = clock;
     }
 
-    synchronized void opened(int pack) {
-        open.put(pack, clock.instant());
-        unsent.remove(pack);
-        news.release();
+    synchronized void onPackOpened(int pack) {
+        openedAtByPack.put(pack, clock.instant());
+        unsentPacks.remove(pack);
+        changeSignal.release();
     }
 
-    synchronized void dropped(int pack) {
-        open.remove(pack);
+    synchronized void onPackDropped(int pack) {
+        openedAtByPack.remove(pack);
     }
 
-    synchronized void sealed(PackLocationMap map, long bytes) {
-        open.remove(map.pack);
+    synchronized void onPackSealed(PackLocationMap map, long bytes) {
+        openedAtByPack.remove(map.pack);
         if (!map.isInBucket()) {
-            unsent.put(map.pack, bytes);
+            unsentPacks.put(map.pack, bytes);
         }
-        news.release();
+        changeSignal.release();
     }
 
-    synchronized void changed(PackLocationMap before, PackLocationMap map) {
+    synchronized void onMapChanged(PackLocationMap before, PackLocationMap map) {
         boolean sent = map.isInBucket();
-        storedBytes += map.stored.bytes() - before.stored.bytes();
-        horizon = Math.max(horizon, map.until);
+        storedBytes += map.storedRanges.bytes() - before.storedRanges.bytes();
+        lockHorizon = Math.max(lockHorizon, map.lockNeededUntil);
         if (sent) {
-            unsent.remove(map.pack);
+            unsentPacks.remove(map.pack);
             highestSent = Math.max(highestSent, map.pack);
         } else if (before.isInBucket()) {
-            unsent.put(map.pack, map.length);
+            unsentPacks.put(map.pack, map.length);
         }
-        cached.compute(map.pack, (_, _) -> map.cached ? map.here.bytes() : null);
-        stays(map.pack, sent && !map.cached ? map.here.blocks(BLOCK_BYTES) : 0);
-        set(untold, map, sent && !map.told);
-        set(unlocked, map, sent && map.told && map.locked < map.until);
-        set(wasteful, map, map.isWorthRewriting());
-        set(unpunched, map, !map.punched);
-        news.release();
+        cachedPacks.compute(map.pack, (_, _) -> map.chunksCached ? map.localRanges.bytes() : null);
+        setManifestBlocks(
+                map.pack,
+                sent && !map.chunksCached ? map.localRanges.blockCount(DISK_BLOCK_BYTES) : 0);
+        setMembership(staleMaps, map, sent && !map.mapUploaded);
+        setMembership(
+                packsToLock, map, sent && map.mapUploaded && map.lockedUntil < map.lockNeededUntil);
+        setMembership(packsToRewrite, map, map.isWorthRewriting());
+        setMembership(packsToPunch, map, !map.holesPunched);
+        changeSignal.release();
     }
 
-    private void stays(int pack, int blocks) {
-        staying = pack < staying.length ? staying : Arrays.copyOf(staying, pack + 1 + pack / 4);
-        stayingBlocks += blocks - staying[pack];
-        staying[pack] = blocks;
+    private void setManifestBlocks(int pack, int blocks) {
+        manifestBlocksByPack =
+                pack < manifestBlocksByPack.length
+                        ? manifestBlocksByPack
+                        : Arrays.copyOf(manifestBlocksByPack, pack + 1 + pack / 4);
+        totalManifestBlocks += blocks - manifestBlocksByPack[pack];
+        manifestBlocksByPack[pack] = blocks;
     }
 
-    private static void set(Collection<Integer> packs, PackLocationMap map, boolean member) {
+    private static void setMembership(
+            Collection<Integer> packs, PackLocationMap map, boolean member) {
         var _ = member ? packs.add(map.pack) : packs.remove(map.pack);
     }
 
     /** Makes the uploader check that the bucket is reachable and, if an object is lost, reconcile it. */
-    synchronized void readFailed(boolean objectIsLost) {
-        doubted = true;
-        missed |= objectIsLost;
-        news.release();
+    synchronized void onReadFailed(boolean objectIsLost) {
+        readFailed = true;
+        objectMissing |= objectIsLost;
+        changeSignal.release();
     }
 
     /** Whether a read has failed since the last call. */
-    synchronized boolean takeDoubt() {
-        boolean was = doubted;
-        doubted = false;
+    synchronized boolean pollReadFailure() {
+        boolean was = readFailed;
+        readFailed = false;
         return was;
     }
 
     /** Whether a read has found its object missing since the last call. */
-    synchronized boolean takeMiss() {
-        boolean was = missed;
-        missed = false;
+    synchronized boolean pollMissingObject() {
+        boolean was = objectMissing;
+        objectMissing = false;
         return was;
     }
 
-    synchronized void lost(int pack, boolean isLost) {
-        lost.set(pack, isLost);
+    synchronized void setLost(int pack, boolean isLost) {
+        lostPacks.set(pack, isLost);
     }
 
     /** Whether the bucket lacked the pack's bytes when it was last listed. */
     synchronized boolean isLost(int pack) {
-        return lost.get(pack);
+        return lostPacks.get(pack);
     }
 
-    void await(Duration most) throws InterruptedException {
-        var _ = news.tryAcquire(most.toNanos(), TimeUnit.NANOSECONDS);
-        news.drainPermits();
+    void awaitChange(Duration timeout) throws InterruptedException {
+        var _ = changeSignal.tryAcquire(timeout.toNanos(), TimeUnit.NANOSECONDS);
+        changeSignal.drainPermits();
     }
 
     /** How long the oldest open pack has been open. */
     synchronized Optional<Duration> tailAge() {
         Instant now = clock.instant();
-        return open.values().stream()
+        return openedAtByPack.values().stream()
                 .map(since -> Duration.between(since, now).abs())
                 .max(Duration::compareTo);
     }
 
-    synchronized List<Integer> open() {
-        return List.copyOf(open.keySet());
+    synchronized List<Integer> openPacks() {
+        return List.copyOf(openedAtByPack.keySet());
     }
 
     /** Returns the oldest sealed packs to upload, stopping at the first pack that is still open. */
-    synchronized List<Integer> unsent(int most) {
-        int before = open.keySet().stream().min(Integer::compare).orElse(Integer.MAX_VALUE);
-        return unsent.headMap(before).keySet().stream().limit(most).toList();
+    synchronized List<Integer> packsToUpload(int limit) {
+        int before =
+                openedAtByPack.keySet().stream().min(Integer::compare).orElse(Integer.MAX_VALUE);
+        return unsentPacks.headMap(before).keySet().stream().limit(limit).toList();
     }
 
     synchronized long unsentBytes() {
-        return unsent.values().stream().mapToLong(Long::longValue).sum();
+        return unsentPacks.values().stream().mapToLong(Long::longValue).sum();
     }
 
     /** Returns the packs whose uploaded map is outdated, newest first, which is the order of a sweep. */
-    synchronized List<Integer> untold() {
-        return present(untold.descendingSet());
+    synchronized List<Integer> staleMaps() {
+        return withoutLost(staleMaps.descendingSet());
     }
 
-    synchronized List<Integer> unlocked() {
-        return present(unlocked);
+    synchronized List<Integer> packsToLock() {
+        return withoutLost(packsToLock);
     }
 
-    synchronized List<Integer> wasteful() {
-        return present(wasteful);
+    synchronized List<Integer> packsToRewrite() {
+        return withoutLost(packsToRewrite);
     }
 
-    private List<Integer> present(Collection<Integer> packs) {
-        return packs.stream().filter(pack -> !lost.get(pack)).toList();
+    private List<Integer> withoutLost(Collection<Integer> packs) {
+        return packs.stream().filter(pack -> !lostPacks.get(pack)).toList();
     }
 
-    synchronized List<Integer> unpunched() {
-        return List.copyOf(unpunched);
+    synchronized List<Integer> packsToPunch() {
+        return List.copyOf(packsToPunch);
     }
 
     /** Returns the oldest cached packs that must be evicted for the rest to fit into {@code maxBytes}. */
-    synchronized List<Integer> cachedBeyond(long bytes) {
+    synchronized List<Integer> cachedPacksToEvict(long maxBytes) {
         List<Integer> beyond = new ArrayList<>();
         long sum = 0;
-        for (Map.Entry<Integer, Long> pack : cached.descendingMap().entrySet()) {
+        for (Map.Entry<Integer, Long> pack : cachedPacks.descendingMap().entrySet()) {
             sum += pack.getValue();
-            if (sum > bytes) {
+            if (sum > maxBytes) {
                 beyond.add(pack.getKey());
             }
         }
@@ -198,27 +206,29 @@ final class UploadBacklog {
     }
 
     /** If manifests exceed {@code maxBytes}, returns the packs with the most, enough to get down to 80% of it. */
-    synchronized List<Integer> stayingBeyond(long bytes) {
-        long most = bytes / BLOCK_BYTES;
-        if (stayingBlocks <= most) {
+    synchronized List<Integer> manifestPacksToEvict(long maxBytes) {
+        long limit = maxBytes / DISK_BLOCK_BYTES;
+        if (totalManifestBlocks <= limit) {
             return List.of();
         }
         PriorityQueue<Integer> heaviest =
-                new PriorityQueue<>(Comparator.comparingInt(pack -> -staying[pack]));
-        IntStream.range(0, staying.length).filter(pack -> staying[pack] > 1).forEach(heaviest::add);
+                new PriorityQueue<>(Comparator.comparingInt(pack -> -manifestBlocksByPack[pack]));
+        IntStream.range(0, manifestBlocksByPack.length)
+                .filter(pack -> manifestBlocksByPack[pack] > 1)
+                .forEach(heaviest::add);
         List<Integer> beyond = new ArrayList<>();
-        for (long rest = stayingBlocks; rest > most - most / 5 && !heaviest.isEmpty(); ) {
+        for (long rest = totalManifestBlocks; rest > limit - limit / 5 && !heaviest.isEmpty(); ) {
             beyond.add(heaviest.remove());
-            rest -= staying[beyond.getLast()];
+            rest -= manifestBlocksByPack[beyond.getLast()];
         }
         return beyond;
     }
 
     /** Returns the disk space that sealed packs take. */
-    synchronized long hereBytes() {
-        return stayingBlocks * BLOCK_BYTES
+    synchronized long localBytes() {
+        return totalManifestBlocks * DISK_BLOCK_BYTES
                 + unsentBytes()
-                + cached.values().stream().mapToLong(Long::longValue).sum();
+                + cachedPacks.values().stream().mapToLong(Long::longValue).sum();
     }
 
     synchronized long storedBytes() {
@@ -226,8 +236,8 @@ final class UploadBacklog {
     }
 
     /** Returns the latest lock expiry of any pack, in epoch seconds. */
-    synchronized long horizon() {
-        return horizon;
+    synchronized long lockHorizon() {
+        return lockHorizon;
     }
 
     synchronized int highestSent() {

@@ -37,7 +37,7 @@ public interface CollectableStore extends ChunkStore {
     long damagedFrames();
 
     /** Counts the frames found damaged, including repaired ones, so that new damage always increases it. */
-    long damageFound();
+    long totalDamagedFrames();
 
     /**
      * Checks that the pack files still exist, which reads through open handles cannot show. Frames of a deleted or truncated
@@ -47,10 +47,10 @@ public interface CollectableStore extends ChunkStore {
     void checkPacks() throws IOException;
 
     /** Takes time proportional to the frames that await deletion. */
-    GcStatus collected();
+    GcStatus gcStatus();
 
     /** Returns the progress of the running mark or sweep, without blocking. */
-    GcProgress collecting();
+    GcProgress gcProgress();
 
     /**
      * The progress of a mark or sweep. A mark counts the frames it has reached, and ends early where there is garbage; a

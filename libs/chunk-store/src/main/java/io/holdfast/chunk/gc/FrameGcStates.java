@@ -15,9 +15,9 @@ import java.util.UUID;
  * under its lock, so that a resurrection and a deletion of the same frame cannot both happen.
  */
 public final class FrameGcStates {
-    private final SortedMap<Long, BitSet> runs = new TreeMap<>();
+    private final SortedMap<Long, BitSet> fossilsByRun = new TreeMap<>();
     private final BitSet deleted = new BitSet();
-    private final Map<UUID, FrameSet> pins = new HashMap<>();
+    private final Map<UUID, FrameSet> pinsBySession = new HashMap<>();
 
     public enum Fate {
         /** Stored and not marked as garbage. */
@@ -32,12 +32,12 @@ public final class FrameGcStates {
         if (deleted.get(frame)) {
             return Fate.DELETED;
         }
-        return run(frame) == 0 ? Fate.LIVE : Fate.FOSSIL;
+        return fossilRun(frame) == 0 ? Fate.LIVE : Fate.FOSSIL;
     }
 
     /** The run whose fossil this frame is; 0 for none. */
-    public long run(int frame) {
-        for (Map.Entry<Long, BitSet> run : runs.entrySet()) {
+    public long fossilRun(int frame) {
+        for (Map.Entry<Long, BitSet> run : fossilsByRun.entrySet()) {
             if (run.getValue().get(frame)) {
                 return run.getKey();
             }
@@ -54,7 +54,7 @@ public final class FrameGcStates {
         if (!resurrect(frame)) {
             return false;
         }
-        pins.computeIfAbsent(session, s -> new FrameSet()).add(frame);
+        pinsBySession.computeIfAbsent(session, s -> new FrameSet()).add(frame);
         return true;
     }
 
@@ -63,25 +63,25 @@ public final class FrameGcStates {
         if (deleted.get(frame)) {
             return false;
         }
-        runs.values().forEach(fossils -> fossils.clear(frame));
+        fossilsByRun.values().forEach(fossils -> fossils.clear(frame));
         return true;
     }
 
     /** About how much memory the pins of a session take. */
     public long pinBytes(UUID session) {
-        FrameSet some = pins.get(session);
-        return some == null ? 0 : some.bytes();
+        FrameSet some = pinsBySession.get(session);
+        return some == null ? 0 : some.heapBytes();
     }
 
     /** Ends the pins of a session. */
     public void release(UUID session) {
-        pins.remove(session);
+        pinsBySession.remove(session);
     }
 
     /** Frames that some session pins. */
     public BitSet pinned() {
         BitSet all = new BitSet();
-        pins.values().forEach(some -> some.forEach(all::set));
+        pinsBySession.values().forEach(some -> some.forEach(all::set));
         return all;
     }
 
@@ -96,9 +96,9 @@ public final class FrameGcStates {
      */
     public int fossilise(long run, Set<Long> adopts, BitSet reached, int end) {
         for (long other : adopts) {
-            BitSet fossils = runs.remove(other);
+            BitSet fossils = fossilsByRun.remove(other);
             if (fossils != null) {
-                runs.computeIfAbsent(run, r -> new BitSet()).or(fossils);
+                fossilsByRun.computeIfAbsent(run, r -> new BitSet()).or(fossils);
             }
         }
         BitSet left = new BitSet();
@@ -106,51 +106,51 @@ public final class FrameGcStates {
         left.andNot(reached);
         left.andNot(deleted);
         left.andNot(pinned());
-        runs.values().forEach(left::andNot);
+        fossilsByRun.values().forEach(left::andNot);
         if (!left.isEmpty()) {
-            runs.computeIfAbsent(run, r -> new BitSet()).or(left);
+            fossilsByRun.computeIfAbsent(run, r -> new BitSet()).or(left);
         }
         return left.cardinality();
     }
 
     /** Resurrects every fossil among these. */
     public void resurrectAll(BitSet reached) {
-        runs.values().forEach(fossils -> fossils.andNot(reached));
+        fossilsByRun.values().forEach(fossils -> fossils.andNot(reached));
     }
 
     /** Deletes the fossils of these runs. @return what was deleted */
-    public BitSet delete(Set<Long> of) {
-        BitSet gone = new BitSet();
-        for (long run : of) {
-            BitSet fossils = runs.remove(run);
+    public BitSet delete(Set<Long> runNumbers) {
+        BitSet removed = new BitSet();
+        for (long run : runNumbers) {
+            BitSet fossils = fossilsByRun.remove(run);
             if (fossils != null) {
-                gone.or(fossils);
+                removed.or(fossils);
             }
         }
-        deleted.or(gone);
-        return gone;
+        deleted.or(removed);
+        return removed;
     }
 
     /** Returns those of the given runs that have no fossils. */
-    public Set<Long> empty(Set<Long> of) {
-        Set<Long> empty = new java.util.TreeSet<>(of);
-        empty.removeIf(run -> runs.containsKey(run) && !runs.get(run).isEmpty());
+    public Set<Long> emptyRuns(Set<Long> runNumbers) {
+        Set<Long> empty = new java.util.TreeSet<>(runNumbers);
+        empty.removeIf(run -> fossilsByRun.containsKey(run) && !fossilsByRun.get(run).isEmpty());
         return empty;
     }
 
     /** The fossils of every run, as copies. */
     public SortedMap<Long, BitSet> fossils() {
         SortedMap<Long, BitSet> copy = new TreeMap<>();
-        runs.forEach((run, fossils) -> copy.put(run, (BitSet) fossils.clone()));
+        fossilsByRun.forEach((run, fossils) -> copy.put(run, (BitSet) fossils.clone()));
         return copy;
     }
 
     public FrameGcStates copy() {
         FrameGcStates copy = new FrameGcStates();
-        copy.runs.putAll(fossils());
+        copy.fossilsByRun.putAll(fossils());
         copy.deleted.or(deleted);
-        pins.forEach((session, some) ->
-                copy.pins.computeIfAbsent(session, s -> new FrameSet()).addAll(some));
+        pinsBySession.forEach((session, some) ->
+                copy.pinsBySession.computeIfAbsent(session, s -> new FrameSet()).addAll(some));
         return copy;
     }
 
@@ -160,10 +160,10 @@ public final class FrameGcStates {
     }
 
     /** Resets to the state of a newly opened store, with only these frames deleted. */
-    public void open(BitSet gone) {
-        runs.clear();
-        pins.clear();
+    public void reset(BitSet removed) {
+        fossilsByRun.clear();
+        pinsBySession.clear();
         deleted.clear();
-        deleted.or(gone);
+        deleted.or(removed);
     }
 }

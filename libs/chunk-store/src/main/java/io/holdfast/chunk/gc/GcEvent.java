@@ -64,7 +64,7 @@ public sealed interface GcEvent {
         }
 
         /** Returns a site state that allows sweeping. */
-        public static Standing calm(String role) {
+        public static Standing unfrozen(String role) {
             return new Standing(true, role, 0, false, Set.of());
         }
     }

@@ -74,7 +74,7 @@ public record GcPlan(
      */
     public record Fate(boolean stays, String reason) {
         /** The fate of a piece that its job did not report; see {@code EndedJobPieces}. */
-        public static final Fate NOBODYS =
+        public static final Fate ORPHANED =
                 new Fate(false, "left by a job that is over; in no catalog");
     }
 
@@ -84,12 +84,12 @@ public record GcPlan(
         Fate of(UUID job, ChunkId header);
 
         /** Whether a partial backup is an orphan; see {@code EndedJobPieces}. */
-        default boolean dropsPart(PieceHeader part) {
+        default boolean isOrphanedPart(PieceHeader part) {
             return false;
         }
 
         /** Called before each piece and node is walked, so it must be cheap. @throws IOException when nobody waits for the plan any more */
-        default void requireWanted() throws IOException {}
+        default void checkCancelled() throws IOException {}
     }
 
     /**
@@ -133,9 +133,9 @@ public record GcPlan(
         BitSet before = new BitSet();
         BitSet needed = new BitSet();
         for (Root root : sorted) {
-            fates.requireWanted();
+            fates.checkCancelled();
             BitSet reached = root.backup() ? new BitSet() : (BitSet) before.clone();
-            ReachableFrames.from(only(root.frame()), graph, reached);
+            ReachableFrames.mark(singleton(root.frame()), graph, reached);
             BitSet own = (BitSet) reached.clone();
             own.andNot(before);
             before.or(reached);
@@ -151,35 +151,36 @@ public record GcPlan(
                             totals.bytes(root.backup() ? reached : own),
                             totals.bytes(own)));
         }
-        BitSet left = new BitSet();
-        left.set(0, end);
-        left.andNot(needed);
-        take(
-                left,
+        BitSet remaining = new BitSet();
+        remaining.set(0, end);
+        remaining.andNot(needed);
+        assignGroup(
+                remaining,
                 fossils.deleted(),
                 totals,
                 Outcome.DELETED,
                 "waits for its pack to be written again");
-        take(
-                left,
+        assignGroup(
+                remaining,
                 damaged,
                 totals,
                 Outcome.STAYS,
                 "damaged; a repair will show whether it is needed");
-        take(left, fossils.pinned(), totals, Outcome.STAYS, "a session at work pins it");
-        left.stream().forEach(unneeded);
+        assignGroup(
+                remaining, fossils.pinned(), totals, Outcome.STAYS, "a session at work pins it");
+        remaining.stream().forEach(unneeded);
         for (Map.Entry<Long, BitSet> run : fossils.fossils().entrySet()) {
-            List<String> why = GcStateMachine.obstacles(state, run.getKey(), order, standing);
-            take(
-                    left,
+            List<String> why = GcStateMachine.sweepBlockers(state, run.getKey(), order, standing);
+            assignGroup(
+                    remaining,
                     run.getValue(),
                     totals,
                     why.isEmpty() ? Outcome.GOES : Outcome.WAITS,
                     why.isEmpty() ? "unreferenced in two marks" : String.join("; ", why));
         }
         BitSet expired = (BitSet) before.clone();
-        take(
-                left,
+        assignGroup(
+                remaining,
                 expired,
                 totals,
                 Outcome.WAITS,
@@ -187,20 +188,21 @@ public record GcPlan(
         totals.add(
                 Outcome.WAITS,
                 "no backup refers to it (from a running or interrupted job); not marked yet",
-                left);
-        return new GcPlan(totals.frames, totals.allBytes, totals.groups(), lines, Optional.empty());
+                remaining);
+        return new GcPlan(
+                totals.frames, totals.totalBytes, totals.groups(), lines, Optional.empty());
     }
 
-    public GcPlan and(List<Group> around) {
+    public GcPlan withOverhead(List<Group> overhead) {
         List<Group> all = new ArrayList<>(groups);
-        all.addAll(around);
+        all.addAll(overhead);
         all.sort(BY_OUTCOME);
-        long more = around.stream().mapToLong(Group::bytes).sum();
+        long more = overhead.stream().mapToLong(Group::bytes).sum();
         return new GcPlan(frames, bytes + more, all, pieces, cost);
     }
 
-    public GcPlan costing(Cost of) {
-        return new GcPlan(frames, bytes, groups, pieces, Optional.of(of));
+    public GcPlan withCost(Cost estimate) {
+        return new GcPlan(frames, bytes, groups, pieces, Optional.of(estimate));
     }
 
     private static final Comparator<Group> BY_OUTCOME =
@@ -212,15 +214,15 @@ public record GcPlan(
         return groups.stream().filter(g -> g.outcome() == outcome).mapToLong(Group::bytes).sum();
     }
 
-    private static void take(
-            BitSet left, BitSet some, Totals totals, Outcome outcome, String reason) {
+    private static void assignGroup(
+            BitSet remaining, BitSet some, Totals totals, Outcome outcome, String reason) {
         BitSet taken = (BitSet) some.clone();
-        taken.and(left);
-        left.andNot(taken);
+        taken.and(remaining);
+        remaining.andNot(taken);
         totals.add(outcome, reason, taken);
     }
 
-    private static BitSet only(int frame) {
+    private static BitSet singleton(int frame) {
         BitSet one = new BitSet();
         one.set(frame);
         return one;
@@ -232,24 +234,24 @@ public record GcPlan(
         private final IntToLongFunction size;
         private final Map<Key, long[]> sums = new java.util.LinkedHashMap<>();
         private long frames;
-        private long allBytes;
+        private long totalBytes;
 
         Totals(IntToLongFunction size) {
             this.size = size;
         }
 
-        long bytes(BitSet of) {
-            return of.stream().mapToLong(size).sum();
+        long bytes(BitSet selected) {
+            return selected.stream().mapToLong(size).sum();
         }
 
-        void add(Outcome outcome, String reason, BitSet of) {
-            long count = of.stream().filter(f -> size.applyAsLong(f) > 0).count();
+        void add(Outcome outcome, String reason, BitSet selected) {
+            long count = selected.stream().filter(f -> size.applyAsLong(f) > 0).count();
             if (count == 0) {
                 return;
             }
-            long sum = bytes(of);
+            long sum = bytes(selected);
             frames += count;
-            allBytes += sum;
+            totalBytes += sum;
             long[] into = sums.computeIfAbsent(new Key(outcome, reason), k -> new long[2]);
             into[0] += count;
             into[1] += sum;

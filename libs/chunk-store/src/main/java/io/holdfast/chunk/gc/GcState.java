@@ -59,7 +59,7 @@ public record GcState(
             sessions = sorted(sessions);
         }
 
-        Run without(UUID session) {
+        Run withoutSession(UUID session) {
             SortedSet<UUID> left = new TreeSet<>(sessions);
             left.remove(session);
             return new Run(number, epoch, atMicros, left, confirmedBy);
@@ -92,11 +92,11 @@ public record GcState(
     }
 
     /** A store in which nothing was ever marked. */
-    public static GcState fresh(Config config, Epoch fence) {
+    public static GcState initial(Config config, Epoch fence) {
         return new GcState(config, fence, 0, List.of(), Optional.empty(), Set.of());
     }
 
-    public Set<Long> numbers() {
+    public Set<Long> runNumbers() {
         Set<Long> numbers = new TreeSet<>();
         runs.forEach(run -> numbers.add(run.number()));
         return numbers;

@@ -70,56 +70,57 @@ public final class GcStateMachine {
 
     static GcStepResult step(GcState state, GcEvent event, Rules rules) {
         return switch (event) {
-            case GcEvent.Opened e -> only(opened(state, rules));
-            case GcEvent.SessionOpened e -> only(state.withSessions(plus(state, e.session())));
-            case GcEvent.SessionEnded e -> only(ended(state, e.session()));
+            case GcEvent.Opened e -> withoutEffects(onOpened(state, rules));
+            case GcEvent.SessionOpened e ->
+                    withoutEffects(state.withSessions(sessionsWith(state, e.session())));
+            case GcEvent.SessionEnded e -> withoutEffects(onSessionEnded(state, e.session()));
             case GcEvent.MarkOrdered e -> mark(state, e.order(), rules);
-            case GcEvent.Walked e -> walked(state, e, rules);
-            case GcEvent.WalkFailed e -> only(walkFailed(state, e.run()));
+            case GcEvent.Walked e -> onWalked(state, e, rules);
+            case GcEvent.WalkFailed e -> withoutEffects(onWalkFailed(state, e.run()));
             case GcEvent.SweepOrdered e -> sweep(state, e.order(), e.standing(), rules);
-            case GcEvent.Emptied e -> only(emptied(state, e.runs()));
+            case GcEvent.Emptied e -> withoutEffects(onEmptied(state, e.runs()));
         };
     }
 
     /** Returns the human-readable reasons why a run cannot be swept now; empty if it can. */
-    public static List<String> obstacles(
+    public static List<String> sweepBlockers(
             GcState state, long number, GcEvent.Order order, GcEvent.Standing standing) {
-        List<String> reasons = new ArrayList<>(refusals(state, order, Rules.ALL));
-        reasons.addAll(freezes(state, standing, Rules.ALL));
+        List<String> reasons = new ArrayList<>(refusalReasons(state, order, Rules.ALL));
+        reasons.addAll(freezeReasons(state, standing, Rules.ALL));
         for (Run run : state.runs()) {
             if (run.number() == number) {
-                unready(state, run, order, Rules.ALL).ifPresent(reasons::add);
+                notReadyReason(state, run, order, Rules.ALL).ifPresent(reasons::add);
             }
         }
         return reasons;
     }
 
-    private static GcStepResult only(GcState state) {
+    private static GcStepResult withoutEffects(GcState state) {
         return new GcStepResult(state, List.of());
     }
 
-    private static GcState opened(GcState state, Rules rules) {
+    private static GcState onOpened(GcState state, Rules rules) {
         List<Run> runs = rules.sameOpening() ? List.of() : state.runs();
         return state.withRuns(runs).withWalk(Optional.empty()).withSessions(Set.of());
     }
 
-    private static Set<UUID> plus(GcState state, UUID session) {
+    private static Set<UUID> sessionsWith(GcState state, UUID session) {
         Set<UUID> sessions = new TreeSet<>(state.sessions());
         sessions.add(session);
         return sessions;
     }
 
-    private static GcState ended(GcState state, UUID session) {
+    private static GcState onSessionEnded(GcState state, UUID session) {
         Set<UUID> sessions = new TreeSet<>(state.sessions());
         sessions.remove(session);
         return state.withSessions(sessions)
-                .withRuns(state.runs().stream().map(run -> run.without(session)).toList());
+                .withRuns(state.runs().stream().map(run -> run.withoutSession(session)).toList());
     }
 
     // ---- marking
 
     private static GcStepResult mark(GcState state, GcEvent.Order order, Rules rules) {
-        List<String> reasons = new ArrayList<>(refusals(state, order, rules));
+        List<String> reasons = new ArrayList<>(refusalReasons(state, order, rules));
         state.walk().ifPresent(walk -> reasons.add("mark " + walk.number() + " is in progress"));
         if (state.runs().size() >= GcState.MAX_RUNS) {
             reasons.add(
@@ -137,25 +138,25 @@ public final class GcStateMachine {
         }
         long number = state.lastRun() + 1;
         List<GcEffect> effects = new ArrayList<>();
-        GcState next = obey(state, order.epoch(), effects);
+        GcState next = advanceFence(state, order.epoch(), effects);
         effects.add(new GcEffect.Walk(number));
         return new GcStepResult(
                 next.withWalk(Optional.of(new Walk(number, order, confirms))), effects);
     }
 
     private static boolean mayConfirm(GcState state, Run run, GcEvent.Order order, Rules rules) {
-        return (!rules.grace() || graceLeft(state, run, order) <= 0)
+        return (!rules.grace() || graceLeftMicros(state, run, order) <= 0)
                 && (!rules.sessionsEnded() || run.sessions().isEmpty())
                 && (!rules.sameEpoch() || run.epoch().equals(order.epoch()));
     }
 
-    private static long graceLeft(GcState state, Run run, GcEvent.Order order) {
+    private static long graceLeftMicros(GcState state, Run run, GcEvent.Order order) {
         return state.config().grace().toMillis() * 1000 - (order.leaderMicros() - run.atMicros());
     }
 
-    private static GcStepResult walked(GcState state, GcEvent.Walked walked, Rules rules) {
+    private static GcStepResult onWalked(GcState state, GcEvent.Walked walked, Rules rules) {
         long number = walked.run();
-        Walk walk = walk(state, number);
+        Walk walk = requireWalk(state, number);
         Set<Long> adopts = new TreeSet<>();
         List<Run> runs = new ArrayList<>();
         for (Run run : state.runs()) {
@@ -178,12 +179,12 @@ public final class GcStateMachine {
                 List.of(new GcEffect.Fossilise(number, adopts)));
     }
 
-    private static GcState walkFailed(GcState state, long number) {
-        walk(state, number);
+    private static GcState onWalkFailed(GcState state, long number) {
+        requireWalk(state, number);
         return state.withWalk(Optional.empty());
     }
 
-    private static Walk walk(GcState state, long number) {
+    private static Walk requireWalk(GcState state, long number) {
         return state.walk()
                 .filter(w -> w.number() == number)
                 .orElseThrow(() ->
@@ -195,17 +196,17 @@ public final class GcStateMachine {
 
     private static GcStepResult sweep(
             GcState state, GcEvent.Order order, GcEvent.Standing standing, Rules rules) {
-        List<String> reasons = new ArrayList<>(refusals(state, order, rules));
-        reasons.addAll(freezes(state, standing, rules));
+        List<String> reasons = new ArrayList<>(refusalReasons(state, order, rules));
+        reasons.addAll(freezeReasons(state, standing, rules));
         if (!reasons.isEmpty()) {
             return new GcStepResult(state, List.of(new GcEffect.Refuse(reasons)));
         }
         List<GcEffect> effects = new ArrayList<>();
-        GcState next = obey(state, order.epoch(), effects);
+        GcState next = advanceFence(state, order.epoch(), effects);
         Set<Long> ready = new TreeSet<>();
         List<String> waiting = new ArrayList<>();
         for (Run run : state.runs()) {
-            Optional<String> why = unready(state, run, order, rules);
+            Optional<String> why = notReadyReason(state, run, order, rules);
             if (why.isEmpty()) {
                 ready.add(run.number());
             } else {
@@ -216,7 +217,7 @@ public final class GcStateMachine {
         return new GcStepResult(next, effects);
     }
 
-    private static Optional<String> unready(
+    private static Optional<String> notReadyReason(
             GcState state, Run run, GcEvent.Order order, Rules rules) {
         String fossils = "fossils of mark " + run.number();
         if (rules.sameEpoch() && !run.epoch().equals(order.epoch())) {
@@ -229,7 +230,7 @@ public final class GcStateMachine {
         if (run.confirmedBy().isPresent() || !rules.secondMark()) {
             return Optional.empty();
         }
-        long left = graceLeft(state, run, order);
+        long left = graceLeftMicros(state, run, order);
         if (left > 0) {
             return Optional.of(fossils + " wait " + left / 1_000_000 + " s more for a second mark");
         }
@@ -239,7 +240,8 @@ public final class GcStateMachine {
         return Optional.of(fossils + " wait for a second mark");
     }
 
-    private static List<String> freezes(GcState state, GcEvent.Standing standing, Rules rules) {
+    private static List<String> freezeReasons(
+            GcState state, GcEvent.Standing standing, Rules rules) {
         List<String> reasons = new ArrayList<>();
         if (rules.freezeUnsettled() && !standing.settled()) {
             reasons.add(
@@ -264,14 +266,14 @@ public final class GcStateMachine {
         return reasons;
     }
 
-    private static GcState emptied(GcState state, Set<Long> runs) {
+    private static GcState onEmptied(GcState state, Set<Long> runs) {
         return state.withRuns(
                 state.runs().stream().filter(run -> !runs.contains(run.number())).toList());
     }
 
     // ---- shared checks
 
-    private static List<String> refusals(GcState state, GcEvent.Order order, Rules rules) {
+    private static List<String> refusalReasons(GcState state, GcEvent.Order order, Rules rules) {
         List<String> reasons = new ArrayList<>();
         if (rules.fence() && order.epoch().compareTo(state.fence()) < 0) {
             reasons.add(
@@ -289,7 +291,7 @@ public final class GcStateMachine {
         return reasons;
     }
 
-    private static GcState obey(GcState state, Epoch epoch, List<GcEffect> effects) {
+    private static GcState advanceFence(GcState state, Epoch epoch, List<GcEffect> effects) {
         if (epoch.compareTo(state.fence()) <= 0) {
             return state;
         }

@@ -16,10 +16,10 @@ import java.util.UUID;
  * cannot come from a node, so they neither expire nor keep anything. About 100 bytes per piece. Pure; not thread-safe.
  */
 public final class PartPieceRetention {
-    private static final long KEPT_MICROS = Duration.ofDays(30).toMillis() * 1000;
+    private static final long MAX_AGE_MICROS = Duration.ofDays(30).toMillis() * 1000;
 
     /** A generous bound on the clock skew between two leaders. */
-    private static final long SKEW_MICROS = Duration.ofHours(1).toMillis() * 1000;
+    private static final long MAX_SKEW_MICROS = Duration.ofHours(1).toMillis() * 1000;
 
     private record Source(UUID client, String dataPiece) {
         static Source of(CatalogRecord record) {
@@ -35,8 +35,8 @@ public final class PartPieceRetention {
      */
     public record Part(int frame, UUID piece, UUID job, Source source, long madeMicros) {}
 
-    private final Map<Source, Long> whole = new HashMap<>();
-    private final Map<UUID, Integer> last = new HashMap<>();
+    private final Map<Source, Long> lastCompleteBySource = new HashMap<>();
+    private final Map<UUID, Integer> lastPartByJob = new HashMap<>();
     private final List<Part> parts = new ArrayList<>();
     private final long nowMicros;
 
@@ -57,9 +57,9 @@ public final class PartPieceRetention {
             parts.add(
                     new Part(
                             frame, record.piece(), piece.job(), source, record.backupTimeMicros()));
-            last.merge(piece.job(), frame, Math::max);
-        } else if (!isToCome(record.backupTimeMicros())) {
-            whole.merge(source, record.backupTimeMicros(), Math::max);
+            lastPartByJob.merge(piece.job(), frame, Math::max);
+        } else if (!isInFuture(record.backupTimeMicros())) {
+            lastCompleteBySource.merge(source, record.backupTimeMicros(), Math::max);
         }
     }
 
@@ -67,14 +67,14 @@ public final class PartPieceRetention {
         return Collections.unmodifiableList(parts);
     }
 
-    public boolean isOver(Part part) {
-        return whole.getOrDefault(part.source(), Long.MIN_VALUE) >= part.madeMicros()
-                || last.getOrDefault(part.job(), part.frame()) > part.frame()
-                || isToCome(part.madeMicros())
-                || nowMicros - part.madeMicros() > KEPT_MICROS;
+    public boolean isObsolete(Part part) {
+        return lastCompleteBySource.getOrDefault(part.source(), Long.MIN_VALUE) >= part.madeMicros()
+                || lastPartByJob.getOrDefault(part.job(), part.frame()) > part.frame()
+                || isInFuture(part.madeMicros())
+                || nowMicros - part.madeMicros() > MAX_AGE_MICROS;
     }
 
-    private boolean isToCome(long micros) {
-        return micros > nowMicros + SKEW_MICROS;
+    private boolean isInFuture(long micros) {
+        return micros > nowMicros + MAX_SKEW_MICROS;
     }
 }

@@ -152,7 +152,7 @@ public record RetentionPlan(List<Verdict> verdicts) {
             List<Piece> all = new ArrayList<>(source);
             all.addAll(successors.getOrDefault(source.getFirst().source(), List.of()));
             all.sort(NEWEST_FIRST);
-            Map<UUID, Counted> counted = counted(all, nowMicros);
+            Map<UUID, Counted> counted = keptByCount(all, nowMicros);
             for (Piece piece : source) {
                 verdicts.add(verdict(piece, counted.get(piece.id()), nowMicros, clockTrusted));
             }
@@ -185,7 +185,7 @@ public record RetentionPlan(List<Verdict> verdicts) {
         if (piece.timeMicros() > nowMicros) {
             return keep(
                     piece,
-                    "its time " + at(piece.timeMicros()) + " is in the leader's future",
+                    "its time " + formatTime(piece.timeMicros()) + " is in the leader's future",
                     "from the leader's future");
         }
         if (retention.forever()) {
@@ -195,7 +195,7 @@ public record RetentionPlan(List<Verdict> verdicts) {
             String kept = "kept for " + Retention.of(retention.keepFor().get());
             long until = piece.timeMicros() + micros(retention.keepFor().get());
             if (nowMicros < until) {
-                return keep(piece, kept + ", until " + at(until), kept);
+                return keep(piece, kept + ", until " + formatTime(until), kept);
             }
         }
         if (counted != null) {
@@ -216,7 +216,7 @@ public record RetentionPlan(List<Verdict> verdicts) {
     private record Counted(String reason, String kind) {}
 
     /** Returns the pieces of one source that the policy's counts keep, each with the reason. */
-    private static Map<UUID, Counted> counted(List<Piece> newestFirst, long nowMicros) {
+    private static Map<UUID, Counted> keptByCount(List<Piece> newestFirst, long nowMicros) {
         List<Piece> candidates =
                 newestFirst.stream()
                         .filter(p -> p.restorable() && !p.expired() && p.timeMicros() <= nowMicros)
@@ -230,15 +230,15 @@ public record RetentionPlan(List<Verdict> verdicts) {
         for (int i = 0; i < Math.min(retention.last(), candidates.size()); i++) {
             reasons.putIfAbsent(candidates.get(i).id(), new Counted(last, last));
         }
-        periods(candidates, retention.daily(), "day", LocalDate::toString, reasons);
-        periods(candidates, retention.weekly(), "week", RetentionPlan::week, reasons);
-        periods(
+        keepPerPeriod(candidates, retention.daily(), "day", LocalDate::toString, reasons);
+        keepPerPeriod(candidates, retention.weekly(), "week", RetentionPlan::isoWeek, reasons);
+        keepPerPeriod(
                 candidates,
                 retention.monthly(),
                 "month",
                 d -> "%04d-%02d".formatted(d.getYear(), d.getMonthValue()),
                 reasons);
-        periods(
+        keepPerPeriod(
                 candidates,
                 retention.yearly(),
                 "year",
@@ -251,7 +251,7 @@ public record RetentionPlan(List<Verdict> verdicts) {
         return reasons;
     }
 
-    private static String week(LocalDate day) {
+    private static String isoWeek(LocalDate day) {
         return "%04d-W%02d"
                 .formatted(
                         day.get(IsoFields.WEEK_BASED_YEAR),
@@ -259,19 +259,19 @@ public record RetentionPlan(List<Verdict> verdicts) {
     }
 
     /** Keeps one piece from each of the newest {@code count} non-empty periods: the longest locked, or else the newest. */
-    private static void periods(
+    private static void keepPerPeriod(
             List<Piece> newestFirst,
             int count,
-            String word,
-            Function<LocalDate, String> name,
+            String unit,
+            Function<LocalDate, String> periodOf,
             Map<UUID, Counted> reasons) {
         if (count == 0) {
             return;
         }
-        List<LocalDate> days = days(newestFirst);
+        List<LocalDate> days = effectiveDays(newestFirst);
         Map<String, List<Piece>> periods = new LinkedHashMap<>();
         for (int i = 0; i < newestFirst.size(); i++) {
-            String period = name.apply(days.get(i));
+            String period = periodOf.apply(days.get(i));
             if (periods.size() == count && !periods.containsKey(period)) {
                 break;
             }
@@ -282,7 +282,7 @@ public record RetentionPlan(List<Verdict> verdicts) {
             String which =
                     kept.equals(pieces.getFirst()) ? "the newest of " : "the locked backup of ";
             reasons.putIfAbsent(
-                    kept.id(), new Counted(which + word + " " + period, which + "a " + word));
+                    kept.id(), new Counted(which + unit + " " + period, which + "a " + unit));
         });
     }
 
@@ -290,7 +290,7 @@ public record RetentionPlan(List<Verdict> verdicts) {
      * The day that each piece counts for. Without a schedule the zone is unknown, and two successive nightly backups can fall on one UTC
      * day when summer time begins. The later one, and those that follow it nightly, then count for the next day.
      */
-    private static List<LocalDate> days(List<Piece> newestFirst) {
+    private static List<LocalDate> effectiveDays(List<Piece> newestFirst) {
         List<LocalDate> days = new ArrayList<>();
         long before = 0;
         for (Piece piece : newestFirst.reversed()) {
@@ -313,7 +313,7 @@ public record RetentionPlan(List<Verdict> verdicts) {
                 Math.floorDiv(micros, 1_000_000L), Math.floorMod(micros, 1_000_000L) * 1000);
     }
 
-    private static String at(long micros) {
+    private static String formatTime(long micros) {
         return instant(micros).toString();
     }
 

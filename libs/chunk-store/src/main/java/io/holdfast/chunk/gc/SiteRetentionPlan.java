@@ -95,7 +95,7 @@ public record SiteRetentionPlan(List<Verdict> verdicts) {
             return site == Site.DR ? dr : local;
         }
 
-        public Set<Site> expires() {
+        public Set<Site> expiringSites() {
             Set<Site> sites = new TreeSet<>();
             for (Site site : List.of(Site.LOCAL, Site.DR)) {
                 if (at(site).action() == Action.EXPIRE) {
@@ -106,11 +106,12 @@ public record SiteRetentionPlan(List<Verdict> verdicts) {
         }
 
         /** Returns a copy in which each EXPIRE becomes KEEP with this reason. */
-        public Verdict waits(String reason, String kind) {
-            return new Verdict(piece, waits(local, reason, kind), waits(dr, reason, kind));
+        public Verdict deferExpiry(String reason, String kind) {
+            return new Verdict(
+                    piece, deferExpiry(local, reason, kind), deferExpiry(dr, reason, kind));
         }
 
-        private static RetentionPlan.Verdict waits(
+        private static RetentionPlan.Verdict deferExpiry(
                 RetentionPlan.Verdict verdict, String reason, String kind) {
             return verdict.action() == Action.EXPIRE
                     ? new RetentionPlan.Verdict(verdict.piece(), Action.KEEP, reason, kind)
@@ -118,11 +119,12 @@ public record SiteRetentionPlan(List<Verdict> verdicts) {
         }
 
         /** Returns a copy with a remark appended to each KEEP reason. */
-        public Verdict noting(String remark) {
-            return new Verdict(piece, noting(local, remark), noting(dr, remark));
+        public Verdict withRemark(String remark) {
+            return new Verdict(piece, withRemark(local, remark), withRemark(dr, remark));
         }
 
-        private static RetentionPlan.Verdict noting(RetentionPlan.Verdict verdict, String remark) {
+        private static RetentionPlan.Verdict withRemark(
+                RetentionPlan.Verdict verdict, String remark) {
             return verdict.action() == Action.KEEP
                     ? new RetentionPlan.Verdict(
                             verdict.piece(),
@@ -132,7 +134,7 @@ public record SiteRetentionPlan(List<Verdict> verdicts) {
                     : verdict;
         }
 
-        public Set<Site> keeps() {
+        public Set<Site> keepingSites() {
             Set<Site> sites = new TreeSet<>();
             for (Site site : List.of(Site.LOCAL, Site.DR)) {
                 if (at(site).action() == Action.KEEP) {
@@ -144,9 +146,9 @@ public record SiteRetentionPlan(List<Verdict> verdicts) {
 
         /** Returns the combined action: KEEP while any site keeps the piece. */
         public Action action() {
-            return !keeps().isEmpty()
+            return !keepingSites().isEmpty()
                     ? Action.KEEP
-                    : expires().isEmpty() ? Action.GONE : Action.EXPIRE;
+                    : expiringSites().isEmpty() ? Action.GONE : Action.EXPIRE;
         }
 
         /** Returns the reasons of both sites in one line. */
@@ -179,35 +181,35 @@ public record SiteRetentionPlan(List<Verdict> verdicts) {
         for (int i = 0; i < pieces.size(); i++) {
             // The three lists have the same pieces in the same order.
             Piece piece = java.util.Objects.requireNonNull(byId.get(local.get(i).piece().id()));
-            verdicts.add(together(piece, local.get(i), dr.get(i), localAtDr.get(i)));
+            verdicts.add(combine(piece, local.get(i), dr.get(i), localAtDr.get(i)));
         }
         return new SiteRetentionPlan(verdicts);
     }
 
     public List<Verdict> expiring() {
-        return verdicts.stream().filter(v -> !v.expires().isEmpty()).toList();
+        return verdicts.stream().filter(v -> !v.expiringSites().isEmpty()).toList();
     }
 
     /** Plans one site in isolation. */
     private static List<RetentionPlan.Verdict> plan(
             List<Piece> pieces,
             Function<Piece, Retention> retention,
-            Predicate<Piece> gone,
+            Predicate<Piece> alreadyExpired,
             long nowMicros,
             boolean clockTrusted,
-            boolean lacks) {
+            boolean mayLackUnproven) {
         Set<UUID> lacking = new HashSet<>();
         pieces.stream()
-                .filter(p -> lacks && !p.proven() && p.expiredAt().isEmpty())
+                .filter(p -> mayLackUnproven && !p.proven() && p.expiredAt().isEmpty())
                 .filter(p -> !p.local().equals(p.dr()))
                 .forEach(p -> lacking.add(p.id()));
         List<RetentionPlan.Verdict> verdicts =
-                plan(pieces, retention, gone, nowMicros, clockTrusted, Set.of());
+                plan(pieces, retention, alreadyExpired, nowMicros, clockTrusted, Set.of());
         if (lacking.isEmpty()) {
             return verdicts;
         }
         List<RetentionPlan.Verdict> withoutThem =
-                plan(pieces, retention, gone, nowMicros, clockTrusted, lacking);
+                plan(pieces, retention, alreadyExpired, nowMicros, clockTrusted, lacking);
         List<RetentionPlan.Verdict> together = new ArrayList<>();
         String source = "";
         boolean keepsOlder = false;
@@ -231,7 +233,7 @@ public record SiteRetentionPlan(List<Verdict> verdicts) {
     private static List<RetentionPlan.Verdict> plan(
             List<Piece> pieces,
             Function<Piece, Retention> retention,
-            Predicate<Piece> gone,
+            Predicate<Piece> alreadyExpired,
             long nowMicros,
             boolean clockTrusted,
             Set<UUID> uncounted) {
@@ -245,7 +247,7 @@ public record SiteRetentionPlan(List<Verdict> verdicts) {
                                                 retention.apply(p),
                                                 p.held(),
                                                 p.restorable() && !uncounted.contains(p.id()),
-                                                gone.test(p),
+                                                alreadyExpired.test(p),
                                                 p.counting()))
                                 .toList(),
                         nowMicros,
@@ -253,7 +255,7 @@ public record SiteRetentionPlan(List<Verdict> verdicts) {
                 .verdicts();
     }
 
-    private static Verdict together(
+    private static Verdict combine(
             Piece piece,
             RetentionPlan.Verdict local,
             RetentionPlan.Verdict dr,
@@ -268,10 +270,10 @@ public record SiteRetentionPlan(List<Verdict> verdicts) {
         }
         boolean alone = !piece.proven();
         if (alone && expires(local) && keeps(atDr)) {
-            return new Verdict(piece, unproven(local, Site.DR), atDr);
+            return new Verdict(piece, keepUnproven(local, Site.DR), atDr);
         }
         if (alone && expires(atDr) && keeps(local)) {
-            return new Verdict(piece, local, unproven(atDr, Site.LOCAL));
+            return new Verdict(piece, local, keepUnproven(atDr, Site.LOCAL));
         }
         return new Verdict(piece, local, atDr);
     }
@@ -285,12 +287,12 @@ public record SiteRetentionPlan(List<Verdict> verdicts) {
     }
 
     private static RetentionPlan.Verdict keep(
-            RetentionPlan.Verdict verdict, String who, String reason, String kind) {
+            RetentionPlan.Verdict verdict, String prefix, String reason, String kind) {
         return new RetentionPlan.Verdict(
-                verdict.piece(), Action.KEEP, who + ": " + reason, who + ": " + kind);
+                verdict.piece(), Action.KEEP, prefix + ": " + reason, prefix + ": " + kind);
     }
 
-    private static RetentionPlan.Verdict unproven(RetentionPlan.Verdict verdict, Site keeper) {
+    private static RetentionPlan.Verdict keepUnproven(RetentionPlan.Verdict verdict, Site keeper) {
         String reason =
                 "site "
                         + keeper.word()

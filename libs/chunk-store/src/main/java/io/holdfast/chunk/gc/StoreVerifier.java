@@ -26,26 +26,26 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Verifies a store, or some of its pieces, on request, and reports what is damaged or missing. Runs unthrottled in one thread, and
- * stops when it has not been polled for {@link #LEASE}.
+ * stops when it has not been polled for {@link #POLL_TIMEOUT}.
  *
  * <p>Thread-safe; one run at a time. Memory: a bit or two for each frame of the store, four bytes for each child of the nodes
  * between a piece and where it is, and the damage found.
  */
 public final class StoreVerifier implements AutoCloseable {
     /** How long a run continues without being polled. */
-    public static final Duration LEASE = Duration.ofMinutes(1);
+    public static final Duration POLL_TIMEOUT = Duration.ofMinutes(1);
 
     /** A run that finds more damage ends with an error. */
-    public static final int MAX_HURT = 100_000;
+    public static final int MAX_DAMAGED_FRAMES = 100_000;
 
-    private static final int BATCH = 256;
-    private static final int MOST_PASSES = 3;
-    private static final int MAX_TOLD = 1_000;
+    private static final int BATCH_SIZE = 256;
+    private static final int MAX_PASSES = 3;
+    private static final int MAX_REPORTED_PIECES = 1_000;
 
     private final CollectableStore store;
     private final FrameRepairer repairer;
-    private final Supplier<Set<ChunkId>> expected;
-    private @Nullable Run current;
+    private final Supplier<Set<ChunkId>> expectedPieces;
+    private @Nullable Run currentRun;
 
     /**
      * The progress of a run.
@@ -80,10 +80,10 @@ public final class StoreVerifier implements AutoCloseable {
      *     that problem
      */
     public StoreVerifier(
-            CollectableStore store, FrameRepairer repairer, Supplier<Set<ChunkId>> expected) {
+            CollectableStore store, FrameRepairer repairer, Supplier<Set<ChunkId>> expectedPieces) {
         this.store = store;
         this.repairer = repairer;
-        this.expected = expected;
+        this.expectedPieces = expectedPieces;
     }
 
     /**
@@ -95,34 +95,34 @@ public final class StoreVerifier implements AutoCloseable {
      * @return empty if a different run is in progress
      */
     public synchronized Optional<Progress> verify(
-            UUID id, Collection<ChunkId> pieces, boolean heals) {
-        Run run = current;
-        if (run == null || !run.ids.contains(id)) {
+            UUID id, Collection<ChunkId> pieces, boolean repair) {
+        Run run = currentRun;
+        if (run == null || !run.requestIds.contains(id)) {
             boolean same =
-                    run != null && run.pieces.equals(Set.copyOf(pieces)) && run.heals == heals;
+                    run != null && run.pieces.equals(Set.copyOf(pieces)) && run.repair == repair;
             if (run != null && !run.ended && !same) {
                 return Optional.empty();
             }
             if (run == null || run.ended) {
-                run = new Run(Set.copyOf(pieces), heals);
-                current = run;
+                run = new Run(Set.copyOf(pieces), repair);
+                currentRun = run;
                 run.thread.start();
             }
-            run.ids.add(id);
+            run.requestIds.add(id);
         }
-        run.asked = System.nanoTime();
+        run.lastPolledNanos = System.nanoTime();
         return Optional.of(run.progress());
     }
 
-    public synchronized Optional<Progress> running() {
-        return Optional.ofNullable(current).map(Run::progress).filter(now -> !now.ended());
+    public synchronized Optional<Progress> currentProgress() {
+        return Optional.ofNullable(currentRun).map(Run::progress).filter(now -> !now.ended());
     }
 
     @Override
     public void close() {
         Run run;
         synchronized (this) {
-            run = current;
+            run = currentRun;
         }
         if (run != null) {
             run.closed = true;
@@ -135,7 +135,7 @@ public final class StoreVerifier implements AutoCloseable {
     }
 
     /** Formats a {@link CollectableStore#failure} for the operator. */
-    public static String failed(String why) {
+    public static String failureMessage(String why) {
         return "accepts no more data, as writing has failed ("
                 + why
                 + "). Check its disk, then start its server again";
@@ -151,30 +151,30 @@ public final class StoreVerifier implements AutoCloseable {
     }
 
     private final class Run {
-        final Set<UUID> ids = new HashSet<>();
+        final Set<UUID> requestIds = new HashSet<>();
         final Set<ChunkId> pieces;
-        final boolean heals;
+        final boolean repair;
         final Thread thread = Thread.ofPlatform().daemon().name("verify").unstarted(this::run);
 
-        volatile long asked = System.nanoTime();
+        volatile long lastPolledNanos = System.nanoTime();
         volatile boolean closed;
         volatile boolean ended;
 
         /** Accessed only by the run's thread. */
-        private String noRoom = "";
+        private String noSpaceMessage = "";
 
         // Guarded by this.
-        private final Set<ChunkId> hurt = new LinkedHashSet<>();
-        private final Set<ChunkId> notWhole = new LinkedHashSet<>();
+        private final Set<ChunkId> damagedFrames = new LinkedHashSet<>();
+        private final Set<ChunkId> damagedPieces = new LinkedHashSet<>();
         private long frames;
         private long bytes;
-        private long allBytes;
-        private long found;
+        private long totalBytes;
+        private long damageCount;
         private String problem = "";
 
-        Run(Set<ChunkId> pieces, boolean heals) {
+        Run(Set<ChunkId> pieces, boolean repair) {
             this.pieces = pieces;
-            this.heals = heals;
+            this.repair = repair;
         }
 
         synchronized Progress progress() {
@@ -182,10 +182,10 @@ public final class StoreVerifier implements AutoCloseable {
                     ended,
                     frames,
                     bytes,
-                    allBytes,
-                    found,
-                    hurt.size(),
-                    notWhole.stream().limit(MAX_TOLD).toList(),
+                    totalBytes,
+                    damageCount,
+                    damagedFrames.size(),
+                    damagedPieces.stream().limit(MAX_REPORTED_PIECES).toList(),
                     problem);
         }
 
@@ -196,45 +196,45 @@ public final class StoreVerifier implements AutoCloseable {
                 if (pieces.isEmpty()) {
                     readLog();
                 }
-                walk(pieces.isEmpty() ? expected.get() : pieces);
-                lookAgain();
-                why = noRoom;
+                walk(pieces.isEmpty() ? expectedPieces.get() : pieces);
+                clearRepaired();
+                why = noSpaceMessage;
             } catch (IOException | RuntimeException e) {
                 why = ErrorText.of(e);
             }
-            Optional<String> failed = store.failure().map(StoreVerifier::failed);
+            Optional<String> failed = store.failure().map(StoreVerifier::failureMessage);
             synchronized (this) {
                 problem = failed.orElse(why);
                 ended = true;
             }
         }
 
-        private boolean canHeal() {
-            return heals && store.failure().isEmpty();
+        private boolean canRepair() {
+            return repair && store.failure().isEmpty();
         }
 
-        private void goOn() throws Stopped {
+        private void checkCancelled() throws Stopped {
             if (closed) {
                 throw new Stopped("the storage stops");
             }
-            if (System.nanoTime() - asked > LEASE.toNanos()) {
+            if (System.nanoTime() - lastPolledNanos > POLL_TIMEOUT.toNanos()) {
                 throw new Stopped("nobody asked for it any more");
             }
         }
 
-        private synchronized void read(int size) {
+        private synchronized void recordRead(int size) {
             frames++;
             bytes += size;
         }
 
-        private synchronized void hurt(ChunkId id) throws Stopped {
-            if (hurt.add(id)) {
-                found++;
+        private synchronized void recordDamage(ChunkId id) throws Stopped {
+            if (damagedFrames.add(id)) {
+                damageCount++;
             }
-            if (hurt.size() > MAX_HURT) {
+            if (damagedFrames.size() > MAX_DAMAGED_FRAMES) {
                 throw new Stopped(
                         "more than "
-                                + MAX_HURT
+                                + MAX_DAMAGED_FRAMES
                                 + " chunks are damaged or missing: check its disk first");
             }
         }
@@ -243,31 +243,31 @@ public final class StoreVerifier implements AutoCloseable {
 
         private void readLog() throws IOException {
             synchronized (this) {
-                allBytes = store.usage().frameBytes();
+                totalBytes = store.usage().frameBytes();
             }
             LogPosition end = store.durableEnd();
             LogPosition at = LogPosition.START;
             while (at.compareTo(end) < 0) {
-                goOn();
-                List<ChunkStore.TailEntry> batch = store.tail(at, BATCH);
+                checkCancelled();
+                List<ChunkStore.TailEntry> batch = store.tail(at, BATCH_SIZE);
                 if (batch.isEmpty()) {
                     return;
                 }
                 List<ChunkId> damaged = new ArrayList<>();
                 for (ChunkStore.TailEntry frame : batch) {
-                    if (!isWhole(frame)) {
-                        hurt(frame.id());
+                    if (!isIntact(frame)) {
+                        recordDamage(frame.id());
                         damaged.add(frame.id());
                     }
                 }
-                if (canHeal() && !damaged.isEmpty()) {
-                    heal(damaged);
+                if (canRepair() && !damaged.isEmpty()) {
+                    repairFrames(damaged);
                 }
                 at = batch.getLast().after();
             }
         }
 
-        private boolean isWhole(ChunkStore.TailEntry frame) throws IOException {
+        private boolean isIntact(ChunkStore.TailEntry frame) throws IOException {
             if (frame.damage().isPresent()) {
                 return store.holds(frame.id()); // true if it was repaired meanwhile
             }
@@ -278,14 +278,14 @@ public final class StoreVerifier implements AutoCloseable {
             } catch (StoreException.Missing e) {
                 return true; // it was swept meanwhile
             }
-            read(frame.frameBytes());
+            recordRead(frame.frameBytes());
             return true;
         }
 
-        private void heal(List<ChunkId> damaged) throws IOException {
-            Set<ChunkId> left = new HashSet<>(repairer.mend(damaged));
+        private void repairFrames(List<ChunkId> damaged) throws IOException {
+            Set<ChunkId> left = new HashSet<>(repairer.repair(damaged));
             synchronized (this) {
-                damaged.stream().filter(id -> !left.contains(id)).forEach(hurt::remove);
+                damaged.stream().filter(id -> !left.contains(id)).forEach(damagedFrames::remove);
             }
         }
 
@@ -297,10 +297,10 @@ public final class StoreVerifier implements AutoCloseable {
             try {
                 Walk walk = new Walk(store.frames(session));
                 for (ChunkId piece : all) {
-                    goOn();
-                    if (!walk.isWhole(piece) && !(canHeal() && completes(piece))) {
+                    checkCancelled();
+                    if (!walk.isIntact(piece) && !(canRepair() && tryRepairPiece(piece))) {
                         synchronized (this) {
-                            notWhole.add(piece);
+                            damagedPieces.add(piece);
                         }
                     }
                 }
@@ -310,20 +310,20 @@ public final class StoreVerifier implements AutoCloseable {
         }
 
         /** Lack of space for one piece does not stop the repair of the others. */
-        private boolean completes(ChunkId piece) throws IOException {
+        private boolean tryRepairPiece(ChunkId piece) throws IOException {
             try {
-                return repairer.complete(piece).isEmpty();
+                return repairer.repairPiece(piece).isEmpty();
             } catch (StoreException.Full e) {
-                noRoom = String.valueOf(e.getMessage());
+                noSpaceMessage = String.valueOf(e.getMessage());
                 return false;
             }
         }
 
         /** Forgets the damage that was repaired meanwhile, by this run or otherwise. */
-        private void lookAgain() throws IOException {
+        private void clearRepaired() throws IOException {
             List<ChunkId> now;
             synchronized (this) {
-                now = List.copyOf(hurt);
+                now = List.copyOf(damagedFrames);
             }
             Set<ChunkId> back = new HashSet<>();
             for (ChunkId id : now) {
@@ -332,9 +332,9 @@ public final class StoreVerifier implements AutoCloseable {
                 }
             }
             synchronized (this) {
-                hurt.removeAll(back);
-                if (hurt.isEmpty()) {
-                    notWhole.clear();
+                damagedFrames.removeAll(back);
+                if (damagedFrames.isEmpty()) {
+                    damagedPieces.clear();
                 }
             }
         }
@@ -347,27 +347,27 @@ public final class StoreVerifier implements AutoCloseable {
             private final ClientVisibleFrames.Frames frames;
             private final BitSet seen = new BitSet();
             private final BitSet broken = new BitSet();
-            private final MarkQueue waiting = new MarkQueue();
+            private final MarkQueue queue = new MarkQueue();
 
             Walk(ClientVisibleFrames.Frames frames) {
                 this.frames = frames;
             }
 
-            boolean isWhole(ChunkId piece) throws IOException {
+            boolean isIntact(ChunkId piece) throws IOException {
                 if (frames.find(piece) < 0) {
-                    hurt(piece); // every pool member must have the PIECE frame
+                    recordDamage(piece); // every pool member must have the PIECE frame
                     return false;
                 }
-                boolean whole = reach(List.of(piece));
+                boolean whole = enqueue(List.of(piece));
                 BitSet nodes = new BitSet();
-                while (!waiting.isEmpty()) {
-                    int number = waiting.next();
+                while (!queue.isEmpty()) {
+                    int number = queue.next();
                     boolean data = frames.kind(number) == FrameKind.DATA;
                     if (data && pieces.isEmpty()) {
                         continue; // already verified by the log scan
                     }
-                    Optional<List<ChunkId>> children = children(number, !pieces.isEmpty());
-                    if (children.isEmpty() || !reach(children.get())) {
+                    Optional<List<ChunkId>> children = readChildren(number, !pieces.isEmpty());
+                    if (children.isEmpty() || !enqueue(children.get())) {
                         broken.set(number);
                         whole = false;
                     } else if (!data) {
@@ -375,7 +375,7 @@ public final class StoreVerifier implements AutoCloseable {
                     }
                 }
                 if (!whole) {
-                    breakAncestors(nodes);
+                    markAncestorsBroken(nodes);
                 }
                 return whole;
             }
@@ -385,18 +385,18 @@ public final class StoreVerifier implements AutoCloseable {
              *
              * @return false if one is missing or known to be broken
              */
-            private boolean reach(List<ChunkId> ids) throws Stopped {
+            private boolean enqueue(List<ChunkId> ids) throws Stopped {
                 boolean whole = true;
                 for (ChunkId id : ids) {
-                    if (isElsewhere(id)) {
+                    if (isVerifiedByPeer(id)) {
                         continue;
                     }
                     int number = frames.number(id);
                     if (number < 0) {
-                        hurt(id);
+                        recordDamage(id);
                     } else if (!seen.get(number)) {
                         seen.set(number);
-                        waiting.add(number);
+                        queue.add(number);
                     }
                     whole &= number >= 0 && !broken.get(number);
                 }
@@ -404,10 +404,10 @@ public final class StoreVerifier implements AutoCloseable {
             }
 
             /** Marks the nodes that lead to a broken frame, since another piece may share them. */
-            private void breakAncestors(BitSet nodes) throws IOException {
+            private void markAncestorsBroken(BitSet nodes) throws IOException {
                 boolean more = true;
                 for (int pass = 0; more; pass++) {
-                    if (pass == MOST_PASSES) {
+                    if (pass == MAX_PASSES) {
                         // A client may have stored a long chain in reverse. Give up: pieces that
                         // share these nodes walk them again.
                         seen.andNot(nodes);
@@ -417,7 +417,7 @@ public final class StoreVerifier implements AutoCloseable {
                     // Children precede their parents in the log, unless they were repaired or
                     // moved.
                     for (int n = nodes.nextSetBit(0); n >= 0; n = nodes.nextSetBit(n + 1)) {
-                        if (children(n, false).map(this::anyBroken).orElse(true)) {
+                        if (readChildren(n, false).map(this::anyBroken).orElse(true)) {
                             broken.set(n);
                             nodes.clear(n);
                             more = true;
@@ -428,32 +428,32 @@ public final class StoreVerifier implements AutoCloseable {
 
             private boolean anyBroken(List<ChunkId> ids) {
                 return ids.stream()
-                        .filter(id -> !isElsewhere(id))
+                        .filter(id -> !isVerifiedByPeer(id))
                         .mapToInt(frames::number)
                         .anyMatch(n -> n < 0 || broken.get(n));
             }
 
-            private boolean isElsewhere(ChunkId id) {
-                if (!store.pooling().isElsewhere(id)) {
+            private boolean isVerifiedByPeer(ChunkId id) {
+                if (!store.poolMembership().isOwnedByPeer(id)) {
                     return false;
                 }
-                int place = frames.place(id);
+                int place = frames.findIncludingDamaged(id);
                 return place < 0 || frames.kind(place) == FrameKind.DATA;
             }
 
             /** @return empty if the frame is damaged or missing */
-            private Optional<List<ChunkId>> children(int number, boolean counts)
+            private Optional<List<ChunkId>> readChildren(int number, boolean countProgress)
                     throws IOException {
-                goOn();
+                checkCancelled();
                 ChunkId id = frames.id(number);
                 try {
                     byte[] frame = frames.read(id);
-                    if (counts) {
-                        read(frame.length);
+                    if (countProgress) {
+                        recordRead(frame.length);
                     }
                     return Optional.of(Frame.parse(frame, 0, frame.length).children());
                 } catch (StoreException.Corrupt | StoreException.Missing e) {
-                    hurt(id);
+                    recordDamage(id);
                     return Optional.empty();
                 }
             }

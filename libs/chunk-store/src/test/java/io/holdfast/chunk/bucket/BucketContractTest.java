@@ -78,9 +78,9 @@ public abstract class BucketContractTest {
         if (conditionalPuts()) {
             assertThatThrownBy(() -> create("OWNER", "other")).isInstanceOf(Bucket.KeyExists.class);
         }
-        assertThat(read("OWNER", Bucket.NEWEST, 0, 9)).isEqualTo("first");
+        assertThat(read("OWNER", Bucket.LATEST_VERSION, 0, 9)).isEqualTo("first");
         bucket.replace("OWNER", "next".getBytes(US_ASCII));
-        assertThat(read("OWNER", Bucket.NEWEST, 0, 9)).isEqualTo("next");
+        assertThat(read("OWNER", Bucket.LATEST_VERSION, 0, 9)).isEqualTo("next");
     }
 
     @Test

@@ -118,7 +118,7 @@ public final class MemoryBucket implements Bucket {
 
     private Version find(String key, String version) throws NoSuchFileException {
         return objects.getOrDefault(key, List.of()).reversed().stream()
-                .filter(v -> version.equals(NEWEST) || v.item.version().equals(version))
+                .filter(v -> version.equals(LATEST_VERSION) || v.item.version().equals(version))
                 .findFirst()
                 .orElseThrow(() -> new NoSuchFileException(key));
     }
@@ -146,7 +146,7 @@ public final class MemoryBucket implements Bucket {
             each.accept(
                     listsVersions
                             ? item
-                            : new Item(item.key(), NEWEST, item.bytes(), item.written()));
+                            : new Item(item.key(), LATEST_VERSION, item.bytes(), item.written()));
         }
     }
 

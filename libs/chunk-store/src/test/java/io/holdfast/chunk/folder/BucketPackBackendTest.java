@@ -35,12 +35,12 @@ class BucketPackBackendTest extends PackBackendContractTest {
 
     @Override
     PackBackend open() throws IOException {
-        if (BucketSettingsFile.settings(folder).isEmpty()) {
+        if (BucketSettingsFile.read(folder).isEmpty()) {
             BucketSettingsFile.attach(folder, settings(), opener());
         }
         BucketPackBackend real =
                 (BucketPackBackend)
-                        BucketSettingsFile.home(
+                        BucketSettingsFile.openBackend(
                                 folder, DiskIo.REAL, opener(), InstantSource.system());
         // No tail is old enough to be sealed, and the bucket has no locks: the log is not asked.
         BucketUploader mover = new BucketUploader(folder, DiskIo.REAL, real, null, null);
@@ -63,7 +63,7 @@ class BucketPackBackendTest extends PackBackendContractTest {
 
     static void drain(BucketUploader mover) {
         try {
-            for (int round = 0; mover.round(1L << 40, 1L << 40); round++) {
+            for (int round = 0; mover.runRound(1L << 40, 1L << 40); round++) {
                 assertThat(round).as("rounds").isLessThan(100);
             }
         } catch (IOException e) {

@@ -50,7 +50,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** A store and its bucket: outages, sweeps, thieves, lost machines. The tests run the mover's rounds themselves. */
 @Tag("slow")
 class BucketSettingsFileTest {
-    private static final GcEvent.Standing CALM = GcEvent.Standing.calm("ACTIVE");
+    private static final GcEvent.Standing CALM = GcEvent.Standing.unfrozen("ACTIVE");
     private static final long DAY = 86_400_000_000L;
 
     @TempDir Path temp;
@@ -91,7 +91,7 @@ class BucketSettingsFileTest {
     }
 
     private BucketUploader mover() {
-        return store.bucket().orElseThrow();
+        return store.bucketUploader().orElseThrow();
     }
 
     private void drain() {
@@ -102,7 +102,7 @@ class BucketSettingsFileTest {
     private void flush() throws IOException {
         ahead = ahead.plus(settings.tail());
         drain();
-        assertThat(mover().report().waitingBytes()).isZero();
+        assertThat(mover().status().waitingBytes()).isZero();
     }
 
     private ChunkId put(List<byte[]> frames) throws IOException {
@@ -155,7 +155,7 @@ class BucketSettingsFileTest {
 
     private FolderChunkStore fetched(Instant asOf) throws Exception {
         Path other = Files.createTempDirectory(temp, "fetched");
-        BucketRecovery.into(other, settings, asOf, opener);
+        BucketRecovery.fetchInto(other, settings, asOf, opener);
         return open(other);
     }
 
@@ -172,21 +172,22 @@ class BucketSettingsFileTest {
 
     @Test
     void theBucketAloneIsTheStore() throws Exception {
-        Files.writeString(folder.resolve(FolderChunkStore.RECORD), "the record");
-        Files.writeString(folder.resolve(FolderChunkStore.KEYS), "the keys");
+        Files.writeString(folder.resolve(FolderChunkStore.STATE_FILE_PREFIX), "the record");
+        Files.writeString(folder.resolve(FolderChunkStore.KEYS_FILE_PREFIX), "the keys");
         put(first);
         drain();
-        assertThat(mover().report().waitingBytes()).as("the tail").isPositive();
+        assertThat(mover().status().waitingBytes()).as("the tail").isPositive();
         flush();
-        assertThat(mover().report().storedBytes()).isEqualTo(storedBytes());
+        assertThat(mover().status().storedBytes()).isEqualTo(storedBytes());
         long before = requests();
         assertWhole(store, first);
         assertThat(requests()).as("chunks come from the bucket").isGreaterThan(before);
         Path other = temp.resolve("other");
-        BucketRecovery.Result result = BucketRecovery.into(other, settings, Instant.MAX, opener);
+        BucketRecovery.Result result =
+                BucketRecovery.fetchInto(other, settings, Instant.MAX, opener);
         assertThat(result.problems()).isEmpty();
-        assertThat(other.resolve(FolderChunkStore.RECORD)).hasContent("the record");
-        assertThat(other.resolve(FolderChunkStore.KEYS)).hasContent("the keys");
+        assertThat(other.resolve(FolderChunkStore.STATE_FILE_PREFIX)).hasContent("the record");
+        assertThat(other.resolve(FolderChunkStore.KEYS_FILE_PREFIX)).hasContent("the keys");
         try (FolderChunkStore again = open(other)) {
             assertThat(again.incarnation()).isEqualTo(store.incarnation());
             assertThat(again.inventory()).isEqualTo(store.inventory());
@@ -209,15 +210,15 @@ class BucketSettingsFileTest {
             }
         }
         long before = requests();
-        mover().makeRoom(5_000_000, 5_000_000);
+        mover().freeDiskSpace(5_000_000, 5_000_000);
         assertWhole(store, junk);
         assertThat(requests()).as("while there is room").isEqualTo(before);
 
-        mover().makeRoom(1_000_000, 100_000_000);
+        mover().freeDiskSpace(1_000_000, 100_000_000);
         assertWhole(store, junk);
         assertThat(requests()).as("where other files have the rest").isGreaterThan(before);
 
-        mover().makeRoom(1_000_000, 1_000_000);
+        mover().freeDiskSpace(1_000_000, 1_000_000);
         reopen();
 
         before = requests();
@@ -243,7 +244,7 @@ class BucketSettingsFileTest {
         folder = temp.resolve("disk");
         store = open(folder);
         sweep(putBoth());
-        bucket.delete(BucketPrefixClaim.KEY, Bucket.NEWEST);
+        bucket.delete(BucketPrefixClaim.OWNER_KEY, Bucket.LATEST_VERSION);
         BucketSettingsFile.attach(folder, settings, opener);
         reopen();
         flush();
@@ -256,10 +257,10 @@ class BucketSettingsFileTest {
     @Test
     void itTellsSinceWhenAPackWaitsThoughNothingFails() throws Exception {
         put(first);
-        assertThat(mover().report().trouble()).isEmpty();
-        assertThat(mover().report().waitingSince()).isPresent();
+        assertThat(mover().status().trouble()).isEmpty();
+        assertThat(mover().status().waitingSince()).isPresent();
         flush();
-        assertThat(mover().report().waitingSince()).isEmpty();
+        assertThat(mover().status().waitingSince()).isEmpty();
     }
 
     @Test
@@ -272,15 +273,15 @@ class BucketSettingsFileTest {
         put(second);
         sweep(old);
         store.explain(order(), CALM, (_, _) -> new GcPlan.Fate(true, "kept"));
-        assertThatThrownBy(() -> mover().round()).hasMessage("The bucket is away");
-        assertThat(mover().report().trouble()).isPresent();
-        assertThat(mover().report().waitingBytes()).isGreaterThan(20_000);
+        assertThatThrownBy(() -> mover().runRound()).hasMessage("The bucket is away");
+        assertThat(mover().status().trouble()).isPresent();
+        assertThat(mover().status().waitingBytes()).isGreaterThan(20_000);
         assertThatThrownBy(() -> store.read(Samples.id(first.getFirst())))
                 .isInstanceOf(StoreException.Failed.class);
         assertThat(store.damagedFrames()).as("away is not lost").isZero();
         bucket.fails = _ -> false;
         flush();
-        assertThat(mover().report().trouble()).isEmpty();
+        assertThat(mover().status().trouble()).isEmpty();
         assertWhole(store, first.subList(0, first.size() - 1));
         assertWhole(store, second);
     }
@@ -330,9 +331,9 @@ class BucketSettingsFileTest {
                 bucket.losesAnswer = _ -> random.nextInt(12) == 0;
                 ahead = ahead.plus(settings.tail());
                 try {
-                    mover().round();
+                    mover().runRound();
                 } catch (IOException e) {
-                    assertThat(mover().report().trouble()).isPresent();
+                    assertThat(mover().status().trouble()).isPresent();
                 }
                 bucket.fails = _ -> false;
                 bucket.losesAnswer = _ -> false;
@@ -347,7 +348,7 @@ class BucketSettingsFileTest {
             }
         }
         assertWhole(store, second);
-        assertThat(storedBytes()).as("nothing left over").isEqualTo(mover().report().storedBytes());
+        assertThat(storedBytes()).as("nothing left over").isEqualTo(mover().status().storedBytes());
     }
 
     private void assertPiecesWholeInBucket() throws Exception {
@@ -378,7 +379,7 @@ class BucketSettingsFileTest {
             flush();
             List<Item> objects = bucket.items("");
             for (FolderChunkStore other : List.of(old, late)) {
-                assertThatThrownBy(() -> other.bucket().orElseThrow().round())
+                assertThatThrownBy(() -> other.bucketUploader().orElseThrow().runRound())
                         .hasMessageContaining("Another store");
             }
             assertThat(bucket.items("")).isEqualTo(objects);
@@ -400,12 +401,12 @@ class BucketSettingsFileTest {
         put(second);
         flush();
         try (FolderChunkStore stale = open(copy)) {
-            assertThatThrownBy(() -> stale.bucket().orElseThrow().round())
+            assertThatThrownBy(() -> stale.bucketUploader().orElseThrow().runRound())
                     .hasMessageContaining("newer copy");
-            for (Item owner : bucket.items(BucketPrefixClaim.KEY)) {
+            for (Item owner : bucket.items(BucketPrefixClaim.OWNER_KEY)) {
                 bucket.delete(owner.key(), owner.version());
             }
-            assertThatThrownBy(() -> stale.bucket().orElseThrow().round())
+            assertThatThrownBy(() -> stale.bucketUploader().orElseThrow().runRound())
                     .as("nor when its administrator has deleted OWNER")
                     .hasMessageContaining("newer copy");
         }
@@ -413,20 +414,20 @@ class BucketSettingsFileTest {
 
     @Test
     void aKeyThatAThiefHasGuessedCostsNoChunk() throws Exception {
-        BucketPrefixClaim claim = BucketPrefixClaim.of(folder);
+        BucketPrefixClaim claim = BucketPrefixClaim.load(folder);
         String next =
                 new BucketObjectKey(BucketObjectKey.Kind.PACK, 1, claim.round() + 1, claim.owner())
                         .key();
         bucket.replace(next, new byte[packBytes]);
         put(first);
-        assertThatThrownBy(() -> mover().round()).hasMessageContaining("Somebody else");
+        assertThatThrownBy(() -> mover().runRound()).hasMessageContaining("Somebody else");
         flush();
         assertWhole(store, first);
     }
 
     @Test
     void aThiefWithTheKeyLeavesWhatALockedPieceNeeds() throws Exception {
-        Files.writeString(folder.resolve(FolderChunkStore.RECORD), "the record");
+        Files.writeString(folder.resolve(FolderChunkStore.STATE_FILE_PREFIX), "the record");
         put(first);
         flush();
         put(second);
@@ -445,10 +446,10 @@ class BucketSettingsFileTest {
                 new BucketObjectKey(BucketObjectKey.Kind.RECORD, 0, 999, "00000bad").key(),
                 new byte[9]);
         Path other = temp.resolve("other");
-        assertThat(BucketRecovery.into(other, settings, beforeTheft, opener).problems())
+        assertThat(BucketRecovery.fetchInto(other, settings, beforeTheft, opener).problems())
                 .anyMatch(problem -> problem.contains("not in the bucket"))
                 .anyMatch(problem -> problem.contains("recovered copies"));
-        assertThat(other.resolve(FolderChunkStore.RECORD)).hasContent("the record");
+        assertThat(other.resolve(FolderChunkStore.STATE_FILE_PREFIX)).hasContent("the record");
         try (FolderChunkStore again = open(other)) {
             assertWhole(again, kept);
             assertThat(again.holds(Samples.id(second.getLast()))).as("not locked").isFalse();
@@ -524,13 +525,13 @@ class BucketSettingsFileTest {
         }
         store.sync();
         flush();
-        mover().makeRoom(0, 0);
+        mover().freeDiskSpace(0, 0);
         put(locked(List.of(Samples.piece(chain).frame()), "P30D"));
         put(second);
         ahead = ahead.plus(settings.tail());
 
-        while (mover().report().waitingBytes() > 0) {
-            var _ = mover().round();
+        while (mover().status().waitingBytes() > 0) {
+            var _ = mover().runRound();
         }
         assertThat(folder.resolve(DeferredObjectLockQueue.FILE))
                 .as("the walk goes on")
@@ -555,14 +556,14 @@ class BucketSettingsFileTest {
         flush();
         sweep(gone);
         drain();
-        assertThat(storedBytes()).isGreaterThan(mover().report().storedBytes());
+        assertThat(storedBytes()).isGreaterThan(mover().status().storedBytes());
         ahead = ahead.plusDays(29);
         for (Item item : bucket.items("packs/0000000001")) {
             assertThat(bucket.delete(item.key(), item.version())).isFalse();
         }
         ahead = ahead.plusDays(5);
         drain();
-        assertThat(storedBytes()).isEqualTo(mover().report().storedBytes());
+        assertThat(storedBytes()).isEqualTo(mover().status().storedBytes());
         assertWhole(store, later);
     }
 
@@ -601,7 +602,7 @@ class BucketSettingsFileTest {
     void objectLockThatIsSwitchedOnLaterCoversEarlierAndLaterBackups(boolean restart)
             throws Exception {
         bucket.locks = false;
-        Files.writeString(folder.resolve(FolderChunkStore.RECORD), "the record");
+        Files.writeString(folder.resolve(FolderChunkStore.STATE_FILE_PREFIX), "the record");
         put(locked(first, "P30D"));
         flush();
         bucket.locks = true;
@@ -644,13 +645,14 @@ class BucketSettingsFileTest {
 
     @Test
     void aRecordThatWasWrittenTwiceIsNamed() throws Exception {
-        Files.writeString(folder.resolve(FolderChunkStore.RECORD), "the record");
+        Files.writeString(folder.resolve(FolderChunkStore.STATE_FILE_PREFIX), "the record");
         flush();
         ahead = ahead.minusDays(1);
         bucket.replace(bucket.items("record/").getLast().key(), new byte[3]);
 
         assertThat(
-                        BucketRecovery.into(temp.resolve("other"), settings, Instant.MAX, opener)
+                        BucketRecovery.fetchInto(
+                                        temp.resolve("other"), settings, Instant.MAX, opener)
                                 .problems())
                 .singleElement()
                 .asString()
@@ -716,12 +718,12 @@ class BucketSettingsFileTest {
         flush();
         Path other = temp.resolve("other");
         bucket.fails = request -> request.startsWith("get packs/0000000002");
-        assertThatThrownBy(() -> BucketRecovery.into(other, settings, Instant.MAX, opener))
+        assertThatThrownBy(() -> BucketRecovery.fetchInto(other, settings, Instant.MAX, opener))
                 .hasMessage("The bucket is away");
         assertThatThrownBy(() -> open(other)).hasMessageContaining("Run it again");
         bucket.fails = _ -> false;
-        BucketRecovery.into(other, settings, Instant.MAX, opener);
-        assertThatThrownBy(() -> BucketRecovery.into(other, settings, Instant.MAX, opener))
+        BucketRecovery.fetchInto(other, settings, Instant.MAX, opener);
+        assertThatThrownBy(() -> BucketRecovery.fetchInto(other, settings, Instant.MAX, opener))
                 .hasMessageContaining("is not empty");
         try (FolderChunkStore again = open(other)) {
             assertWhole(again, first);
@@ -755,13 +757,13 @@ class BucketSettingsFileTest {
         reopen();
         mover().start(_ -> {});
         put(first);
-        Waits.await().until(() -> mover().report().waitingBytes() == 0);
+        Waits.await().until(() -> mover().status().waitingBytes() == 0);
         assertWhole(store, first);
     }
 
     @Test
     void oneCopyOfTheRecordStays() throws Exception {
-        Path record = folder.resolve(FolderChunkStore.RECORD);
+        Path record = folder.resolve(FolderChunkStore.STATE_FILE_PREFIX);
         for (int i = 1; i <= 3; i++) {
             Files.write(record, new byte[i]);
             Files.setLastModifiedTime(record, FileTime.fromMillis(i));
@@ -791,7 +793,8 @@ class BucketSettingsFileTest {
                                                 .array(),
                                         3)
                                 .map;
-                assertThat(map.kept.bytes()).isBetween(map.here.bytes(), map.stored.bytes());
+                assertThat(map.liveRanges.bytes())
+                        .isBetween(map.localRanges.bytes(), map.storedRanges.bytes());
             } catch (IOException e) {
                 refused++;
             }

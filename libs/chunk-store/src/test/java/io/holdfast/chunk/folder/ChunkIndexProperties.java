@@ -100,9 +100,9 @@ class ChunkIndexProperties {
         PackBackend home = new FolderPackBackend(folder, disk);
         IndexRunManager runs = new IndexRunManager(folder, Samples.INCARNATION, disk, news::add);
         index = new ChunkIndex(runs, home, 2 + random.nextInt(4));
-        index.load(StoreStartupScan.look(folder, home), _ -> {});
+        index.load(StoreStartupScan.scan(folder, home), _ -> {});
         publish();
-        index.keepUp();
+        index.requestMaintenance();
     }
 
     private void publish() {
@@ -129,13 +129,15 @@ class ChunkIndexProperties {
                 continue;
             }
             FrameKind kind = FrameKind.values()[id.bytes()[31] & 1 + (id.bytes()[30] & 1)];
-            int at = end + PackFormat.RECORD_BYTES;
+            int at = end + PackFormat.RECORD_HEADER_BYTES;
             boolean damaged = before < 0 && random.nextInt(40) == 0;
             tail.add(new PackIndexFile.Entry(id, kind, at, 1 + random.nextInt(999), damaged));
             end = at + tail.getLast().frameBytes();
-            int number = index.add(pack, tail.getLast(), index.damaged(id));
+            int number = index.add(pack, tail.getLast(), index.findDamaged(id));
             assertEquals(frames.size(), number);
-            assertEquals(before < 0 ? number : index.first(before), index.first(number));
+            assertEquals(
+                    before < 0 ? number : index.originalNumber(before),
+                    index.originalNumber(number));
             frames.add(new Known(pack, tail.getLast()));
         }
         if (random.nextBoolean()) {
@@ -145,11 +147,11 @@ class ChunkIndexProperties {
 
     private void seal() throws IOException {
         if (!tail.isEmpty()) {
-            index.sealed(SimulatedPacks.write(folder, pack++, tail, end));
+            index.onPackSealed(SimulatedPacks.write(folder, pack++, tail, end));
             tail.clear();
             end = PackFormat.HEADER_BYTES;
             publish();
-            index.keepUp();
+            index.requestMaintenance();
         }
     }
 
@@ -177,14 +179,15 @@ class ChunkIndexProperties {
         try {
             for (int n = frames.size() - 1; n >= 0; n--) {
                 if (frames.get(n).gone && !frames.get(n).unlisted) {
-                    frames.subList(index.unlist(n), n + 1).forEach(f -> f.unlisted = f.gone);
+                    frames.subList(index.rewritePackIndex(n), n + 1)
+                            .forEach(f -> f.unlisted = f.gone);
                 }
             }
         } catch (IOException e) {
             assertThat(e).hasMessageFindingMatch("Input/output error|No space left");
         }
         if (random.nextInt(4) > 0) {
-            index.keepUp();
+            index.requestMaintenance();
         }
     }
 
@@ -238,16 +241,16 @@ class ChunkIndexProperties {
     private void compare(ChunkId id, int number) {
         int newest = newest(id);
         int whole = newest >= 0 && !frames.get(newest).damaged ? newest : -1;
-        assertEquals(whole, index.number(id));
-        assertEquals(whole < durable ? whole : -1, index.held(id));
-        assertEquals(newest < durable ? newest : -1, index.place(id));
+        assertEquals(whole, index.findIntact(id));
+        assertEquals(whole < durable ? whole : -1, index.findDurable(id));
+        assertEquals(newest < durable ? newest : -1, index.findIncludingDamaged(id));
         assertThat(newest < number || index.mayHaveSince(id, number)).isTrue();
         assertEquals(newest >= 0 && newest < durable ? located(newest) : null, index.locate(id));
         if (newest >= 0) {
-            assertEquals(id, index.get(index.first(newest)).id());
+            assertEquals(id, index.get(index.originalNumber(newest)).id());
         }
-        assertEquals(-1, index.place(SimulatedPacks.id(-1 - random.nextInt(1000))));
-        assertEquals(frames.get(number).gone ? null : located(number), index.present(number));
+        assertEquals(-1, index.findIncludingDamaged(SimulatedPacks.id(-1 - random.nextInt(1000))));
+        assertEquals(frames.get(number).gone ? null : located(number), index.getIfPresent(number));
         assertEquals(frames.get(number).pack, index.pack(number));
     }
 
@@ -267,21 +270,21 @@ class ChunkIndexProperties {
     private void compareSums() {
         List<Known> held = frames.subList(0, durable).stream().filter(f -> !f.gone).toList();
         assertEquals(frames.size(), index.size());
-        assertEquals(stretch(held).frames(), index.durable() - index.gone());
+        assertEquals(stretch(held).frames(), index.durableCount() - index.removedCount());
         assertEquals(stretch(held).bytes(), index.durableBytes());
         assertEquals(
                 held.stream().filter(f -> f.entry.kind() == FrameKind.PIECE).toList(),
                 index.pieces().stream().mapToObj(frames::get).toList());
         assertEquals(
                 held.stream().filter(f -> f.damaged).toList(),
-                index.damaged().stream().mapToObj(frames::get).toList());
+                index.damagedFrames().stream().mapToObj(frames::get).toList());
         LogPosition from = new LogPosition(random.nextInt(pack + 1), random.nextInt(4000));
         LogPosition to = new LogPosition(random.nextInt(pack + 2), random.nextInt(4000));
         List<Known> between =
                 held.stream()
                         .filter(f -> f.after().compareTo(from) > 0 && f.after().compareTo(to) <= 0)
                         .toList();
-        assertEquals(stretch(between), index.stretch(from, to));
+        assertEquals(stretch(between), index.measureRange(from, to));
     }
 
     private static ChunkStore.LogRange stretch(List<Known> some) {

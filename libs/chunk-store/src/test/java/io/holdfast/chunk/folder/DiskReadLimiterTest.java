@@ -21,21 +21,21 @@ class DiskReadLimiterTest {
 
     @Test
     void virtualThreadsRunHoweverManyWaitForADisk() throws InterruptedException {
-        assumeTrue(DiskReadLimiter.ALL > 1, "one carrier cannot be shared");
-        assertAllBegin(() -> DiskReadLimiter.lendTo(this::disk));
+        assumeTrue(DiskReadLimiter.CARRIER_THREADS > 1, "one carrier cannot be shared");
+        assertAllBegin(() -> DiskReadLimiter.runWithPermit(this::disk));
     }
 
     @Test
     void virtualThreadsRunHoweverManyReadAnIndexOnDisk() throws InterruptedException {
         assertAllBegin(() -> {
             while (!answered) {
-                DiskReadLimiter.giveWayAfter(TimeUnit.MILLISECONDS.toNanos(8));
+                DiskReadLimiter.yieldIfSlow(TimeUnit.MILLISECONDS.toNanos(8));
             }
         });
     }
 
     private void assertAllBegin(DiskReadLimiter.Read untilAnswered) throws InterruptedException {
-        int readers = 4 * DiskReadLimiter.ALL;
+        int readers = 4 * DiskReadLimiter.CARRIER_THREADS;
         CountDownLatch begun = new CountDownLatch(readers);
         try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
             for (int i = 0; i < readers; i++) {

@@ -66,9 +66,9 @@ class FolderChunkStoreTest extends ChunkStoreContractTest {
             ByteBuffer.wrap(frame).putInt(frame.length - 4, i);
             store.append(Samples.SESSION, frame, 0, frame.length);
         }
-        assertThat(view.bytes()).isGreaterThan(2048);
+        assertThat(view.heapBytes()).isGreaterThan(2048);
         store.release(Samples.SESSION);
-        assertThat(view.bytes()).isLessThan(2048);
+        assertThat(view.heapBytes()).isLessThan(2048);
     }
 
     @Override

@@ -29,7 +29,7 @@ class FolderExplainTest {
     private static final FolderChunkStore.Options SMALL = new FolderChunkStore.Options(6000);
     private static final FolderChunkStore.Options ONE_PACK = FolderChunkStore.Options.DEFAULT;
     private static final Epoch ONE = Epoch.parse("1.local");
-    private static final GcEvent.Standing CALM = GcEvent.Standing.calm("ACTIVE");
+    private static final GcEvent.Standing CALM = GcEvent.Standing.unfrozen("ACTIVE");
     private static final long DAY = 86_400_000_000L;
 
     @TempDir Path folder;
@@ -131,7 +131,7 @@ class FolderExplainTest {
     }
 
     private static long records(List<byte[]> frames) {
-        return frames.stream().mapToLong(f -> f.length + PackFormat.RECORD_BYTES).sum();
+        return frames.stream().mapToLong(f -> f.length + PackFormat.RECORD_HEADER_BYTES).sum();
     }
 
     private Path pack(int sequence) {
@@ -213,7 +213,7 @@ class FolderExplainTest {
         open(ONE_PACK);
         markTwice();
         GcPlan before = explain();
-        long damaged = (long) header.frameBytes() + PackFormat.RECORD_BYTES;
+        long damaged = (long) header.frameBytes() + PackFormat.RECORD_HEADER_BYTES;
         long garbage = records(going) + records(unexpired) - damaged;
         assertThat(bytes(before, Outcome.STAYS, "damaged")).isEqualTo(damaged);
         assertThat(before.bytes(Outcome.GOES)).isEqualTo(garbage);
@@ -237,7 +237,7 @@ class FolderExplainTest {
         open(ONE_PACK);
         GcPlan plan = explain();
         assertThat(bytes(plan, Outcome.STAYS, "no frame can be read"))
-                .isEqualTo(first.frameBytes() + PackFormat.RECORD_BYTES);
+                .isEqualTo(first.frameBytes() + PackFormat.RECORD_HEADER_BYTES);
         assertThat(plan.bytes(Outcome.DELETED)).isZero();
     }
 
@@ -285,12 +285,12 @@ class FolderExplainTest {
         byte[] frame = Samples.pieceFrames(3, 1).getFirst();
         store.append(new UUID(9, 9), frame, 0, frame.length);
         assertThat(bytes(explain(), Outcome.STAYS, "durable"))
-                .isEqualTo(frame.length + PackFormat.RECORD_BYTES);
+                .isEqualTo(frame.length + PackFormat.RECORD_HEADER_BYTES);
         store.sync();
         GcPlan plan = explain();
         assertThat(bytes(plan, Outcome.STAYS, "durable")).isZero();
         assertThat(bytes(plan, Outcome.STAYS, "a session at work"))
-                .isEqualTo(frame.length + PackFormat.RECORD_BYTES);
+                .isEqualTo(frame.length + PackFormat.RECORD_HEADER_BYTES);
     }
 
     @Test

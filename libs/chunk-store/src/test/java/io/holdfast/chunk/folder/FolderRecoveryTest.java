@@ -119,7 +119,7 @@ class FolderRecoveryTest {
         Path golden = temporary.resolve("golden");
         Files.createDirectories(golden.resolve("packs"));
         StoreIdentityFile.write(DiskIo.REAL, golden, Samples.INCARNATION);
-        Files.write(pack(golden, 1), PackFormat.header(Samples.INCARNATION, 1, 0x53544d50));
+        Files.write(pack(golden, 1), PackFormat.encodeHeader(Samples.INCARNATION, 1, 0x53544d50));
         List<byte[]> piece = Samples.pieceFrames(3, 4);
         FolderChunkStore.Options options = new FolderChunkStore.Options(4096);
         try (FolderChunkStore store = FolderChunkStore.open(golden, options);

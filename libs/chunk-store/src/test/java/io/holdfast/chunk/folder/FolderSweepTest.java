@@ -44,7 +44,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class FolderSweepTest {
     private static final FolderChunkStore.Options SMALL = new FolderChunkStore.Options(6000);
     private static final Epoch ONE = Epoch.parse("1.local");
-    private static final GcEvent.Standing CALM = GcEvent.Standing.calm("ACTIVE");
+    private static final GcEvent.Standing CALM = GcEvent.Standing.unfrozen("ACTIVE");
     private static final long DAY = 86_400_000_000L;
 
     @TempDir Path folder;
@@ -177,7 +177,7 @@ class FolderSweepTest {
         store.release(Samples.SESSION);
         UUID client = header.record().client();
         long began = header.record().backupTimeMicros() / 1_000_000;
-        assertThat(new EndedJobPieces(Map.of(), Map.of(client, began - 1)).disownPart(header))
+        assertThat(new EndedJobPieces(Map.of(), Map.of(client, began - 1)).isOrphanedPart(header))
                 .as("with its new keys")
                 .isFalse();
         EndedJobPieces ended = new EndedJobPieces(Map.of(), Map.of(client, began));
@@ -386,7 +386,7 @@ class FolderSweepTest {
         store.release(session);
         markTwice(Set.of(gone));
         assertThat(sweep()).isInstanceOf(GcEffect.Delete.class);
-        assertThat(store.collected().deletedFrames()).isPositive();
+        assertThat(store.gcStatus().deletedFrames()).isPositive();
     }
 
     @Test
@@ -501,7 +501,7 @@ class FolderSweepTest {
         store.append(Samples.SESSION, root, 0, root.length);
         markTwice(Set.of(piece));
         assertThat(
-                        store.collected().fossils().values().stream()
+                        store.gcStatus().fossils().values().stream()
                                 .mapToLong(count -> count.frames())
                                 .sum())
                 .as("only the PIECE frame is a fossil")

@@ -20,7 +20,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 /** A client sends a frame whose body looks like a record of a pack; then the store crashes. */
 class ForgedRecordsTest {
     private static final FolderChunkStore.Options SMALL = new FolderChunkStore.Options(4096);
-    private static final int FIRST_FRAME = PackFormat.HEADER_BYTES + PackFormat.RECORD_BYTES;
+    private static final int FIRST_FRAME = PackFormat.HEADER_BYTES + PackFormat.RECORD_HEADER_BYTES;
 
     enum Forgery {
         NO_FRAME,
@@ -52,7 +52,7 @@ class ForgedRecordsTest {
                     case COVERS_THE_NEXT_RECORD -> 2500;
                     case REACHES_BEYOND_THE_END -> 100_000;
                 };
-        byte[] record = new byte[PackFormat.RECORD_BYTES];
+        byte[] record = new byte[PackFormat.RECORD_HEADER_BYTES];
         PackFormat.writeRecord(record, claimed, Frame.id(inner), PackFormat.NO_STAMP);
         byte[] forged = frame(3, 2000);
         ByteBuffer.wrap(forged).position(100).put(record).put(inner);

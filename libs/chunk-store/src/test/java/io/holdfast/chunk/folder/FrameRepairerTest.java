@@ -98,7 +98,7 @@ class FrameRepairerTest {
     private List<byte[]> readAll(ChunkStore sized) throws IOException {
         ClientVisibleFrames view =
                 new ClientVisibleFrames(
-                        here.mendedFrames(SESSION, FrameRepairer.Budget.unlimited(sized)),
+                        here.framesWithRepair(SESSION, FrameRepairer.Budget.unlimited(sized)),
                         List.of(Frame.id(piece)),
                         Optional.empty());
         List<byte[]> read = new ArrayList<>();
@@ -111,7 +111,7 @@ class FrameRepairerTest {
 
     @Test
     void aRestoreThatMeetsDamageGoesOn() throws IOException {
-        here.mendWith(mender());
+        here.setRepairer(mender());
         flipByteOf(data);
         flipByteOf(frames.get(frames.size() - 2));
 
@@ -122,10 +122,10 @@ class FrameRepairerTest {
     /** By the scrub, or by another restore; it may be put back before this one comes to it, or not. */
     @Test
     void aRestoreGoesOnWhereOthersHaveFoundTheDamage() throws IOException {
-        here.mendWith(mender());
+        here.setRepairer(mender());
         ClientVisibleFrames view =
                 new ClientVisibleFrames(
-                        here.mendedFrames(SESSION, FrameRepairer.Budget.unlimited(here)),
+                        here.framesWithRepair(SESSION, FrameRepairer.Budget.unlimited(here)),
                         List.of(Frame.id(piece)),
                         Optional.empty());
         for (byte[] frame : frames.reversed()) {
@@ -139,7 +139,7 @@ class FrameRepairerTest {
             assertThatThrownBy(() -> here.read(Frame.id(damaged)))
                     .isInstanceOf(StoreException.Corrupt.class);
         }
-        assertThat(mender().mend(List.of(Frame.id(other)))).isEmpty();
+        assertThat(mender().repair(List.of(Frame.id(other)))).isEmpty();
 
         assertThat(view.read(Frame.id(other))).isEqualTo(other);
         assertThat(view.read(Frame.id(data))).isEqualTo(data);
@@ -148,7 +148,7 @@ class FrameRepairerTest {
 
     @Test
     void aRestoreBeginsWhereDamageIsKnown() throws IOException {
-        here.mendWith(mender());
+        here.setRepairer(mender());
         for (byte[] damaged : List.of(data, frames.get(frames.size() - 2), piece)) {
             flipByteOf(damaged);
             assertThatThrownBy(() -> here.read(Frame.id(damaged)))
@@ -161,7 +161,7 @@ class FrameRepairerTest {
     @Test
     void aRestoreGoesOnWherePacksAreGone() throws IOException {
         loseThePacksOf(data, frames.get(frames.size() - 2), piece);
-        here.mendWith(mender());
+        here.setRepairer(mender());
 
         assertThat(readAll()).containsExactlyElementsOf(frames);
         assertThat(here.holds(Frame.id(data))).isTrue();
@@ -170,10 +170,10 @@ class FrameRepairerTest {
     @Test
     void whatIsGoneIsFetchedForNobodyWhoHasNoRightToIt() throws IOException {
         loseThePacksOf(data);
-        here.mendWith(mender());
+        here.setRepairer(mender());
         ClientVisibleFrames view =
                 new ClientVisibleFrames(
-                        here.mendedFrames(SESSION, FrameRepairer.Budget.unlimited(here)),
+                        here.framesWithRepair(SESSION, FrameRepairer.Budget.unlimited(here)),
                         List.of(),
                         Optional.empty());
 
@@ -184,7 +184,7 @@ class FrameRepairerTest {
 
     @Test
     void damageAtBothSitesIsToldAndNothingIsMadeUp() throws IOException {
-        here.mendWith(mender());
+        here.setRepairer(mender());
         flipByteOf(data);
         there.damage(Frame.id(data), 8 * data.length / 2);
 
@@ -192,7 +192,7 @@ class FrameRepairerTest {
                 .isInstanceOf(StoreException.Corrupt.class)
                 .hasMessageContaining(Frame.id(data) + " in")
                 .hasMessageContaining("damaged");
-        assertThat(mender().complete(Frame.id(piece))).containsExactly(Frame.id(data));
+        assertThat(mender().repairPiece(Frame.id(piece))).containsExactly(Frame.id(data));
     }
 
     @Test
@@ -200,7 +200,7 @@ class FrameRepairerTest {
         loseThePacksOf(data, frames.get(frames.size() - 2), piece);
         assertThat(here.holds(Frame.id(piece))).isFalse();
 
-        assertThat(mender().complete(Frame.id(piece))).isEmpty();
+        assertThat(mender().repairPiece(Frame.id(piece))).isEmpty();
 
         assertThat(readAll()).containsExactlyElementsOf(frames);
     }
@@ -235,9 +235,9 @@ class FrameRepairerTest {
             assertThatThrownBy(() -> here.read(id.getFirst()))
                     .isInstanceOf(StoreException.Corrupt.class);
 
-            assertThatThrownBy(() -> withFree(2_000_000).mend(id))
+            assertThatThrownBy(() -> withFree(2_000_000).repair(id))
                     .isInstanceOf(StoreException.Full.class);
-            assertThat(withFree(3_000_000).mend(id)).isEmpty();
+            assertThat(withFree(3_000_000).repair(id)).isEmpty();
             assertThat(here.read(id.getFirst())).isEqualTo(damaged);
         }
     }
@@ -245,10 +245,10 @@ class FrameRepairerTest {
     @Test
     void aRestoreGoesOnWhereThereIsNoRoomForWhatIsGone() throws IOException {
         loseThePacksOf(data, frames.get(frames.size() - 2), piece);
-        here.mendWith(withFree(3_000_000));
+        here.setRepairer(withFree(3_000_000));
         assertThat(readAll(sized(3_000_000))).containsExactlyElementsOf(frames);
         assertThat(here.holds(Frame.id(data))).isFalse();
-        assertThatThrownBy(() -> withFree(3_000_000).complete(Frame.id(piece)))
+        assertThatThrownBy(() -> withFree(3_000_000).repairPiece(Frame.id(piece)))
                 .hasMessageContaining("no space to repair backup");
     }
 
@@ -262,7 +262,7 @@ class FrameRepairerTest {
                         _ -> FrameRepairer.Budget.unlimited(here));
         int before = here.inventory().size();
 
-        assertThat(repairer.mend(List.of(absent))).containsExactly(absent);
+        assertThat(repairer.repair(List.of(absent))).containsExactly(absent);
         assertThat(here.inventory()).hasSize(before);
     }
 
@@ -280,7 +280,7 @@ class FrameRepairerTest {
         AtomicInteger proofs = new AtomicInteger();
         ChunkStore counted = DamagedPacks.counting(ChunkStore.class, here, "commitPiece", proofs);
 
-        assertThat(DamagedPacks.mender(counted, there).complete(Frame.id(chain.getLast())))
+        assertThat(DamagedPacks.mender(counted, there).repairPiece(Frame.id(chain.getLast())))
                 .isEmpty();
 
         assertThat(chain).allMatch(frame -> here.holds(Frame.id(frame)));

@@ -69,7 +69,7 @@ final class IndexBenchmark {
     private FolderChunkStore open() throws IOException {
         start();
         FolderChunkStore store = FolderChunkStore.open(folder, FolderChunkStore.Options.DEFAULT);
-        store.tellOfIndex(System.out::println);
+        store.setIndexListener(System.out::println);
         return store;
     }
 
@@ -77,7 +77,7 @@ final class IndexBenchmark {
         try (FolderChunkStore store = open()) {
             took("open without runs", 600);
             start();
-            store.awaitUpkeep();
+            store.awaitIndexMaintenance();
             took("merge, beside the work", 600);
         }
         long bytes = 0;
@@ -164,7 +164,7 @@ final class IndexBenchmark {
             store.mark(order, Set.of(), EndedJobPieces.NONE);
         }
         long fossils =
-                store.collected().fossils().values().stream().mapToLong(c -> c.frames()).sum();
+                store.gcStatus().fossils().values().stream().mapToLong(c -> c.frames()).sum();
         require(fossils == frames);
         took("mark, count the garbage", 120);
         heap("heap after the marks", 128);

@@ -43,7 +43,7 @@ class IndexRunsTest {
 
     private FolderChunkStore open(FolderChunkStore.Options options) throws IOException {
         FolderChunkStore store = FolderChunkStore.open(folder, options, disk);
-        store.tellOfIndex(news::add);
+        store.setIndexListener(news::add);
         return store;
     }
 
@@ -168,7 +168,7 @@ class IndexRunsTest {
         UUID other = UUID.randomUUID();
         PackBackend home = new FolderPackBackend(folder, disk);
         IndexRunManager runs = new IndexRunManager(folder, other, disk, news::add);
-        assertThat(runs.open(StoreStartupScan.look(folder, home))).isEmpty();
+        assertThat(runs.open(StoreStartupScan.scan(folder, home))).isEmpty();
         assertThat(news).singleElement().asString().contains("another store's");
         assertThat(SimulatedPacks.runs(folder)).isEmpty();
     }
@@ -267,9 +267,9 @@ class IndexRunsTest {
         Runnable reading =
                 () -> {
                     for (long i = 0; !done.get(); i += 7919) {
-                        int durable = index.durable();
+                        int durable = index.durableCount();
                         int n = (int) (i % Math.max(1, durable));
-                        assertTrue(durable == 0 || index.held(id(n)) == n);
+                        assertTrue(durable == 0 || index.findDurable(id(n)) == n);
                         assertTrue(durable == 0 || index.get(n).id().equals(id(n)));
                     }
                 };
@@ -279,7 +279,7 @@ class IndexRunsTest {
             for (int pack = 1; pack <= 12; pack++) {
                 addPack(index, pack);
             }
-            index.awaitUpkeep();
+            index.awaitMaintenance();
         } finally {
             done.set(true);
         }
@@ -295,9 +295,9 @@ class IndexRunsTest {
             entries.add(SimulatedPacks.entry(index.size(), i, 100));
             var _ = index.add(pack, entries.getLast(), -1);
         }
-        index.sealed(SimulatedPacks.write(folder, pack, entries, 1 << 20));
+        index.onPackSealed(SimulatedPacks.write(folder, pack, entries, 1 << 20));
         index.publish(index.size());
-        index.keepUp();
+        index.requestMaintenance();
     }
 
     /** Else one client's flood would fill the heap, and all clients would be refused. */
@@ -329,9 +329,9 @@ class IndexRunsTest {
         } finally {
             mayMerge.complete(null);
         }
-        index.awaitUpkeep();
+        index.awaitMaintenance();
         for (int n = 0; n < index.size(); n++) {
-            assertEquals(n, index.held(id(n)));
+            assertEquals(n, index.findDurable(id(n)));
         }
         index.close();
         assertThat(news).isEmpty();

@@ -79,8 +79,8 @@ class ObjectLockPlannerTest {
                                 : ByteBuffer.wrap(wide)
                                         .put(lastChild, next.get(id).bytes())
                                         .array();
-        try (PackBackend home = BucketSettingsFile.home(folder)) {
-            StoreStartupScan found = StoreStartupScan.look(folder, home);
+        try (PackBackend home = BucketSettingsFile.openBackend(folder)) {
+            StoreStartupScan found = StoreStartupScan.scan(folder, home);
             IndexRunManager runs =
                     new IndexRunManager(folder, found.incarnation().orElseThrow(), null, _ -> {});
             ChunkIndex index = new ChunkIndex(runs, home, 1 << 16);
@@ -90,7 +90,7 @@ class ObjectLockPlannerTest {
                 index.publish(index.size());
                 Set<Integer> needed = new TreeSet<>();
                 new ObjectLockPlanner(index, reader, home)
-                        .find(last, (pack, _) -> needed.add(pack));
+                        .plan(last, (pack, _) -> needed.add(pack));
                 assertThat(needed).hasSizeGreaterThan(2).isEqualTo(home.packs());
             } finally {
                 index.close();

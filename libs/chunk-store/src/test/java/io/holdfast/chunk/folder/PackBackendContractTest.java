@@ -41,7 +41,7 @@ abstract class PackBackendContractTest {
             assertThat(read(1, 0, 3)).isEqualTo("abc");
             tail.write(bytes("def"), 0, 3);
             assertThat(read(1, 2, 3)).isEqualTo("cde");
-            assertThat(home.bytes(1)).isEqualTo(6);
+            assertThat(home.length(1)).isEqualTo(6);
         }
     }
 
@@ -99,7 +99,7 @@ abstract class PackBackendContractTest {
         write(1, "abcdef");
         byte[] target = bytes("----");
         try (PackBackend.Reader reader = home.open(1)) {
-            assertThat(reader.bytes()).isEqualTo(6);
+            assertThat(reader.length()).isEqualTo(6);
             reader.read(3, target, 3);
             reader.read(0, target, 1);
             assertThat(target).isEqualTo(bytes("aef-"));
@@ -162,7 +162,7 @@ abstract class PackBackendContractTest {
     }
 
     private String whole(int pack) throws IOException {
-        return read(pack, 0, (int) home.bytes(pack));
+        return read(pack, 0, (int) home.length(pack));
     }
 
     private String read(int pack, long offset, int length) throws IOException {

@@ -42,9 +42,9 @@ final class SimulatedPacks {
 
     /** The n-th frame of a store as the i-th of a pack of equal frames. */
     static PackIndexFile.Entry entry(int n, int i, int frameBytes) {
-        int record = PackFormat.HEADER_BYTES + i * (PackFormat.RECORD_BYTES + frameBytes);
+        int record = PackFormat.HEADER_BYTES + i * (PackFormat.RECORD_HEADER_BYTES + frameBytes);
         return new PackIndexFile.Entry(
-                id(n), FrameKind.DATA, record + PackFormat.RECORD_BYTES, frameBytes, false);
+                id(n), FrameKind.DATA, record + PackFormat.RECORD_HEADER_BYTES, frameBytes, false);
     }
 
     /** Writes one pack and its index. */
@@ -54,7 +54,7 @@ final class SimulatedPacks {
         Path packs = folder.resolve(FolderPackBackend.PACKS);
         Path file = packs.resolve(PackFormat.packName(pack));
         try (RandomAccessFile out = new RandomAccessFile(file.toFile(), "rw")) {
-            out.write(PackFormat.header(Samples.INCARNATION, pack, 1));
+            out.write(PackFormat.encodeHeader(Samples.INCARNATION, pack, 1));
             out.setLength(bytes);
         }
         byte[] index = PackIndexFile.write(Samples.INCARNATION, pack, bytes, entries);
@@ -64,10 +64,10 @@ final class SimulatedPacks {
 
     /** The files of a store's index, by name. */
     static List<Path> runs(Path folder) throws IOException {
-        if (Files.notExists(folder.resolve(IndexRunManager.NAME))) {
+        if (Files.notExists(folder.resolve(IndexRunManager.FOLDER_NAME))) {
             return List.of();
         }
-        try (var files = Files.list(folder.resolve(IndexRunManager.NAME))) {
+        try (var files = Files.list(folder.resolve(IndexRunManager.FOLDER_NAME))) {
             return files.sorted().toList();
         }
     }

@@ -24,7 +24,7 @@ import org.junit.jupiter.api.Test;
 class GcPlanTest {
     private static final Epoch ONE = Epoch.parse("1.local");
     private static final Order ORDER = new Order(ONE, 0, 0, 0);
-    private static final Standing CALM = Standing.calm("ACTIVE");
+    private static final Standing CALM = Standing.unfrozen("ACTIVE");
 
     @Test
     void everyByteStandsInExactlyOneGroup() throws IOException {
@@ -42,7 +42,7 @@ class GcPlanTest {
             fossils.delete(random.nextBoolean() ? Set.of(1L) : Set.of());
             fossils.fossilise(2, Set.of(), some, end);
             fossils.pin(new UUID(1, 1), random.nextInt(end));
-            GcState state = GcState.fresh(GcState.Config.DEFAULT, ONE);
+            GcState state = GcState.initial(GcState.Config.DEFAULT, ONE);
             List<Root> roots =
                     List.of(
                             new Root(new UUID(2, 1), 37, true, "P30D", true),
@@ -59,7 +59,7 @@ class GcPlanTest {
                             state,
                             ORDER,
                             CALM,
-                            (_, _) -> GcPlan.Fate.NOBODYS,
+                            (_, _) -> GcPlan.Fate.ORPHANED,
                             _ -> {});
             assertThat(plan.frames()).isEqualTo(end);
             assertThat(plan.bytes()).isEqualTo(end * (end + 1) / 2);
@@ -78,11 +78,11 @@ class GcPlanTest {
                 new GcPlan.Fates() {
                     @Override
                     public GcPlan.Fate of(UUID job, ChunkId header) {
-                        return GcPlan.Fate.NOBODYS;
+                        return GcPlan.Fate.ORPHANED;
                     }
 
                     @Override
-                    public void requireWanted() throws IOException {
+                    public void checkCancelled() throws IOException {
                         throw new IOException("gone");
                     }
                 };
@@ -94,7 +94,7 @@ class GcPlanTest {
                                 f -> new int[0],
                                 new BitSet(),
                                 new FrameGcStates(),
-                                GcState.fresh(GcState.Config.DEFAULT, ONE),
+                                GcState.initial(GcState.Config.DEFAULT, ONE),
                                 ORDER,
                                 CALM,
                                 gone,
@@ -123,10 +123,10 @@ class GcPlanTest {
                         graph,
                         new BitSet(),
                         new FrameGcStates(),
-                        GcState.fresh(GcState.Config.DEFAULT, ONE),
+                        GcState.initial(GcState.Config.DEFAULT, ONE),
                         ORDER,
                         CALM,
-                        (_, _) -> GcPlan.Fate.NOBODYS,
+                        (_, _) -> GcPlan.Fate.ORPHANED,
                         _ -> {});
 
         assertThat(read).containsOnlyOnce(0);
@@ -153,10 +153,10 @@ class GcPlanTest {
                         f -> children[f],
                         new BitSet(),
                         fossils,
-                        GcState.fresh(GcState.Config.DEFAULT, ONE),
+                        GcState.initial(GcState.Config.DEFAULT, ONE),
                         ORDER,
                         CALM,
-                        (_, _) -> GcPlan.Fate.NOBODYS,
+                        (_, _) -> GcPlan.Fate.ORPHANED,
                         _ -> {});
         assertThat(plan.groups())
                 .extracting(g -> g.outcome() + " " + g.frames())

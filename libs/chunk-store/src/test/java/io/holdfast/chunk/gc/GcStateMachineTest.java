@@ -18,9 +18,9 @@ class GcStateMachineTest {
     private static final Epoch TWO = Epoch.parse("2.dr");
     private static final long HOUR = 3_600_000_000L;
     private static final UUID SESSION = new UUID(5, 5);
-    private static final Standing CALM = Standing.calm("ACTIVE");
+    private static final Standing CALM = Standing.unfrozen("ACTIVE");
 
-    private GcState state = GcState.fresh(GcState.Config.DEFAULT, ONE);
+    private GcState state = GcState.initial(GcState.Config.DEFAULT, ONE);
 
     private List<GcEffect> step(GcEvent event) {
         GcStepResult decision = GcStateMachine.step(state, event);
@@ -57,7 +57,7 @@ class GcStateMachineTest {
         mark(24);
         assertThat(sweep(24)).containsExactly(new GcEffect.Delete(Set.of(1L)));
         step(new GcEvent.Emptied(Set.of(1L)));
-        assertThat(state.numbers()).containsExactly(2L);
+        assertThat(state.runNumbers()).containsExactly(2L);
     }
 
     @Test
@@ -103,13 +103,13 @@ class GcStateMachineTest {
         step(new GcEvent.MarkOrdered(at(1, TWO)));
         assertThat(step(new GcEvent.Walked(2, HOUR)))
                 .containsExactly(new GcEffect.Fossilise(2, Set.of(1L)));
-        assertThat(state.numbers()).containsExactly(2L);
+        assertThat(state.runNumbers()).containsExactly(2L);
         FrameGcStates fossils = new FrameGcStates();
         fossils.fossilise(1, Set.of(), new BitSet(), 3);
         fossils.resurrect(1);
         assertThat(fossils.fossilise(2, Set.of(1L), new BitSet(), 2)).isEqualTo(1);
         assertThat(fossils.fossils().get(2L).stream()).containsExactly(0, 1, 2);
-        assertThat(fossils.empty(Set.of(1L))).containsExactly(1L);
+        assertThat(fossils.emptyRuns(Set.of(1L))).containsExactly(1L);
     }
 
     @Test
@@ -148,7 +148,8 @@ class GcStateMachineTest {
         for (int i = 0; i < frozen.size(); i++) {
             List<GcEffect> effects = step(new GcEvent.SweepOrdered(at(24, ONE), frozen.get(i)));
             assertThat(told(effects)).contains(words.get(i));
-            assertThat(GcStateMachine.obstacles(state, 1, at(24, ONE), frozen.get(i))).hasSize(1);
+            assertThat(GcStateMachine.sweepBlockers(state, 1, at(24, ONE), frozen.get(i)))
+                    .hasSize(1);
         }
         assertThat(sweep(24)).containsExactly(new GcEffect.Delete(Set.of(1L)));
     }
@@ -188,7 +189,7 @@ class GcStateMachineTest {
         reached.set(0);
         assertThat(fossils.fossilise(1, Set.of(), reached, 5)).isEqualTo(3);
         assertThat(fossils.fate(1)).isEqualTo(FrameGcStates.Fate.LIVE);
-        assertThat(fossils.run(2)).isEqualTo(1);
+        assertThat(fossils.fossilRun(2)).isEqualTo(1);
         assertThat(fossils.pin(SESSION, 2)).isTrue();
         reached.set(3);
         fossils.resurrectAll(reached);

@@ -32,7 +32,7 @@ class PartPieceRetentionTest {
     }
 
     private static boolean isOver(PartPieceRetention parts) {
-        return parts.isOver(parts.parts().getFirst());
+        return parts.isObsolete(parts.parts().getFirst());
     }
 
     @Test
@@ -53,7 +53,7 @@ class PartPieceRetentionTest {
         parts.add(1, piece(1, "/a", 90, true));
         parts.add(2, piece(1, "/a", 90, true));
         assertThat(isOver(parts)).isTrue();
-        assertThat(parts.isOver(parts.parts().getLast())).isFalse();
+        assertThat(parts.isObsolete(parts.parts().getLast())).isFalse();
     }
 
     /** One forged piece of the year 9999 took from a client all that its interrupted backups ever sent. */

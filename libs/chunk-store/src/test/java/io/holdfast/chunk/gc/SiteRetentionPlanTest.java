@@ -89,8 +89,8 @@ class SiteRetentionPlanTest {
     @Test
     void localGoesFirstWhereDrKeepsLonger() {
         Verdict verdict = verdict(piece(1, 10, "P3D", "P30D"));
-        assertThat(verdict.expires()).isEqualTo(LOCAL);
-        assertThat(verdict.keeps()).isEqualTo(DR);
+        assertThat(verdict.expiringSites()).isEqualTo(LOCAL);
+        assertThat(verdict.keepingSites()).isEqualTo(DR);
         assertThat(verdict.action()).isEqualTo(Action.KEEP);
         assertThat(verdict.reason())
                 .startsWith("local: no clause of 'P3D' keeps it; dr: kept for P30D, until");
@@ -99,32 +99,32 @@ class SiteRetentionPlanTest {
     @Test
     void aPieceExpiresAtDrWhenItsLongerRetentionEnds() {
         Piece gone = with(piece(1, 40, "P3D", "P30D"), false, false, LOCAL);
-        assertThat(verdict(gone).expires()).isEqualTo(DR);
+        assertThat(verdict(gone).expiringSites()).isEqualTo(DR);
         assertThat(verdict(gone).action()).isEqualTo(Action.EXPIRE);
         assertThat(verdict(with(gone, false, false, BOTH)).action()).isEqualTo(Action.GONE);
-        assertThat(verdict(piece(1, 40, "P3D", "P30D")).expires()).isEqualTo(BOTH);
+        assertThat(verdict(piece(1, 40, "P3D", "P30D")).expiringSites()).isEqualTo(BOTH);
     }
 
     @Test
     void noSiteIsLeftAloneWithWhatItIsNotKnownToHave() {
         Verdict verdict = verdict(piece(1, 10, "P3D", "P30D").withProven(false));
-        assertThat(verdict.expires()).isEmpty();
+        assertThat(verdict.expiringSites()).isEmpty();
         assertThat(verdict.local().reason()).contains("site dr", "DR_PROTECTED");
-        assertThat(verdict(piece(1, 40, "P3D", "P30D").withProven(false)).expires())
+        assertThat(verdict(piece(1, 40, "P3D", "P30D").withProven(false)).expiringSites())
                 .as("nothing of it is to stay")
                 .isEqualTo(BOTH);
         Piece shorter = with(piece(1, 10, "P30D", "P3D"), true, false, NOWHERE);
-        assertThat(verdict(shorter).expires()).isEqualTo(DR);
-        assertThat(verdict(shorter.withProven(false)).expires()).isEmpty();
+        assertThat(verdict(shorter).expiringSites()).isEqualTo(DR);
+        assertThat(verdict(shorter.withProven(false)).expiringSites()).isEmpty();
     }
 
     @Test
     void drNeverGoesFirstUnlessThePolicySaysSo() {
         Piece shorter = piece(1, 10, "last 2", "P3D");
         Verdict verdict = verdict(shorter);
-        assertThat(verdict.expires()).isEmpty();
+        assertThat(verdict.expiringSites()).isEmpty();
         assertThat(verdict.dr().reason()).isEqualTo("local keeps it: one of the last 2");
-        assertThat(verdict(with(shorter, true, false, NOWHERE)).expires()).isEqualTo(DR);
+        assertThat(verdict(with(shorter, true, false, NOWHERE)).expiringSites()).isEqualTo(DR);
     }
 
     @Test
@@ -134,14 +134,14 @@ class SiteRetentionPlanTest {
         assertThat(verdict.local().action()).isEqualTo(Action.GONE);
         assertThat(verdict.dr().reason())
                 .isEqualTo("local's retention keeps it: one of the last 2");
-        assertThat(verdict(with(gone, true, false, LOCAL)).expires())
+        assertThat(verdict(with(gone, true, false, LOCAL)).expiringSites())
                 .as("first is not last")
                 .isEmpty();
     }
 
     private static List<Set<Site>> expires(List<Piece> pieces, Site active) {
         return SiteRetentionPlan.of(pieces, NOW, true, active).verdicts().stream()
-                .map(Verdict::expires)
+                .map(Verdict::expiringSites)
                 .toList();
     }
 
@@ -168,7 +168,7 @@ class SiteRetentionPlanTest {
     @Test
     void aLegalHoldKeepsTheLastCopyToo() {
         Piece held = with(piece(1, 400, "P3D", "P30D"), true, true, LOCAL);
-        assertThat(verdict(held).expires()).isEmpty();
+        assertThat(verdict(held).expiringSites()).isEmpty();
         assertThat(verdict(held).dr().reason()).isEqualTo("legal hold");
     }
 
@@ -243,15 +243,15 @@ class SiteRetentionPlanTest {
                     if (!first && v.local().action() == Action.KEEP) {
                         assertThat(goesAtDr).as(at).isFalse();
                     }
-                    if (!v.expires().isEmpty() && v.piece().held()) {
+                    if (!v.expiringSites().isEmpty() && v.piece().held()) {
                         throw new AssertionError("held, and expires: " + at);
                     }
-                    if (v.expires().size() == 1 && !v.keeps().isEmpty()) {
+                    if (v.expiringSites().size() == 1 && !v.keepingSites().isEmpty()) {
                         assertThat(v.piece().proven()).as(at).isTrue();
                         atOneSite++;
                     }
                     Set<Site> sites = new TreeSet<>(v.piece().expiredAt());
-                    sites.addAll(v.expires());
+                    sites.addAll(v.expiringSites());
                     if (sites.size() == 2 && v.piece().expiredAt().size() < 2) {
                         everywhere++;
                     }

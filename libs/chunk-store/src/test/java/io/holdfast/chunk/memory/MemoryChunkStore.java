@@ -103,7 +103,7 @@ public final class MemoryChunkStore implements ChunkStore {
             throws IOException {
         PieceHeader piece = PieceHeader.parse(pieceFrame);
         sync();
-        List<ChunkId> missing = proof.missing(piece.root(), new View());
+        List<ChunkId> missing = proof.findMissing(piece.root(), new View());
         if (missing.isEmpty()) {
             new View().appendPiece(pieceFrame);
         }
@@ -129,7 +129,7 @@ public final class MemoryChunkStore implements ChunkStore {
         Held held = log.get(number);
         if (damaged.get(number) || !Arrays.equals(held.frame, held.asAppended)) {
             damaged.set(number);
-            proof.forget();
+            proof.invalidate();
             throw new StoreException.Corrupt(
                     "Chunk " + id + " in pack 1 before offset " + held.end + " is damaged");
         }
@@ -220,7 +220,7 @@ public final class MemoryChunkStore implements ChunkStore {
         public int append(byte[] frame, int offset, int length) throws IOException {
             synchronized (MemoryChunkStore.this) {
                 MemoryChunkStore.this.append(new UUID(0, 0), frame, offset, length);
-                return place(Frame.id(frame, offset, length));
+                return findIncludingDamaged(Frame.id(frame, offset, length));
             }
         }
 
@@ -248,7 +248,7 @@ public final class MemoryChunkStore implements ChunkStore {
         }
 
         @Override
-        public int place(ChunkId id) {
+        public int findIncludingDamaged(ChunkId id) {
             synchronized (MemoryChunkStore.this) {
                 return places.getOrDefault(id, -1);
             }
@@ -257,7 +257,7 @@ public final class MemoryChunkStore implements ChunkStore {
         @Override
         public int number(ChunkId id) {
             synchronized (MemoryChunkStore.this) {
-                return MemoryChunkStore.this.number(id) < 0 ? -1 : place(id);
+                return MemoryChunkStore.this.number(id) < 0 ? -1 : findIncludingDamaged(id);
             }
         }
 

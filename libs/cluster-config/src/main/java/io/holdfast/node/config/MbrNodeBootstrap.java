@@ -29,7 +29,7 @@ import java.util.stream.Collectors;
  * the node opens it; an epoch in it is a hint and fences nothing.
  */
 public final class MbrNodeBootstrap {
-    private static final int MAX_BYTES = 4 << 20;
+    private static final int MAX_MBR_BYTES = 4 << 20;
 
     private final Predicate<String> canBind;
 
@@ -51,31 +51,32 @@ public final class MbrNodeBootstrap {
      */
     public NodeConfig load(Path file, Optional<Path> config) throws IOException, ConfigException {
         Path mbrFile = file.toAbsolutePath().normalize();
-        Mbr mbr = read(mbrFile);
-        List<NodeAddress> here = nodes(mbr).stream().filter(n -> canBind.test(n.host())).toList();
-        if (here.isEmpty()) {
+        Mbr mbr = readUnverified(mbrFile);
+        List<NodeAddress> localNodes =
+                sortedNodes(mbr).stream().filter(n -> canBind.test(n.host())).toList();
+        if (localNodes.isEmpty()) {
             throw new IOException(
                     "The MBR "
                             + mbrFile
                             + " lists no address of this machine; it lists "
-                            + shown(nodes(mbr))
+                            + describeNodes(sortedNodes(mbr))
                             + ". Give this machine the address of its node, or name the MBR of its"
                             + " own cluster");
         }
-        NodeConfig found = config(mbrFile, config, here);
-        requireListed(mbrFile, mbr, found, here);
+        NodeConfig found = findConfig(mbrFile, config, localNodes);
+        requireListed(mbrFile, mbr, found, localNodes);
         return found;
     }
 
     /** Reads an MBR file without checking its signature. */
-    public static Mbr read(Path file) throws IOException {
+    public static Mbr readUnverified(Path file) throws IOException {
         UnreadableFileExplainer.requireReadable(file);
         if (!Files.isRegularFile(file)) {
             throw new IOException(
                     "There is no MBR at " + file + ". Name a copy of it, of any node: --mbr PATH");
         }
         try {
-            if (Files.size(file) > MAX_BYTES) {
+            if (Files.size(file) > MAX_MBR_BYTES) {
                 throw new FormatException("MBR", Files.size(file) + " bytes", 0, "a small file");
             }
             return MbrFormat.parseUnverified(TextFiles.decode(InputFiles.read(file)));
@@ -90,40 +91,45 @@ public final class MbrNodeBootstrap {
         }
     }
 
-    private static NodeConfig config(Path mbr, Optional<Path> named, List<NodeAddress> here)
+    private static NodeConfig findConfig(
+            Path mbr, Optional<Path> explicitConfig, List<NodeAddress> localNodes)
             throws IOException, ConfigException {
-        if (named.isPresent()) {
-            return NodeConfig.load(named.get(), mbr);
+        if (explicitConfig.isPresent()) {
+            return NodeConfig.load(explicitConfig.get(), mbr);
         }
         Path beside = mbr.resolveSibling("node.yml");
         if (Files.isRegularFile(beside)) {
             return NodeConfig.load(beside, mbr);
         }
         List<NodeAddress> configured =
-                here.stream().filter(n -> Files.isRegularFile(below(mbr, n))).toList();
+                localNodes.stream()
+                        .filter(n -> Files.isRegularFile(defaultConfigFile(mbr, n)))
+                        .toList();
         if (configured.size() == 1) {
-            return NodeConfig.load(below(mbr, configured.getFirst()), mbr);
+            return NodeConfig.load(defaultConfigFile(mbr, configured.getFirst()), mbr);
         }
         if (configured.isEmpty()) {
-            UnreadableFileExplainer.requireReadable(below(mbr, here.getFirst()));
+            UnreadableFileExplainer.requireReadable(defaultConfigFile(mbr, localNodes.getFirst()));
         }
         String which =
                 configured.isEmpty()
                         ? "This machine is "
-                                + shown(here)
+                                + describeNodes(localNodes)
                                 + ", and there is no configuration of it: neither "
                                 + beside
                                 + " nor "
-                                + below(mbr, here.getFirst())
-                        : "This machine has the addresses of several nodes: " + shown(configured);
+                                + defaultConfigFile(mbr, localNodes.getFirst())
+                        : "This machine has the addresses of several nodes: "
+                                + describeNodes(configured);
         throw new IOException(which + ". Say which: --config PATH of its node.yml");
     }
 
-    private static Path below(Path mbr, NodeAddress node) {
+    private static Path defaultConfigFile(Path mbr, NodeAddress node) {
         return mbr.resolveSibling("nodes").resolve(node.id()).resolve("node.yml");
     }
 
-    private static void requireListed(Path file, Mbr mbr, NodeConfig config, List<NodeAddress> here)
+    private static void requireListed(
+            Path file, Mbr mbr, NodeConfig config, List<NodeAddress> localNodes)
             throws IOException {
         String own = config.listen().host();
         NodeAddress listed = mbr.node(config.node()).orElse(null);
@@ -141,32 +147,32 @@ public final class MbrNodeBootstrap {
                             + file
                             + " lists "
                             + (listed == null
-                                    ? "no such node, but " + shown(nodes(mbr))
-                                    : shown(List.of(listed))
+                                    ? "no such node, but " + describeNodes(sortedNodes(mbr))
+                                    : describeNodes(List.of(listed))
                                             + " at site "
                                             + (site == null ? "none" : site.word()))
                             + ". Name the MBR and the node.yml of one cluster");
         }
-        if (!here.contains(listed)) {
+        if (!localNodes.contains(listed)) {
             throw new IOException(
                     "Node "
                             + config.node()
                             + " is listed at "
                             + own
                             + ", and this machine cannot bind it; it is "
-                            + shown(here)
+                            + describeNodes(localNodes)
                             + ". Give this machine that address, or start the node where it is");
         }
     }
 
-    private static List<NodeAddress> nodes(Mbr mbr) {
+    private static List<NodeAddress> sortedNodes(Mbr mbr) {
         return mbr.sites().values().stream()
                 .flatMap(List::stream)
                 .sorted(Comparator.comparing(NodeAddress::id))
                 .toList();
     }
 
-    public static String shown(List<NodeAddress> nodes) {
+    public static String describeNodes(List<NodeAddress> nodes) {
         return nodes.stream()
                 .map(n -> n.id() + " (" + n.host() + ")")
                 .collect(Collectors.joining(", "));

@@ -113,7 +113,7 @@ public record NodeConfig(
     /** Votes and stores no backup. */
     public static final String WITNESS = "witness";
 
-    public static final int STORAGE_PORT = 3456;
+    public static final int DEFAULT_STORAGE_PORT = 3456;
 
     /** Every role, sorted. */
     public static final List<String> ROLES =
@@ -140,7 +140,7 @@ public record NodeConfig(
      */
     public record Listen(
             String host, int rest, int raft, int site, OptionalInt catalog, OptionalInt storage) {
-        public Endpoint at(int port) {
+        public Endpoint endpointAt(int port) {
             return Endpoint.of(host, port);
         }
     }
@@ -171,7 +171,7 @@ public record NodeConfig(
      * @param degradeAfter how long it may be silent before writes are acknowledged without it
      * @param stableFor how long it must be in sync before writes wait for it again
      */
-    public record Replication(Duration degrade, Duration stable) {}
+    public record Replication(Duration degradeAfter, Duration stableFor) {}
 
     /**
      * Garbage collection settings.
@@ -183,7 +183,7 @@ public record NodeConfig(
      * @param sessionIdle the idle timeout of storage sessions; a killed process's session pins its chunks until then
      */
     public record Collection(
-            Duration grace, Duration every, Duration undelete, Duration sessionIdle) {}
+            Duration grace, Duration interval, Duration undelete, Duration sessionIdle) {}
 
     /**
      * Settings for agent certificates.
@@ -191,9 +191,9 @@ public record NodeConfig(
      * @param validity a certificate's lifetime; it is renewed after two thirds of it
      * @param checkInterval how often each agent's certificate is checked
      */
-    public record Certificates(Duration life, Duration every) {}
+    public record Certificates(Duration validity, Duration checkInterval) {}
 
-    public boolean is(String role) {
+    public boolean hasRole(String role) {
         return roles.contains(role);
     }
 

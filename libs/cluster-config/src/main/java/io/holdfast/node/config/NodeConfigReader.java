@@ -34,18 +34,18 @@ final class NodeConfigReader {
 
     private static final int MAX_GRACE_SECONDS = 366 * 86_400;
     private static final int MAX_STREAMS = 10_000;
-    private static final Pattern NAME = Pattern.compile("[a-z0-9][a-z0-9-]{0,30}");
+    private static final Pattern NODE_NAME_PATTERN = Pattern.compile("[a-z0-9][a-z0-9-]{0,30}");
     private static final Pattern HOST =
             Pattern.compile("[0-9a-fA-F:.]*:[0-9a-fA-F:.]*|[a-zA-Z0-9]([a-zA-Z0-9.-]{0,250})");
 
     private final Path file;
     private final List<Problem> problems = new ArrayList<>();
 
-    private final Optional<Path> otherMbr;
+    private final Optional<Path> mbrOverride;
 
-    private NodeConfigReader(Path file, Optional<Path> otherMbr) {
+    private NodeConfigReader(Path file, Optional<Path> mbrOverride) {
         this.file = file;
-        this.otherMbr = otherMbr;
+        this.mbrOverride = mbrOverride;
     }
 
     /**
@@ -61,7 +61,7 @@ final class NodeConfigReader {
         }
         NodeConfig config =
                 new NodeConfigReader(file, mbr).parse(TextFiles.decode(InputFiles.read(file)));
-        LegacyIdentityDetector.refuse(config.identity(), "The node of " + file);
+        LegacyIdentityDetector.requireNotLegacy(config.identity(), "The node of " + file);
         return config;
     }
 
@@ -79,7 +79,10 @@ final class NodeConfigReader {
                         true,
                         "the name of this node in the MBR: lower-case letters, digits and '-', at"
                                 + " most 31",
-                        t -> NAME.matcher(t).matches() ? Optional.of(t) : Optional.empty());
+                        t ->
+                                NODE_NAME_PATTERN.matcher(t).matches()
+                                        ? Optional.of(t)
+                                        : Optional.empty());
         Optional<Site> site =
                 top.value("site", true, "local, dr or witness", NodeConfigReader::siteOf);
         Set<String> roles =
@@ -91,10 +94,10 @@ final class NodeConfigReader {
                                 NodeConfig.ROLES::contains));
         boolean witness = roles.contains(NodeConfig.WITNESS);
         if (witness && roles.size() > 1) {
-            top.problem("roles", "a witness has no other role; expected [witness]");
+            top.addProblem("roles", "a witness has no other role; expected [witness]");
         }
         if (site.isPresent() && !roles.isEmpty() && witness != (site.get() == Site.WITNESS)) {
-            top.problem(
+            top.addProblem(
                     "roles",
                     witness
                             ? "the role witness belongs to site witness, not " + site.get().word()
@@ -103,25 +106,28 @@ final class NodeConfigReader {
         boolean storage = roles.contains(NodeConfig.STORAGE);
         boolean catalogServer = roles.contains(NodeConfig.CATALOG_SERVER);
 
-        Optional<Path> named = path(top, "mbr", otherMbr.isEmpty(), "the MBR file that init wrote");
-        Optional<Path> mbr = otherMbr.or(() -> named);
-        mbr.filter(p -> !Files.isRegularFile(p)).ifPresent(p -> top.problem("mbr", missing(p)));
-        Optional<Path> identity = identity(top, "identity", true);
+        Optional<Path> named =
+                readPath(top, "mbr", mbrOverride.isEmpty(), "the MBR file that init wrote");
+        Optional<Path> mbr = mbrOverride.or(() -> named);
+        mbr.filter(p -> !Files.isRegularFile(p))
+                .ifPresent(p -> top.addProblem("mbr", missingFileMessage(p)));
+        Optional<Path> identity = readIdentityFolder(top, "identity", true);
         identity.ifPresent(dir -> {
-            needs(top, "identity", dir, "cluster-key.pem");
-            needs(top, "identity", dir, "cluster-pub.pem");
+            checkFileExists(top, "identity", dir, "cluster-key.pem");
+            checkFileExists(top, "identity", dir, "cluster-pub.pem");
         });
-        Optional<Path> storageIdentity = identity(top, "storageIdentity", storage);
-        Optional<Path> rehearsalIdentity = identity(top, "rehearsalIdentity", false);
-        Optional<Path> issuer = identity(top, "issuer", false);
-        Optional<Path> data = path(top, "data", true, "a folder for what this node writes");
+        Optional<Path> storageIdentity = readIdentityFolder(top, "storageIdentity", storage);
+        Optional<Path> rehearsalIdentity = readIdentityFolder(top, "rehearsalIdentity", false);
+        Optional<Path> issuer = readIdentityFolder(top, "issuer", false);
+        Optional<Path> data = readPath(top, "data", true, "a folder for what this node writes");
         data.filter(p -> Files.exists(p) && !Files.isDirectory(p))
-                .ifPresent(p -> top.problem("data", "is not a folder: " + p));
-        Optional<Path> seed = path(top, "seed", false, "a resources file that init wrote");
-        seed.filter(p -> !Files.isRegularFile(p)).ifPresent(p -> top.problem("seed", missing(p)));
+                .ifPresent(p -> top.addProblem("data", "is not a folder: " + p));
+        Optional<Path> seed = readPath(top, "seed", false, "a resources file that init wrote");
+        seed.filter(p -> !Files.isRegularFile(p))
+                .ifPresent(p -> top.addProblem("seed", missingFileMessage(p)));
 
         Optional<NodeConfig.Listen> listen =
-                listen(top.section("listen", true), catalogServer, storage);
+                readListen(top.section("listen", true), catalogServer, storage);
         Set<String> devices =
                 new TreeSet<>(
                         top.list(
@@ -132,15 +138,15 @@ final class NodeConfigReader {
         int streams = top.number("streams", 1, MAX_STREAMS, 0);
         for (String key : List.of("devices", "streams")) {
             if (!storage && top.has(key)) {
-                top.problem(key, "needs the role storage");
+                top.addProblem(key, "needs the role storage");
             }
         }
-        Optional<NodeConfig.Catalog> catalog = catalog(top, catalogServer);
-        NodeConfig.Raft raft = raft(top.section("raft", false));
+        Optional<NodeConfig.Catalog> catalog = readCatalog(top, catalogServer);
+        NodeConfig.Raft raft = readRaft(top.section("raft", false));
         YamlSection replication = top.section("replication", false);
         Duration degrade = Duration.ofSeconds(replication.number("degradeSeconds", 1, 3600, 10));
         Duration stable = Duration.ofSeconds(replication.number("stableSeconds", 0, 3600, 2));
-        replication.end();
+        replication.reportUnknownKeys();
         YamlSection collection = top.section("collection", false);
         Duration grace =
                 Duration.ofSeconds(collection.number("graceSeconds", 0, MAX_GRACE_SECONDS, 86_400));
@@ -151,14 +157,15 @@ final class NodeConfigReader {
                         collection.number("undeleteSeconds", 0, MAX_GRACE_SECONDS, 7 * 86_400));
         Duration sessionIdle =
                 Duration.ofSeconds(collection.number("sessionSeconds", 5, 86_400, 1_800));
-        collection.end();
+        collection.reportUnknownKeys();
         YamlSection certificates = top.section("certificates", false);
         Duration life =
                 Duration.ofSeconds(
                         certificates.number("agentSeconds", 3, 400 * 86_400, 90 * 86_400));
-        Duration look = Duration.ofSeconds(certificates.number("everySeconds", 1, 86_400, 3_600));
-        certificates.end();
-        top.end();
+        Duration checkInterval =
+                Duration.ofSeconds(certificates.number("everySeconds", 1, 86_400, 3_600));
+        certificates.reportUnknownKeys();
+        top.reportUnknownKeys();
 
         if (!problems.isEmpty()
                 || node.isEmpty()
@@ -167,7 +174,7 @@ final class NodeConfigReader {
                 || identity.isEmpty()
                 || data.isEmpty()
                 || listen.isEmpty()) {
-            throw failed();
+            throw toException();
         }
         return new NodeConfig(
                 file,
@@ -188,10 +195,10 @@ final class NodeConfigReader {
                 raft,
                 new NodeConfig.Replication(degrade, stable),
                 new NodeConfig.Collection(grace, every, undelete, sessionIdle),
-                new NodeConfig.Certificates(life, look));
+                new NodeConfig.Certificates(life, checkInterval));
     }
 
-    private ConfigException failed(Problem... more) {
+    private ConfigException toException(Problem... more) {
         List<Problem> all = new ArrayList<>(problems);
         all.addAll(List.of(more));
         all.sort(Comparator.comparingInt(Problem::line));
@@ -215,7 +222,7 @@ final class NodeConfigReader {
         return HOST.matcher(text).matches() && !text.equals("0.0.0.0") && !text.equals("::");
     }
 
-    private Optional<Path> path(
+    private Optional<Path> readPath(
             YamlSection section, String key, boolean required, String expected) {
         return section.value(
                 key,
@@ -230,28 +237,28 @@ final class NodeConfigReader {
                 });
     }
 
-    private Optional<Path> identity(YamlSection section, String key, boolean required) {
+    private Optional<Path> readIdentityFolder(YamlSection section, String key, boolean required) {
         Optional<Path> dir =
-                path(section, key, required, "a folder with ca.pem, cert.pem and key.pem");
+                readPath(section, key, required, "a folder with ca.pem, cert.pem and key.pem");
         dir.ifPresent(d -> {
             for (String name : List.of("ca.pem", "cert.pem", "key.pem")) {
-                needs(section, key, d, name);
+                checkFileExists(section, key, d, name);
             }
         });
         return dir;
     }
 
-    private static void needs(YamlSection section, String key, Path dir, String name) {
+    private static void checkFileExists(YamlSection section, String key, Path dir, String name) {
         if (!Files.isRegularFile(dir.resolve(name))) {
-            section.problem(key, missing(dir.resolve(name)));
+            section.addProblem(key, missingFileMessage(dir.resolve(name)));
         }
     }
 
-    private static String missing(Path file) {
-        return UnreadableFileExplainer.denied(file).orElse("no such file: " + file);
+    private static String missingFileMessage(Path file) {
+        return UnreadableFileExplainer.explainUnreadable(file).orElse("no such file: " + file);
     }
 
-    private static Optional<NodeConfig.Listen> listen(
+    private static Optional<NodeConfig.Listen> readListen(
             YamlSection section, boolean catalogServer, boolean storage) {
         Optional<String> host =
                 section.value(
@@ -264,7 +271,7 @@ final class NodeConfigReader {
         ports.put("raft", section.number("raft", 1, 65535, 9871));
         ports.put("site", section.number("site", 1, 65535, 9872));
         int catalog = section.number("catalog", 1, 65535, 9873);
-        int store = section.number("storage", 1, 65535, NodeConfig.STORAGE_PORT);
+        int store = section.number("storage", 1, 65535, NodeConfig.DEFAULT_STORAGE_PORT);
         if (catalogServer) {
             ports.put("catalog", catalog);
         }
@@ -275,11 +282,11 @@ final class NodeConfigReader {
         ports.forEach((key, port) -> {
             String other = taken.putIfAbsent(port, key);
             if (other != null) {
-                section.problem(
+                section.addProblem(
                         key, port + " is already the port of " + other + "; expected another");
             }
         });
-        section.end();
+        section.reportUnknownKeys();
         return host.map(h ->
                 new NodeConfig.Listen(
                         h,
@@ -290,9 +297,9 @@ final class NodeConfigReader {
                         storage ? OptionalInt.of(store) : OptionalInt.empty()));
     }
 
-    private Optional<NodeConfig.Catalog> catalog(YamlSection top, boolean catalogServer) {
+    private Optional<NodeConfig.Catalog> readCatalog(YamlSection top, boolean catalogServer) {
         if (!catalogServer && top.has("catalog")) {
-            top.problem("catalog", "needs the role catalog-server");
+            top.addProblem("catalog", "needs the role catalog-server");
         }
         YamlSection section = top.section("catalog", catalogServer);
         if (!catalogServer || !top.has("catalog")) {
@@ -318,35 +325,35 @@ final class NodeConfigReader {
                         t -> t.startsWith("jdbc:mariadb://") ? Optional.of(t) : Optional.empty());
         Optional<String> user = section.text("user", maria, "the database's user");
         Optional<Path> password =
-                path(section, "passwordFile", maria, "a file whose first line is the password");
+                readPath(section, "passwordFile", maria, "a file whose first line is the password");
         password.filter(p -> !Files.isRegularFile(p))
-                .ifPresent(p -> section.problem("passwordFile", missing(p)));
+                .ifPresent(p -> section.addProblem("passwordFile", missingFileMessage(p)));
         if (!maria) {
             for (String key : List.of("url", "user", "passwordFile")) {
                 if (section.has(key)) {
-                    section.problem(key, "needs database: mariadb");
+                    section.addProblem(key, "needs database: mariadb");
                 }
             }
         }
-        section.end();
+        section.reportUnknownKeys();
         Optional<NodeConfig.MariaDb> mariaDb =
                 url.flatMap(
                         u -> user.flatMap(w -> password.map(p -> new NodeConfig.MariaDb(u, w, p))));
         return name.map(n -> new NodeConfig.Catalog(n, maria ? mariaDb : Optional.empty()));
     }
 
-    private static NodeConfig.Raft raft(YamlSection section) {
+    private static NodeConfig.Raft readRaft(YamlSection section) {
         int min = section.number("electionMinMillis", 50, 60_000, 500);
         int max = section.number("electionMaxMillis", 100, 120_000, Math.max(1000, 2 * min));
         if (max <= min) {
-            section.problem(
+            section.addProblem(
                     "electionMaxMillis",
                     max
                             + " is not larger than electionMinMillis "
                             + min
                             + "; expected about twice");
         }
-        section.end();
+        section.reportUnknownKeys();
         return new NodeConfig.Raft(Duration.ofMillis(min), Duration.ofMillis(max));
     }
 }

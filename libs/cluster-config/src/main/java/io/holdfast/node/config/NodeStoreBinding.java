@@ -19,17 +19,17 @@ public final class NodeStoreBinding {
     private static final int MAX_BYTES = 64;
 
     private final NodeConfig config;
-    private final Path folder;
-    private final Path file;
+    private final Path storeFolder;
+    private final Path bindingFile;
 
     public NodeStoreBinding(NodeConfig config) {
         this.config = config;
-        this.folder = config.data().resolve("store");
-        this.file = config.data().resolve("store-incarnation");
+        this.storeFolder = config.data().resolve("store");
+        this.bindingFile = config.data().resolve("store-incarnation");
     }
 
-    public Path folder() {
-        return folder;
+    public Path storeFolder() {
+        return storeFolder;
     }
 
     /**
@@ -38,13 +38,14 @@ public final class NodeStoreBinding {
      * @throws ConfigException if the store is missing or a different one is there
      */
     public void requirePresent() throws IOException, ConfigException {
-        LegacyStoreDetector.refuse(folder);
-        Optional<UUID> own = config.is(NodeConfig.STORAGE) ? incarnation() : Optional.empty();
-        if (own.isEmpty()) {
+        LegacyStoreDetector.requireNotLegacy(storeFolder);
+        Optional<UUID> bound =
+                config.hasRole(NodeConfig.STORAGE) ? boundStoreId() : Optional.empty();
+        if (bound.isEmpty()) {
             return;
         }
-        Optional<UUID> found = FolderChunkStore.findIncarnation(folder);
-        if (!found.equals(own)) {
+        Optional<UUID> found = FolderChunkStore.findIncarnation(storeFolder);
+        if (!found.equals(bound)) {
             throw new ConfigException(
                     """
                     Chunk store %s of node %s is not at %s: %s is there.
@@ -53,13 +54,13 @@ public final class NodeStoreBinding {
                     Or, before systemd starts it: holdfast storage give-up %s --config %s\
                     """
                             .formatted(
-                                    own.get(),
+                                    bound.get(),
                                     config.node(),
-                                    folder,
+                                    storeFolder,
                                     found.map(other -> "store " + other).orElse("no store"),
                                     config.file(),
-                                    own.get(),
-                                    own.get(),
+                                    bound.get(),
+                                    bound.get(),
                                     config.file()));
         }
     }
@@ -70,37 +71,37 @@ public final class NodeStoreBinding {
      *
      * @throws ConfigException if the store is still present
      */
-    public void giveUp(UUID lost) throws IOException, ConfigException {
-        if (!incarnation().equals(Optional.of(lost))) {
+    public void unbindLost(UUID lost) throws IOException, ConfigException {
+        if (!boundStoreId().equals(Optional.of(lost))) {
             return;
         }
-        if (FolderChunkStore.findIncarnation(folder).equals(Optional.of(lost))) {
+        if (FolderChunkStore.findIncarnation(storeFolder).equals(Optional.of(lost))) {
             throw new ConfigException(
                     """
                     Chunk store %s is not lost: it is at %s.
                     Start the node without --new-store, or move that folder away first.\
                     """
-                            .formatted(lost, folder));
+                            .formatted(lost, storeFolder));
         }
-        Files.delete(file);
-        DurableFile.syncParent(file);
+        Files.delete(bindingFile);
+        DurableFile.syncParent(bindingFile);
     }
 
     /** Durably binds the node to this store. */
-    public void remember(UUID incarnation) throws IOException, ConfigException {
-        if (!incarnation().equals(Optional.of(incarnation))) {
-            DurableFile.write(file, (incarnation + "\n").getBytes(StandardCharsets.US_ASCII));
+    public void bind(UUID storeId) throws IOException, ConfigException {
+        if (!boundStoreId().equals(Optional.of(storeId))) {
+            DurableFile.write(bindingFile, (storeId + "\n").getBytes(StandardCharsets.US_ASCII));
         }
     }
 
-    private Optional<UUID> incarnation() throws IOException, ConfigException {
-        if (Files.notExists(file)) {
+    private Optional<UUID> boundStoreId() throws IOException, ConfigException {
+        if (Files.notExists(bindingFile)) {
             return Optional.empty();
         }
         String text =
-                Files.size(file) > MAX_BYTES
+                Files.size(bindingFile) > MAX_BYTES
                         ? "more than " + MAX_BYTES + " bytes"
-                        : Files.readString(file, StandardCharsets.ISO_8859_1).strip();
+                        : Files.readString(bindingFile, StandardCharsets.ISO_8859_1).strip();
         try {
             return Optional.of(UUID.fromString(text));
         } catch (IllegalArgumentException e) {
@@ -109,7 +110,7 @@ public final class NodeStoreBinding {
                     %s does not say which chunk store belongs to node %s: expected a UUID, found '%s'.
                     Where the right store is at %s, delete the file: it is written again.\
                     """
-                            .formatted(file, config.node(), text, folder));
+                            .formatted(bindingFile, config.node(), text, storeFolder));
         }
     }
 }

@@ -9,15 +9,15 @@ import java.util.stream.Collectors;
 
 /** Replaces whole sections in the text of a {@code node.yml}, preserving everything else. Pure. */
 public final class NodeYamlEditor {
-    private static final List<String> SETTINGS =
+    private static final List<String> PORTABLE_SECTIONS =
             List.of("raft", "replication", "collection", "certificates");
 
     private NodeYamlEditor() {}
 
     /** Returns the sections that contain no paths or addresses, and so are valid on any machine. */
-    public static String settings(String yaml) {
-        return SETTINGS.stream()
-                .flatMap(name -> section(name).matcher(yaml + "\n").results())
+    public static String portableSettings(String yaml) {
+        return PORTABLE_SECTIONS.stream()
+                .flatMap(name -> sectionPattern(name).matcher(yaml + "\n").results())
                 .map(found -> found.group().stripTrailing() + "\n")
                 .collect(Collectors.joining());
     }
@@ -33,7 +33,7 @@ public final class NodeYamlEditor {
                                         + "\n  passwordFile: "
                                         + quoted(db.passwordFile().toString()))
                         .orElse("sqlite");
-        return section("catalog")
+        return sectionPattern("catalog")
                 .matcher(yaml.stripTrailing() + "\n")
                 .replaceFirst(
                         Matcher.quoteReplacement(
@@ -45,14 +45,15 @@ public final class NodeYamlEditor {
     }
 
     /** Adds the catalog-server role and an embedded catalog to a node that has neither. */
-    public static String serving(String yaml, Set<String> roles, String catalog, int port) {
+    public static String withCatalogServerRole(
+            String yaml, Set<String> roles, String catalog, int port) {
         String all =
                 NodeConfig.ROLES.stream()
                         .filter(role ->
                                 roles.contains(role) || role.equals(NodeConfig.CATALOG_SERVER))
                         .collect(Collectors.joining(", ", "roles: [", "]\n"));
         String listening =
-                section("roles")
+                sectionPattern("roles")
                         .matcher(yaml.stripTrailing() + "\n")
                         .replaceFirst(all)
                         .replaceFirst("(?m)^( +)host:.*\\R", "$0$1catalog: " + port + "\n");
@@ -62,7 +63,7 @@ public final class NodeYamlEditor {
 
     /** Replaces {@code listen.host}. Has no effect unless that key is on a line of its own. */
     public static String withHost(String yaml, String host) {
-        return section("listen")
+        return sectionPattern("listen")
                 .matcher(yaml.endsWith("\n") ? yaml : yaml + "\n")
                 .replaceFirst(found ->
                         Matcher.quoteReplacement(
@@ -73,7 +74,7 @@ public final class NodeYamlEditor {
     }
 
     public static String withDevices(String yaml, List<String> devices) {
-        return section("devices")
+        return sectionPattern("devices")
                 .matcher(yaml)
                 .replaceFirst(
                         Matcher.quoteReplacement(
@@ -88,7 +89,7 @@ public final class NodeYamlEditor {
     }
 
     /** Matches a top-level key and its indented lines, including comments and blank lines between them. */
-    private static Pattern section(String name) {
+    private static Pattern sectionPattern(String name) {
         return Pattern.compile("(?md)^" + name + ":.*\n(?:(?:#.*\n|\r?\n)*+ .*\n)*+");
     }
 

@@ -31,11 +31,11 @@ import java.util.regex.Pattern;
  * @param lineage the Raft group when the role was saved
  */
 public record SiteRoleFile(String role, Epoch epoch, UUID lineage) {
-    private static final Pattern LINE =
+    private static final Pattern JSON_LINE_PATTERN =
             Pattern.compile(
                     "\\{\"role\":\"([A-Z_]{1,40})\",\"epoch\":\"([0-9]{1,17}\\.[a-z]{2,10})\","
                             + "\"lineage\":\"([0-9a-f-]{36})\"}");
-    private static final String EXPECTED =
+    private static final String EXPECTED_FORMAT =
             "{\"role\":\"ACTIVE\",\"epoch\":\"1.local\",\"lineage\":\"UUID\"} and a line sha256:HEX";
 
     public SiteRoleFile {
@@ -56,7 +56,7 @@ public record SiteRoleFile(String role, Epoch epoch, UUID lineage) {
             return Optional.empty();
         }
         if (Files.size(file) > 4096) {
-            throw new FormatException("role file", file.toString(), 4096, EXPECTED);
+            throw new FormatException("role file", file.toString(), 4096, EXPECTED_FORMAT);
         }
         String text = Files.readString(file, StandardCharsets.UTF_8);
         int end = text.indexOf('\n');
@@ -65,11 +65,11 @@ public record SiteRoleFile(String role, Epoch epoch, UUID lineage) {
                     "role file " + file,
                     text,
                     Math.max(0, end),
-                    "a matching checksum: " + EXPECTED);
+                    "a matching checksum: " + EXPECTED_FORMAT);
         }
-        Matcher line = LINE.matcher(text.substring(0, end));
+        Matcher line = JSON_LINE_PATTERN.matcher(text.substring(0, end));
         if (!line.matches()) {
-            throw new FormatException("role file " + file, text, 0, EXPECTED);
+            throw new FormatException("role file " + file, text, 0, EXPECTED_FORMAT);
         }
         return Optional.of(
                 new SiteRoleFile(

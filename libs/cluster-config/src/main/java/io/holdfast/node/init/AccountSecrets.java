@@ -16,7 +16,8 @@ import java.util.Optional;
  * @param enrolmentKeys the dedup domains' keys for adding clients
  * @param secondFactor the secret from which one-time codes are derived, if any
  */
-public record AccountSecrets(PrivateKey key, EscrowedFiles shares, Optional<SealingKey> factor) {
+public record AccountSecrets(
+        PrivateKey key, EscrowedFiles enrolmentKeys, Optional<SealingKey> secondFactor) {
     static AccountSecrets parse(String text) {
         JsonView root = Json.parse(text).view();
         return new AccountSecrets(
@@ -27,25 +28,25 @@ public record AccountSecrets(PrivateKey key, EscrowedFiles shares, Optional<Seal
 
     String print() {
         return Json.object()
-                .put("key", EcKeys.print(key))
-                .put("files", Json.strings(shares.files()))
-                .put("factor", factor.map(SealingKey::print).orElse(""))
+                .put("key", EcKeys.toBase64(key))
+                .put("files", Json.strings(enrolmentKeys.files()))
+                .put("factor", secondFactor.map(SealingKey::print).orElse(""))
                 .build()
                 .print();
     }
 
-    public AccountSecrets with(Optional<SealingKey> other) {
-        return new AccountSecrets(key, shares, other);
+    public AccountSecrets withSecondFactor(Optional<SealingKey> other) {
+        return new AccountSecrets(key, enrolmentKeys, other);
     }
 
     /** Creates secrets that include the enrolment keys in the creating operator's identity folder. */
     public static AccountSecrets of(PrivateKey key, Path identity) throws IOException {
         return new AccountSecrets(
-                key, new EscrowedFiles(Map.of()).withShares(identity), Optional.empty());
+                key, new EscrowedFiles(Map.of()).withEnrolmentKeys(identity), Optional.empty());
     }
 
-    public AccountSecrets withoutShares() {
-        return new AccountSecrets(key, new EscrowedFiles(Map.of()), factor);
+    public AccountSecrets withoutEnrolmentKeys() {
+        return new AccountSecrets(key, new EscrowedFiles(Map.of()), secondFactor);
     }
 
     /** Omits the secrets, so that they are never logged. */

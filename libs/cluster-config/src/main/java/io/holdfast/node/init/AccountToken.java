@@ -11,11 +11,11 @@ import java.util.regex.Pattern;
  * holdfast_ACCOUNT_SECRET}, so that a scanner for leaked secrets can recognize it.
  */
 public record AccountToken(UUID account, SealingKey secret) {
-    private static final Pattern FORM =
+    private static final Pattern TOKEN_PATTERN =
             Pattern.compile("holdfast_([0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12})_([\\w-]{43})");
 
     public static Optional<AccountToken> parse(String text) {
-        Matcher parts = FORM.matcher(text);
+        Matcher parts = TOKEN_PATTERN.matcher(text);
         return parts.matches()
                 ? SealingKey.parse(parts.group(2))
                         .map(s -> new AccountToken(UUID.fromString(parts.group(1)), s))
@@ -23,7 +23,7 @@ public record AccountToken(UUID account, SealingKey secret) {
     }
 
     /** Returns the URL of a node's console, which listens one port above its REST API. */
-    public static String console(Endpoint rest) {
+    public static String consoleUrl(Endpoint rest) {
         return "https://" + Endpoint.of(rest.host(), rest.requirePort() + 1);
     }
 
@@ -33,12 +33,12 @@ public record AccountToken(UUID account, SealingKey secret) {
     }
 
     /** Returns the link for choosing a first password at a node's console. */
-    public String link(Endpoint rest) {
-        return link(console(rest));
+    public String invitationLink(Endpoint rest) {
+        return invitationLink(consoleUrl(rest));
     }
 
     /** Returns the link for choosing a first password at the given console or portal. */
-    public String link(String door) {
-        return door + "/login/first?pass=" + print();
+    public String invitationLink(String baseUrl) {
+        return baseUrl + "/login/first?pass=" + print();
     }
 }

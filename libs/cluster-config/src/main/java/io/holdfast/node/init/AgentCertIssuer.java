@@ -28,21 +28,22 @@ import java.util.UUID;
  */
 public final class AgentCertIssuer {
     /** The id of the dummy agent used to test a renewed issuer. Its key never leaves the process. */
-    public static final String PROBE = "probe";
+    public static final String PROBE_AGENT_ID = "probe";
 
     /** Bounds how long the import of one backup may take. */
-    private static final Duration IMPORT_LIFE = Duration.ofDays(7);
+    private static final Duration IMPORT_CERT_VALIDITY = Duration.ofDays(7);
 
     private final Path folder;
-    private final Duration life;
+    private final Duration validity;
     private final InstantSource clock;
     private final SecureRandom random;
     private volatile CertificateAuthority authority;
 
-    private AgentCertIssuer(Path folder, Duration life, InstantSource clock, SecureRandom random)
+    private AgentCertIssuer(
+            Path folder, Duration validity, InstantSource clock, SecureRandom random)
             throws IOException {
         this.folder = folder;
-        this.life = life;
+        this.validity = validity;
         this.clock = clock;
         this.random = random;
         this.authority = CertificateAuthority.load(folder, clock, random);
@@ -54,9 +55,9 @@ public final class AgentCertIssuer {
      * @param validity the lifetime of issued certificates
      */
     public static AgentCertIssuer load(
-            Path folder, Duration life, InstantSource clock, SecureRandom random)
+            Path folder, Duration validity, InstantSource clock, SecureRandom random)
             throws IOException {
-        return new AgentCertIssuer(folder, life, clock, random);
+        return new AgentCertIssuer(folder, validity, clock, random);
     }
 
     /** Returns the issuer's certificate, followed by its parents. */
@@ -81,7 +82,10 @@ public final class AgentCertIssuer {
         String subject =
                 new PeerIdentity(authority.cluster(), PeerIdentity.AGENT, client.id().toString())
                         .subject();
-        if (revocations.until(subject).filter(u -> !recorded.since().isAfter(u)).isPresent()) {
+        if (revocations
+                .revokedUntil(subject)
+                .filter(u -> !recorded.since().isAfter(u))
+                .isPresent()) {
             throw refused(client, "its certificate was revoked");
         }
         ClientResource view = ClientResource.of(client);
@@ -91,8 +95,9 @@ public final class AgentCertIssuer {
                 PeerIdentity.AGENT,
                 client.id().toString(),
                 recorded.key(),
-                revocations.begin(subject, recorded.since().minus(CertificateAuthority.EARLY)),
-                clock.instant().plus(life),
+                revocations.earliestNotBefore(
+                        subject, recorded.since().minus(CertificateAuthority.BACKDATE)),
+                clock.instant().plus(validity),
                 List.of(address.host()));
     }
 
@@ -104,16 +109,17 @@ public final class AgentCertIssuer {
                 PeerIdentity.AGENT,
                 client.toString(),
                 key,
-                revocations.begin(
-                        PeerIdentity.AGENT + "/" + client, now.minus(CertificateAuthority.EARLY)),
-                now.plus(IMPORT_LIFE),
+                revocations.earliestNotBefore(
+                        PeerIdentity.AGENT + "/" + client,
+                        now.minus(CertificateAuthority.BACKDATE)),
+                now.plus(IMPORT_CERT_VALIDITY),
                 List.of());
     }
 
-    private static ApiException refused(Resource client, String why) {
+    private static ApiException refused(Resource client, String reason) {
         return new ApiException(
                 ApiException.Kind.REFUSED,
-                "Refused a certificate for the agent of client " + client.name() + ": " + why,
+                "Refused a certificate for the agent of client " + client.name() + ": " + reason,
                 "Re-enrol it: holdfast client enrol " + client.name());
     }
 
@@ -123,11 +129,12 @@ public final class AgentCertIssuer {
      * @param verifier a peer that must accept a test certificate issued with the new chain
      * @throws CertificateException if it does not, or the chain is for another key; nothing is changed
      */
-    public synchronized void renew(List<X509Certificate> chain, TlsMaterial judge)
+    public synchronized void renew(List<X509Certificate> chain, TlsMaterial verifier)
             throws CertificateException, IOException {
-        CertificateAuthority next = authority.renewed(chain);
-        judge.judge(
-                next.enrol(PeerIdentity.AGENT, PROBE, Duration.ofMinutes(1), List.of()).chain());
+        CertificateAuthority next = authority.withRenewedChain(chain);
+        verifier.verifyPeer(
+                next.enrol(PeerIdentity.AGENT, PROBE_AGENT_ID, Duration.ofMinutes(1), List.of())
+                        .chain());
         Pem.writeCertificates(folder.resolve("cert.pem"), chain);
         authority = CertificateAuthority.load(folder, clock, random);
     }

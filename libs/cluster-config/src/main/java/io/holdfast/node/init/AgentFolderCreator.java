@@ -29,13 +29,14 @@ import org.jspecify.annotations.Nullable;
  * certificates, once the cluster state has the client's public keys. The caller writes the resources.
  */
 public final class AgentFolderCreator {
-    private final Path cluster;
-    private final X509Certificate root;
+    private final Path clusterFolder;
+    private final X509Certificate rootCertificate;
     private final SecureRandom random;
 
-    public AgentFolderCreator(Path cluster, X509Certificate root, SecureRandom random) {
-        this.cluster = cluster;
-        this.root = root;
+    public AgentFolderCreator(
+            Path clusterFolder, X509Certificate rootCertificate, SecureRandom random) {
+        this.clusterFolder = clusterFolder;
+        this.rootCertificate = rootCertificate;
         this.random = random;
     }
 
@@ -47,7 +48,7 @@ public final class AgentFolderCreator {
     }
 
     private record Agent(Site site, Path folder, KeyPair pair) {
-        Path identity() {
+        Path identityFolder() {
             return folder.resolve("identity");
         }
     }
@@ -58,7 +59,8 @@ public final class AgentFolderCreator {
      * @param nodes the nodes' dial-in endpoints, used only for a roaming client
      * @throws IOException if a folder cannot be written; all are removed again
      */
-    public Agents begin(UUID id, ClientResource client, List<Endpoint> nodes) throws IOException {
+    public Agents createFolders(UUID id, ClientResource client, List<Endpoint> nodes)
+            throws IOException {
         Agents agents = new Agents(id);
         try {
             agents.add(
@@ -71,7 +73,7 @@ public final class AgentFolderCreator {
             }
             return agents;
         } catch (IOException | RuntimeException e) {
-            agents.undo();
+            agents.deleteFolders();
             throw e;
         }
     }
@@ -79,7 +81,7 @@ public final class AgentFolderCreator {
     /** The agents of one client during enrolment. Not thread-safe. */
     public final class Agents {
         private final UUID client;
-        private final List<Agent> all = new ArrayList<>();
+        private final List<Agent> agents = new ArrayList<>();
         private @Nullable ClientKeys keys;
 
         private Agents(UUID client) {
@@ -88,30 +90,33 @@ public final class AgentFolderCreator {
 
         private void add(String name, Site site, Endpoint address, List<Endpoint> servers)
                 throws IOException {
-            Path folder = ClusterFolderLayout.agent(cluster, name + "-" + site.word());
-            for (int again = 2; Files.exists(folder); again++) {
-                folder = ClusterFolderLayout.agent(cluster, name + "-" + site.word() + "-" + again);
+            Path folder = ClusterFolderLayout.agentFolder(clusterFolder, name + "-" + site.word());
+            for (int suffix = 2; Files.exists(folder); suffix++) {
+                folder =
+                        ClusterFolderLayout.agentFolder(
+                                clusterFolder, name + "-" + site.word() + "-" + suffix);
             }
             Agent agent = new Agent(site, folder, CertificateAuthority.generateKeyPair(random));
-            all.add(agent);
-            ClusterFolderLayout.folder(agent.identity());
-            Pem.writeKey(agent.identity().resolve("key.pem"), agent.pair().getPrivate());
-            ClusterFolderLayout.write(
+            agents.add(agent);
+            ClusterFolderLayout.createPrivateFolder(agent.identityFolder());
+            Pem.writeKey(agent.identityFolder().resolve("key.pem"), agent.pair().getPrivate());
+            ClusterFolderLayout.writeNewFile(
                     folder.resolve("agent.json"),
                     AgentConfig.withServers(
-                            AgentConfig.first(CertificateAuthority.clusterOf(root), address),
+                            AgentConfig.initialJson(
+                                    CertificateAuthority.clusterOf(rootCertificate), address),
                             servers));
         }
 
         public List<Path> folders() {
-            return all.stream().map(Agent::folder).toList();
+            return agents.stream().map(Agent::folder).toList();
         }
 
         /** Step 2: saves the client's backup encryption keys in each agent's folder. */
-        public void seal(ClientKeys made) throws IOException {
-            keys = made;
-            for (Agent agent : all) {
-                ClientKeysFile.save(made, agent.identity());
+        public void saveClientKeys(ClientKeys clientKeys) throws IOException {
+            keys = clientKeys;
+            for (Agent agent : agents) {
+                ClientKeysFile.save(clientKeys, agent.identityFolder());
             }
         }
 
@@ -120,42 +125,44 @@ public final class AgentFolderCreator {
          *
          * @param since the enrolment time, which must be later than any revocation
          */
-        public Resource recorded(Resource resource, Instant since) {
+        public Resource addKeysTo(Resource resource, Instant since) {
             Resource next =
-                    keys == null ? resource : EscrowedClientSecrets.recorded(resource, keys);
-            for (Agent agent : all) {
+                    keys == null
+                            ? resource
+                            : EscrowedClientSecrets.withCurrentSecret(resource, keys);
+            for (Agent agent : agents) {
                 next =
                         next.withOptional(
-                                AgentPublicKey.field(agent.site()),
+                                AgentPublicKey.fieldName(agent.site()),
                                 new AgentPublicKey(
                                                 since.truncatedTo(ChronoUnit.SECONDS),
                                                 agent.pair().getPublic())
-                                        .print());
+                                        .toFieldValue());
             }
             return next;
         }
 
         /** Returns the requests that {@link #certify} will make. */
-        public List<CertificateApi.AgentToCertify> toCertify() {
-            return all.stream()
+        public List<CertificateApi.AgentToCertify> certificateRequests() {
+            return agents.stream()
                     .map(agent -> new CertificateApi.AgentToCertify(client, agent.site().word()))
                     .toList();
         }
 
         /** Step 3, once the cluster state has the keys: writes the certificates. */
         public void certify(Certifier certifier) throws IOException {
-            for (Agent agent : all) {
+            for (Agent agent : agents) {
                 new MemberCredentials(
-                                root,
+                                rootCertificate,
                                 certifier.certify(client, agent.site()),
                                 agent.pair().getPrivate())
-                        .save(agent.identity());
+                        .save(agent.identityFolder());
             }
         }
 
-        public void undo() throws IOException {
-            for (Agent agent : all) {
-                ClusterFolderLayout.delete(agent.folder());
+        public void deleteFolders() throws IOException {
+            for (Agent agent : agents) {
+                ClusterFolderLayout.deleteRecursively(agent.folder());
             }
         }
     }

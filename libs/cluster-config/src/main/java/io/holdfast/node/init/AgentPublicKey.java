@@ -23,7 +23,7 @@ import java.util.stream.Stream;
  * @param key EC P-256
  */
 public record AgentPublicKey(Instant since, PublicKey key) {
-    public static String field(Site site) {
+    public static String fieldName(Site site) {
         return "agentKey." + site.word();
     }
 
@@ -33,7 +33,7 @@ public record AgentPublicKey(Instant since, PublicKey key) {
      * @throws FormatException if the field is malformed
      */
     public static Optional<AgentPublicKey> of(Resource client, Site site) {
-        String text = client.optional().get(field(site));
+        String text = client.optional().get(fieldName(site));
         if (text == null) {
             return Optional.empty();
         }
@@ -46,7 +46,7 @@ public record AgentPublicKey(Instant since, PublicKey key) {
                                     "EC", Base64.getDecoder().decode(text.substring(blank + 1)))));
         } catch (GeneralSecurityException | DateTimeException | IllegalArgumentException e) {
             throw new FormatException(
-                    field(site) + " of client " + client.name(),
+                    fieldName(site) + " of client " + client.name(),
                     text,
                     0,
                     "a time and a public key; enrol the client again: holdfast client enrol "
@@ -58,7 +58,9 @@ public record AgentPublicKey(Instant since, PublicKey key) {
     public static Optional<AgentPublicKey> unrevoked(
             Resource client, Site site, RevocationLookup revocations) {
         Instant revoked =
-                revocations.until(PeerIdentity.AGENT + "/" + client.id()).orElse(Instant.MIN);
+                revocations
+                        .revokedUntil(PeerIdentity.AGENT + "/" + client.id())
+                        .orElse(Instant.MIN);
         return of(client, site).filter(key -> key.since().isAfter(revoked));
     }
 
@@ -71,13 +73,13 @@ public record AgentPublicKey(Instant since, PublicKey key) {
     }
 
     /** Whether none of the client's agents was enrolled after the revocation. */
-    public static boolean areEnded(Resource client, Instant revokedUntil) {
+    public static boolean areAllRevoked(Resource client, Instant revokedUntil) {
         return Stream.of(Site.values())
                 .flatMap(site -> of(client, site).stream())
                 .noneMatch(key -> key.since().isAfter(revokedUntil));
     }
 
-    public String print() {
+    public String toFieldValue() {
         return since + " " + Base64.getEncoder().encodeToString(key.getEncoded());
     }
 }

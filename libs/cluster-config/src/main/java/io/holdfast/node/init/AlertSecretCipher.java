@@ -28,7 +28,7 @@ import java.util.regex.Pattern;
  * resource. It is bound to one destination, so changing the mail server requires entering it again. Stateless.
  */
 public final class AlertSecretCipher {
-    private static final String FIELD = "sealed.";
+    private static final String FIELD_PREFIX = "sealed.";
 
     private AlertSecretCipher() {}
 
@@ -38,7 +38,7 @@ public final class AlertSecretCipher {
      * @param authorization the value of the Authorization header, if one is needed
      */
     public record Hook(URI url, Optional<String> authorization) {
-        private static final Pattern WITH_LOGIN = Pattern.compile("(https?://)([^/?#]*)@(.*)");
+        private static final Pattern URL_WITH_LOGIN = Pattern.compile("(https?://)([^/?#]*)@(.*)");
 
         /**
          * Reads a secret: the URL, with {@code user:password@} in it or the header in a second line if it needs a login.
@@ -54,7 +54,7 @@ public final class AlertSecretCipher {
                                             .replaceFirst("(?i)^authorization: *", ""))
                             .filter(line -> !line.isEmpty() && !line.startsWith("#"))
                             .toList();
-            Matcher login = WITH_LOGIN.matcher(lines.size() == 1 ? lines.getFirst() : "");
+            Matcher login = URL_WITH_LOGIN.matcher(lines.size() == 1 ? lines.getFirst() : "");
             if (login.matches()) {
                 lines =
                         List.of(
@@ -109,7 +109,7 @@ public final class AlertSecretCipher {
      * @throws FormatException if the secret is invalid for this kind of alert
      */
     public static Resource seal(
-            Resource alert, String secret, Map<String, PublicKey> nodes, SecureRandom random) {
+            Resource alert, String secret, Map<String, PublicKey> keysByNode, SecureRandom random) {
         boolean isHook = AlertResource.of(alert).mail().isEmpty();
         byte[] bytes =
                 (isHook ? Hook.parse(secret).storedForm() : secret)
@@ -119,17 +119,17 @@ public final class AlertSecretCipher {
                     "secret", "...", 0, "1 to " + KeySlot.MAX_SECRET_BYTES + " bytes");
         }
 
-        Map<String, String> free = new TreeMap<>(alert.optional());
-        free.keySet().removeIf(key -> key.startsWith(FIELD));
-        nodes.forEach((node, key) ->
-                free.put(
-                        field(alert) + node,
+        Map<String, String> fields = new TreeMap<>(alert.optional());
+        fields.keySet().removeIf(key -> key.startsWith(FIELD_PREFIX));
+        keysByNode.forEach((node, key) ->
+                fields.put(
+                        fieldPrefix(alert) + node,
                         Base64.getEncoder()
                                 .encodeToString(
                                         KeySlot.sealFor(
                                                 key,
                                                 KeySlot.Content.ALERT_SECRET,
-                                                subject(alert),
+                                                destinationDigest(alert),
                                                 bytes,
                                                 random))));
         return new Resource(
@@ -140,14 +140,14 @@ public final class AlertSecretCipher {
                 alert.type(),
                 alert.info(),
                 alert.catalog(),
-                free);
+                fields);
     }
 
     /** Whether the alert needs a secret and has none for its current destination. */
-    public static boolean isMissing(Resource alert) {
+    public static boolean isSecretMissing(Resource alert) {
         return AlertResource.of(alert).needsSecret()
                 && alert.optional().keySet().stream()
-                        .noneMatch(key -> key.startsWith(field(alert)));
+                        .noneMatch(key -> key.startsWith(fieldPrefix(alert)));
     }
 
     /** Decrypts the secret; empty if none was encrypted for this node, key and destination. */
@@ -155,25 +155,29 @@ public final class AlertSecretCipher {
         try {
             byte[] slot =
                     Base64.getDecoder()
-                            .decode(alert.optional().getOrDefault(field(alert) + node, ""));
+                            .decode(alert.optional().getOrDefault(fieldPrefix(alert) + node, ""));
             return Optional.of(
                     new String(
-                            KeySlot.open(slot, key, KeySlot.Content.ALERT_SECRET, subject(alert)),
+                            KeySlot.open(
+                                    slot,
+                                    key,
+                                    KeySlot.Content.ALERT_SECRET,
+                                    destinationDigest(alert)),
                             StandardCharsets.UTF_8));
         } catch (WrongKey | IllegalArgumentException e) {
             return Optional.empty();
         }
     }
 
-    public static String advice(String alert) {
+    public static String setSecretCommand(String alert) {
         return "holdfast alert set " + alert + " --secret-file FILE";
     }
 
-    private static String field(Resource alert) {
-        return FIELD + HexFormat.of().formatHex(subject(alert), 0, 4) + ".";
+    private static String fieldPrefix(Resource alert) {
+        return FIELD_PREFIX + HexFormat.of().formatHex(destinationDigest(alert), 0, 4) + ".";
     }
 
-    private static byte[] subject(Resource alert) {
+    private static byte[] destinationDigest(Resource alert) {
         String destination =
                 AlertResource.of(alert)
                         .mail()

@@ -24,47 +24,48 @@ import java.util.UUID;
 public record ClientRotation(
         Map<UUID, UnlockedDomainKeys> domains, TlsMaterial administrator, SecureRandom random) {
     /** Whether a client was moved or enrolled into this domain. */
-    public static boolean isIn(Resource client, UUID domain, UnlockedDomainKeys opened) {
-        return DedupDomainMoveFields.move(client)
+    public static boolean isInDomain(Resource client, UUID domain, UnlockedDomainKeys domainKeys) {
+        return DedupDomainMoveFields.latestMove(client)
                 .map(move ->
                         DomainMoveOrderCrypto.terms(move)
                                 .getDomain()
                                 .equals(WireCodec.bytes(domain)))
-                .orElseGet(() -> EscrowedClientSecrets.isSealedFor(client, opened.recoveryKey()));
+                .orElseGet(
+                        () -> EscrowedClientSecrets.isSealedFor(client, domainKeys.recoveryKey()));
     }
 
     /**
      * The client's resource with the move and the new secret.
      *
      * @param retired the domains that its key has had before
-     * @param agents the keys of its agents
+     * @param agentKeys the keys of its agents
      */
-    public Resource rotated(
-            Resource client, List<UUID> retired, UUID domain, List<PublicKey> agents)
+    public Resource rotate(
+            Resource client, List<UUID> retired, UUID domain, List<PublicKey> agentKeys)
             throws IOException {
-        Resource left = DedupDomainMoveFields.left(client, retired);
+        Resource left = DedupDomainMoveFields.withFormerDomains(client, retired);
         UnlockedDomainKeys next = Objects.requireNonNull(domains.get(domain));
         List<RecoveryKey> former =
-                DedupDomainMoveFields.former(left).stream()
+                DedupDomainMoveFields.formerDomains(left).stream()
                         .map(id -> domains.get(UUID.fromString(id)))
                         .filter(Objects::nonNull)
                         .map(UnlockedDomainKeys::recoveryKey)
                         .toList();
         byte[] salt = ClientKeys.newSecret(random);
         ClientKeys keys =
-                EscrowedClientSecrets.open(left, domain, next, former, false, random)
+                EscrowedClientSecrets.recoverKeys(left, domain, next, former, false, random)
                         .movedTo(
                                 domain,
                                 next.secret(),
                                 next.recoveryKey().publicKey(),
                                 List.of(salt),
                                 random);
-        return DedupDomainMoveFields.with(
-                EscrowedClientSecrets.recorded(left, keys),
+        return DedupDomainMoveFields.withMove(
+                EscrowedClientSecrets.withCurrentSecret(left, keys),
                 DomainEnrolmentKey.of(domain, next)
-                        .move(
+                        .createMoveOrder(
                                 client,
-                                agents,
+                                agentKeys,
                                 Optional.of(
                                         new DomainMoveOrderCrypto.NewSecret(keys.epoch(), salt)),
                                 administrator));

@@ -58,22 +58,22 @@ import java.util.stream.Collectors;
  */
 public final class ClusterFolderCreator {
     /** The name of the domain key that every new cluster starts with. */
-    public static final String DOMAIN_KEY = "main-key";
+    public static final String DEFAULT_DOMAIN_KEY = "main-key";
 
-    public static final String GROUP = "standard";
+    public static final String DEFAULT_GROUP = "standard";
 
     /** The lifetime of node, storage and operator certificates. */
     public static final Duration MEMBER_VALIDITY = Duration.ofDays(2 * 365);
 
-    public static final Duration FIRST_LINK = Duration.ofHours(24);
+    public static final Duration FIRST_USER_LINK_TTL = Duration.ofHours(24);
 
     private static final Duration AUTHORITY_VALIDITY = Duration.ofDays(10 * 365);
-    private static final Duration RETENTION = Duration.ofDays(35);
-    private static final String LOCATION = "/mtree/backup";
+    private static final Duration DEFAULT_RETENTION = Duration.ofDays(35);
+    private static final String DEFAULT_DEVICE_LOCATION = "/mtree/backup";
 
     private final InstantSource clock;
     private final SecureRandom random;
-    private Optional<AccountToken> firstUser = Optional.empty();
+    private Optional<AccountToken> firstUserToken = Optional.empty();
 
     public ClusterFolderCreator(InstantSource clock, SecureRandom random) {
         this.clock = clock;
@@ -82,12 +82,12 @@ public final class ClusterFolderCreator {
 
     /** Seeds the cluster with a console administrator, and returns the token for that user's link. */
     public AccountToken inviteFirstUser() {
-        firstUser = Optional.of(new AccountToken(id(), SealingKey.random(random)));
-        return firstUser.get();
+        firstUserToken = Optional.of(new AccountToken(newId(), SealingKey.random(random)));
+        return firstUserToken.get();
     }
 
     /** The name of the first user, which must not be the first operator's. */
-    public static String firstUser(String operator) {
+    public static String firstUserName(String operator) {
         return operator.equals("admin") ? "administrator" : "admin";
     }
 
@@ -111,7 +111,7 @@ public final class ClusterFolderCreator {
         try {
             return write(folder, plan, operator, passphrase);
         } catch (IOException | RuntimeException e) {
-            ClusterFolderLayout.delete(folder);
+            ClusterFolderLayout.deleteRecursively(folder);
             throw e;
         }
     }
@@ -132,32 +132,34 @@ public final class ClusterFolderCreator {
                         new Epoch(1, Site.LOCAL),
                         lineage,
                         Chunking.DEFAULT);
-        List<Resource> resources = resources(plan, operator, passphrase);
+        List<Resource> resources = seedResources(plan, operator, passphrase);
 
         KeyPair clusterKey = CertificateAuthority.generateKeyPair(random);
         String mbrText = MbrFormat.print(mbr, clusterKey.getPrivate());
 
-        ClusterFolderLayout.folder(folder);
+        ClusterFolderLayout.createPrivateFolder(folder);
         CertificateAuthority root =
                 CertificateAuthority.createRoot(cluster, AUTHORITY_VALIDITY, clock, random);
-        root.seal(ClusterFolderLayout.rootAuthority(folder), passphrase);
-        CertificateAuthority members = root.createIssuing("members", AUTHORITY_VALIDITY);
-        members.seal(ClusterFolderLayout.members(folder), passphrase);
-        NodeCredentialIssuer enrolment =
-                new NodeCredentialIssuer(members, RevocationLookup.NONE, clock);
+        root.seal(ClusterFolderLayout.rootCaFolder(folder), passphrase);
+        CertificateAuthority memberCa = root.createMemberIssuer("members", AUTHORITY_VALIDITY);
+        memberCa.seal(ClusterFolderLayout.memberCaFolder(folder), passphrase);
+        NodeCredentialIssuer credentialIssuer =
+                new NodeCredentialIssuer(memberCa, RevocationLookup.NONE, clock);
         MbrRecoveryKeys keys =
-                MbrRecoveryKeys.of(EscrowedFiles.issuer(folder), cluster, clusterKey, random);
+                MbrRecoveryKeys.of(EscrowedFiles.readMemberCa(folder), cluster, clusterKey, random);
         DurableFile.writePrivate(
                 folder.resolve("mbr.json"),
                 (mbrText + MbrFormat.keysLine(keys.toJson())).getBytes(StandardCharsets.UTF_8));
-        Path own = folder.resolve("operator/identity");
-        members.enrol(PeerIdentity.OPERATOR, operator, MEMBER_VALIDITY, List.of()).save(own);
-        share(resources, passphrase).save(own);
-        if (firstUser.isPresent()) {
-            resources.add(invited(firstUser.get(), members, operator, own));
+        Path operatorIdentity = folder.resolve("operator/identity");
+        memberCa.enrol(PeerIdentity.OPERATOR, operator, MEMBER_VALIDITY, List.of())
+                .save(operatorIdentity);
+        enrolmentKey(resources, passphrase).save(operatorIdentity);
+        if (firstUserToken.isPresent()) {
+            resources.add(
+                    firstUserAccount(firstUserToken.get(), memberCa, operator, operatorIdentity));
         }
         String seed = ResourceSeedFile.print(resources);
-        ClusterFolderLayout.write(folder.resolve("resources.json"), seed);
+        ClusterFolderLayout.writeNewFile(folder.resolve("resources.json"), seed);
         List<OperatorContext.Node> contextNodes = new ArrayList<>();
         for (Site site : plan.sites()) {
             for (NodeAddress node : plan.nodes(site)) {
@@ -166,14 +168,14 @@ public final class ClusterFolderCreator {
                                 clusterKey,
                                 node.id(),
                                 plan.storagePort(site),
-                                plan.device(site))
+                                plan.deviceAddress(site))
                         .write(
-                                ClusterFolderLayout.node(folder, node.id()),
-                                enrolment,
+                                ClusterFolderLayout.nodeFolder(folder, node.id()),
+                                credentialIssuer,
                                 site == Site.LOCAL ? Optional.of(seed) : Optional.empty());
-                EscrowedFiles.issuer(folder)
-                        .at(site)
-                        .save(ClusterFolderLayout.node(folder, node.id()));
+                EscrowedFiles.readMemberCa(folder)
+                        .forSite(site)
+                        .save(ClusterFolderLayout.nodeFolder(folder, node.id()));
                 if (site != Site.WITNESS) {
                     contextNodes.add(
                             new OperatorContext.Node(
@@ -182,29 +184,29 @@ public final class ClusterFolderCreator {
             }
         }
 
-        ClusterFolderLayout.write(
-                ClusterFolderLayout.context(folder),
+        ClusterFolderLayout.writeNewFile(
+                ClusterFolderLayout.contextFile(folder),
                 OperatorContext.print(
                         cluster, plan.name(), operator, "identity", "..", contextNodes));
         return mbr;
     }
 
-    private Resource invited(
-            AccountToken link, CertificateAuthority members, String operator, Path identity)
+    private Resource firstUserAccount(
+            AccountToken link, CertificateAuthority memberCa, String operator, Path identity)
             throws IOException {
-        String name = firstUser(operator);
+        String name = firstUserName(operator);
         MemberCredentials user =
-                members.enrol(PeerIdentity.OPERATOR, name, MEMBER_VALIDITY, List.of());
-        return UserAccount.begin(link.account(), name, user.chain(), operator)
-                .underLink(
+                memberCa.enrol(PeerIdentity.OPERATOR, name, MEMBER_VALIDITY, List.of());
+        return UserAccount.create(link.account(), name, user.chain(), operator)
+                .withInvitationLink(
                         link,
-                        clock.instant().plus(FIRST_LINK),
+                        clock.instant().plus(FIRST_USER_LINK_TTL),
                         AccountSecrets.of(user.key(), identity),
                         random)
                 .toResource();
     }
 
-    private static DomainEnrolmentKey share(List<Resource> resources, char[] passphrase)
+    private static DomainEnrolmentKey enrolmentKey(List<Resource> resources, char[] passphrase)
             throws IOException {
         DomainKeyResource key =
                 resources.stream()
@@ -220,19 +222,19 @@ public final class ClusterFolderCreator {
         }
     }
 
-    private UUID id() {
+    private UUID newId() {
         return Uuid7.of(clock.millis(), random);
     }
 
-    private List<Resource> resources(ClusterPlan plan, String operator, char[] passphrase) {
+    private List<Resource> seedResources(ClusterPlan plan, String operator, char[] passphrase) {
         List<Resource> resources = new ArrayList<>();
         resources.add(
                 new DeviceResource(
                                 "backup-media",
                                 plan.localDevice(),
                                 plan.storage(Site.LOCAL),
-                                LOCATION)
-                        .toResource(id()));
+                                DEFAULT_DEVICE_LOCATION)
+                        .toResource(newId()));
         boolean hasDr = !plan.dr().isEmpty();
         for (Site site : hasDr ? List.of(Site.LOCAL, Site.DR) : List.of(Site.LOCAL)) {
             resources.add(
@@ -240,20 +242,20 @@ public final class ClusterFolderCreator {
                                     ClusterPlan.catalogName(site),
                                     plan.catalog(site),
                                     site == Site.DR)
-                            .toResource(id()));
+                            .toResource(newId()));
         }
         if (hasDr) {
             resources.add(
                     new ReplicationResource(plan.storage(Site.LOCAL), plan.storage(Site.DR))
-                            .toResource(id()));
+                            .toResource(newId()));
             resources.add(
                     new ReplicationResource(
                                     Endpoint.ofHost(plan.localDevice()),
                                     Endpoint.ofHost(plan.drDevice()))
-                            .toResource(id()));
+                            .toResource(newId()));
             resources.add(
                     new ReplicationResource(plan.catalog(Site.LOCAL), plan.catalog(Site.DR))
-                            .toResource(id()));
+                            .toResource(newId()));
         }
         resources.add(
                 new ScheduleResource(
@@ -261,16 +263,16 @@ public final class ClusterFolderCreator {
                                 CronSchedule.parse(plan.cron()),
                                 ZoneOffset.UTC,
                                 "incremental")
-                        .toResource(id()));
+                        .toResource(newId()));
         resources.add(
                 new PolicyResource(
                                 "keep-35-days",
-                                Retention.of(RETENTION),
+                                Retention.of(DEFAULT_RETENTION),
                                 PolicyResource.GreenAt.DR_DATA)
-                        .toResource(id()));
+                        .toResource(newId()));
         resources.add(
-                new GroupResource(GROUP, "nightly", "keep-35-days", "backup-media")
-                        .toResource(id()));
+                new GroupResource(DEFAULT_GROUP, "nightly", "keep-35-days", "backup-media")
+                        .toResource(newId()));
         resources.add(
                 new OperatorResource(
                                 operator,
@@ -279,10 +281,11 @@ public final class ClusterFolderCreator {
                                         .truncatedTo(ChronoUnit.SECONDS)
                                         .toString(),
                                 operator)
-                        .toResource(id()));
+                        .toResource(newId()));
         UUID domain = UUID.randomUUID();
         resources.add(
-                UnlockedDomainKeys.create(DOMAIN_KEY, domain, passphrase, random).toResource(id()));
+                UnlockedDomainKeys.create(DEFAULT_DOMAIN_KEY, domain, passphrase, random)
+                        .toResource(newId()));
         return resources;
     }
 }

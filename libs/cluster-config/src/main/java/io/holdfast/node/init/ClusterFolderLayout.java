@@ -19,44 +19,44 @@ import java.util.stream.Stream;
 
 /** The locations of the files in a cluster's folder, and how they are written. */
 public final class ClusterFolderLayout {
-    private static final String BEGIN = "-----BEGIN PUBLIC KEY-----";
-    private static final String END = "-----END PUBLIC KEY-----";
+    private static final String PEM_HEADER = "-----BEGIN PUBLIC KEY-----";
+    private static final String PEM_FOOTER = "-----END PUBLIC KEY-----";
 
     private ClusterFolderLayout() {}
 
     /** Returns the folder of the passphrase-protected root CA, which should be moved offline. */
-    public static Path rootAuthority(Path cluster) {
+    public static Path rootCaFolder(Path cluster) {
         return cluster.resolve("root");
     }
 
     /** Returns the folder of the passphrase-protected CA that certifies nodes and operators. */
-    public static Path members(Path cluster) {
+    public static Path memberCaFolder(Path cluster) {
         return cluster.resolve("ca");
     }
 
-    public static Path node(Path cluster, String node) {
+    public static Path nodeFolder(Path cluster, String node) {
         return cluster.resolve("nodes").resolve(node);
     }
 
     /** The folder of an agent, for example {@code crit-local}. */
-    public static Path agent(Path cluster, String name) {
+    public static Path agentFolder(Path cluster, String name) {
         return cluster.resolve("agents/" + name);
     }
 
-    public static Path context(Path cluster) {
+    public static Path contextFile(Path cluster) {
         return cluster.resolve("operator/context.json");
     }
 
     /** Creates a folder that only its owner can access. */
-    static void folder(Path folder) throws IOException {
+    static void createPrivateFolder(Path folder) throws IOException {
         Files.createDirectories(
                 folder,
                 PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------")));
     }
 
     /** Writes a new file durably. Fails when there is one already. */
-    static void write(Path file, String text) throws IOException {
-        folder(file.toAbsolutePath().resolveSibling("").normalize());
+    static void writeNewFile(Path file, String text) throws IOException {
+        createPrivateFolder(file.toAbsolutePath().resolveSibling("").normalize());
         try (FileChannel channel =
                 FileChannel.open(file, StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE)) {
             ByteBuffer buffer = ByteBuffer.wrap(text.getBytes(StandardCharsets.UTF_8));
@@ -85,7 +85,7 @@ public final class ClusterFolderLayout {
         }
     }
 
-    public static void delete(Path folder) throws IOException {
+    public static void deleteRecursively(Path folder) throws IOException {
         if (!Files.exists(folder)) {
             return;
         }
@@ -102,11 +102,11 @@ public final class ClusterFolderLayout {
     }
 
     static String publicKeyPem(PublicKey key) {
-        return BEGIN
+        return PEM_HEADER
                 + "\n"
                 + Base64.getMimeEncoder(64, new byte[] {'\n'}).encodeToString(key.getEncoded())
                 + "\n"
-                + END
+                + PEM_FOOTER
                 + "\n";
     }
 
@@ -117,12 +117,15 @@ public final class ClusterFolderLayout {
     public static PublicKey readPublicKey(Path file) throws IOException {
         String text = Files.readString(file).strip();
         try {
-            if (!text.startsWith(BEGIN) || !text.endsWith(END)) {
-                throw new IllegalArgumentException("expected " + BEGIN);
+            if (!text.startsWith(PEM_HEADER) || !text.endsWith(PEM_FOOTER)) {
+                throw new IllegalArgumentException("expected " + PEM_HEADER);
             }
             byte[] der =
                     Base64.getMimeDecoder()
-                            .decode(text.substring(BEGIN.length(), text.length() - END.length()));
+                            .decode(
+                                    text.substring(
+                                            PEM_HEADER.length(),
+                                            text.length() - PEM_FOOTER.length()));
             return DerValidator.publicKey("EC", der);
         } catch (GeneralSecurityException | IllegalArgumentException e) {
             throw new IOException(file + " is not an EC public key in PEM: " + e.getMessage(), e);
@@ -130,7 +133,7 @@ public final class ClusterFolderLayout {
     }
 
     /** Reads an Ed25519 or EC public key from a PEM file. */
-    public static PublicKey publicKey(Path file) throws IOException {
+    public static PublicKey readEdOrEcPublicKey(Path file) throws IOException {
         String text = Files.readString(file, StandardCharsets.ISO_8859_1);
         String body = text.replaceAll("-----[A-Z ]+-----", "").replaceAll("\\s", "");
         for (String algorithm : List.of("Ed25519", "EC")) {

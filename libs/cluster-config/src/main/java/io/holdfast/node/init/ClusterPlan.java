@@ -41,15 +41,15 @@ public record ClusterPlan(
         String drDevice,
         String cron,
         Optional<String> witness) {
-    private static final Map<String, Integer> NODES =
+    private static final Map<String, Integer> SITE_SIZE_BY_PROFILE =
             Map.of("p2-small", 1, "p2", 3, "p3-small", 1, "p3", 2);
 
-    public static final int REST = 8443;
+    public static final int REST_PORT = 8443;
 
-    static final int RAFT = 9871;
-    static final int SITE = 9872;
+    static final int RAFT_PORT = 9871;
+    static final int SITE_PORT = 9872;
 
-    public static final int CATALOG = 9873;
+    public static final int CATALOG_PORT = 9873;
 
     public ClusterPlan {
         local = List.copyOf(local);
@@ -58,20 +58,23 @@ public record ClusterPlan(
             throw new FormatException(
                     "cluster name", name, 0, "letters, digits, '.', '_' and '-', at most 63");
         }
-        boolean alone = profile.equals(Mbr.ONE_SITE);
-        Integer nodes = alone ? Integer.valueOf(local.size() == 1 ? 1 : 3) : NODES.get(profile);
+        boolean oneSite = profile.equals(Mbr.ONE_SITE);
+        Integer nodes =
+                oneSite
+                        ? Integer.valueOf(local.size() == 1 ? 1 : 3)
+                        : SITE_SIZE_BY_PROFILE.get(profile);
         if (nodes == null) {
             throw new FormatException(
                     "profile", profile, 0, "one-site, p2-small, p2, p3-small or p3");
         }
-        requireCount(profile, "local", local, nodes);
-        requireCount(profile, "dr", dr, alone ? 0 : nodes);
-        if (isP3(profile) != witness.isPresent()) {
+        requireHostCount(profile, "local", local, nodes);
+        requireHostCount(profile, "dr", dr, oneSite ? 0 : nodes);
+        if (hasWitness(profile) != witness.isPresent()) {
             throw new FormatException(
                     "--witness",
                     witness.orElse(""),
                     0,
-                    isP3(profile)
+                    hasWitness(profile)
                             ? "a host at a third place, for profile " + profile
                             : "nothing for profile " + profile + "; p3 and p3-small have one");
         }
@@ -87,11 +90,12 @@ public record ClusterPlan(
         }
     }
 
-    public static boolean isP3(String profile) {
+    public static boolean hasWitness(String profile) {
         return profile.equals("p3") || profile.equals("p3-small");
     }
 
-    private static void requireCount(String profile, String site, List<String> hosts, int nodes) {
+    private static void requireHostCount(
+            String profile, String site, List<String> hosts, int nodes) {
         if (hosts.size() != nodes) {
             throw new FormatException(
                     "--" + site,
@@ -110,12 +114,12 @@ public record ClusterPlan(
                     case WITNESS -> List.of("127.90.0.9");
                 };
         if (site == Site.WITNESS) {
-            return isP3(profile) ? three : List.of();
+            return hasWitness(profile) ? three : List.of();
         }
         if (site == Site.DR && profile.equals(Mbr.ONE_SITE)) {
             return List.of();
         }
-        return three.subList(0, NODES.getOrDefault(profile, 1));
+        return three.subList(0, SITE_SIZE_BY_PROFILE.getOrDefault(profile, 1));
     }
 
     List<String> hosts(Site site) {
@@ -135,7 +139,7 @@ public record ClusterPlan(
         return site == Site.LOCAL ? localStoragePort : drStoragePort;
     }
 
-    String device(Site site) {
+    String deviceAddress(Site site) {
         return site == Site.LOCAL ? localDevice : drDevice;
     }
 
@@ -149,7 +153,7 @@ public record ClusterPlan(
     }
 
     Endpoint catalog(Site site) {
-        return Endpoint.of(hosts(site).get(0), CATALOG);
+        return Endpoint.of(hosts(site).get(0), CATALOG_PORT);
     }
 
     /** The nodes of a site as the MBR lists them: {@code l1}, {@code l2}, ..., {@code d1}, ... or {@code w1}. */
@@ -165,9 +169,9 @@ public record ClusterPlan(
                     new NodeAddress(
                             nodeId(site, nodes.size() + 1),
                             host,
-                            REST,
-                            RAFT,
-                            SITE,
+                            REST_PORT,
+                            RAFT_PORT,
+                            SITE_PORT,
                             site == Site.WITNESS
                                     ? Set.of(NodeConfig.WITNESS)
                                     : nodes.isEmpty()

@@ -38,8 +38,9 @@ public final class DomainEnrolmentKey {
         this.recoveryKey = recoveryKey;
     }
 
-    public static DomainEnrolmentKey of(UUID domain, UnlockedDomainKeys opened) {
-        return new DomainEnrolmentKey(domain, opened.secret(), opened.recoveryKey().publicKey());
+    public static DomainEnrolmentKey of(UUID domain, UnlockedDomainKeys domainKeys) {
+        return new DomainEnrolmentKey(
+                domain, domainKeys.secret(), domainKeys.recoveryKey().publicKey());
     }
 
     private static Path file(Path identity, UUID domain) {
@@ -81,23 +82,23 @@ public final class DomainEnrolmentKey {
                         .getBytes(StandardCharsets.UTF_8));
     }
 
-    public ClientKeys newClient(UUID client, SecureRandom random) {
+    public ClientKeys createClientKeys(UUID client, SecureRandom random) {
         return ClientKeys.create(domain, client, secret, recoveryKey, random);
     }
 
     /** Creates the signed order that moves a client's agents into this domain. */
-    public DomainMove move(
+    public DomainMove createMoveOrder(
             Resource client,
-            List<PublicKey> agents,
+            List<PublicKey> agentKeys,
             Optional<DomainMoveOrderCrypto.NewSecret> newSecret,
             TlsMaterial administrator) {
-        return DomainMoveOrderCrypto.make(
+        return DomainMoveOrderCrypto.create(
                 client.id(),
-                DedupDomainMoveFields.move(client),
+                DedupDomainMoveFields.latestMove(client),
                 domain,
                 secret,
                 recoveryKey,
-                agents,
+                agentKeys,
                 newSecret,
                 administrator);
     }

@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
 public final class DomainKeyOpener {
     private final Optional<Keyring> keyring;
     private final char[] passphrase;
-    private Keyring.@Nullable Unlocked unlocked;
+    private Keyring.@Nullable Unlocked unlockedKeyring;
 
     /** The passphrase is not copied; the caller must wipe it when done with this opener. */
     public DomainKeyOpener(Optional<Keyring> keyring, char[] passphrase) {
@@ -30,27 +30,27 @@ public final class DomainKeyOpener {
     /** Creates an opener without a passphrase, for keys that are all protected by this keyring. */
     public static DomainKeyOpener of(Keyring.Unlocked keyring) {
         DomainKeyOpener opener = new DomainKeyOpener(Optional.of(keyring.keyring()), new char[0]);
-        opener.unlocked = keyring;
+        opener.unlockedKeyring = keyring;
         return opener;
     }
 
-    public static DomainKeyOpener of(Collection<DomainKeyResource> all, char[] passphrase) {
-        return new DomainKeyOpener(KeyringSlots.keyring(all), passphrase);
+    public static DomainKeyOpener of(Collection<DomainKeyResource> domainKeys, char[] passphrase) {
+        return new DomainKeyOpener(KeyringSlots.keyring(domainKeys), passphrase);
     }
 
     /** The decrypted keyring; empty when there is none. */
-    public Optional<Keyring.Unlocked> unlocked() throws WrongPassphrase {
-        if (unlocked == null && keyring.isPresent()) {
-            unlocked = keyring.get().unlock(passphrase);
+    public Optional<Keyring.Unlocked> unlockKeyring() throws WrongPassphrase {
+        if (unlockedKeyring == null && keyring.isPresent()) {
+            unlockedKeyring = keyring.get().unlock(passphrase);
         }
-        return Optional.ofNullable(unlocked);
+        return Optional.ofNullable(unlockedKeyring);
     }
 
-    public RecoveryKey recoveryKey(UUID domain, byte[] slot) throws WrongPassphrase {
+    public RecoveryKey openRecoveryKey(UUID domain, byte[] slot) throws WrongPassphrase {
         if (!KeySlot.isUnderMasterSecret(slot)) {
             return RecoveryKey.open(domain, slot, passphrase);
         }
-        return unlocked()
+        return unlockKeyring()
                 .orElseThrow(() ->
                         new WrongPassphrase(
                                 "The key needs a keyring from after the passphrase was changed"))
@@ -60,25 +60,25 @@ public final class DomainKeyOpener {
     /** Opens a domain. @throws IOException when the resource lacks a slot, or they do not fit together */
     public UnlockedDomainKeys open(DomainKeyResource key) throws IOException, WrongPassphrase {
         return UnlockedDomainKeys.of(
-                key, recoveryKey(key.domain(), UnlockedDomainKeys.recoverySlot(key)));
+                key, openRecoveryKey(key.domain(), UnlockedDomainKeys.recoverySlot(key)));
     }
 
     /** Re-encrypts a key for this opener's passphrase. Without a keyring, the caller must have verified the passphrase. */
     public DomainKeyResource reseal(
             DomainKeyResource key, UnlockedDomainKeys opened, SecureRandom random)
             throws WrongPassphrase {
-        return unlocked()
+        return unlockKeyring()
                 .map(ring -> opened.resealed(key, ring, random))
                 .orElseGet(() ->
                         key.withSlot(
-                                UnlockedDomainKeys.RECOVERY,
-                                opened.recoveryKey().sealed(key.domain(), passphrase, random)));
+                                UnlockedDomainKeys.RECOVERY_SLOT,
+                                opened.recoveryKey().seal(key.domain(), passphrase, random)));
     }
 
     /** The resource of a new domain. Without a keyring, the caller must have checked the passphrase. */
-    public DomainKeyResource create(String name, UUID domain, SecureRandom random)
+    public DomainKeyResource createDomainKey(String name, UUID domain, SecureRandom random)
             throws WrongPassphrase {
-        return unlocked()
+        return unlockKeyring()
                 .map(ring -> UnlockedDomainKeys.create(name, domain, ring, random))
                 .orElseGet(() -> UnlockedDomainKeys.create(name, domain, passphrase, random));
     }

@@ -21,7 +21,7 @@ public final class DomainKeyRules {
      * @param others the cluster's other keys
      * @param isSigned see {@link KeyringSlots#isSigned}
      */
-    public static Optional<String> refusal(
+    public static Optional<String> refusalReason(
             Optional<DomainKeyResource> old,
             DomainKeyResource next,
             List<DomainKeyResource> others,
@@ -31,16 +31,17 @@ public final class DomainKeyRules {
         boolean needsPassphrase =
                 after.isPresent()
                         || next.slots().containsKey(DomainKeyResource.SIGNATURE)
-                        || old.filter(was -> !isContained(was, next)).isPresent()
+                        || old.filter(was -> !preservesAllSlots(was, next)).isPresent()
                         || others.stream().anyMatch(other -> other.domain().equals(next.domain()));
         if (needsPassphrase && !isSigned.test(next)) {
             return Optional.of("only a command that is given the passphrase can change a key");
         }
-        if (after.isPresent() && !next.name().equals(ClusterFolderCreator.DOMAIN_KEY)) {
+        if (after.isPresent() && !next.name().equals(ClusterFolderCreator.DEFAULT_DOMAIN_KEY)) {
             return Optional.of(
-                    "only " + ClusterFolderCreator.DOMAIN_KEY + " holds the passphrases");
+                    "only " + ClusterFolderCreator.DEFAULT_DOMAIN_KEY + " holds the passphrases");
         }
-        if (before.isPresent() && after.filter(ring -> follows(ring, before.get())).isEmpty()) {
+        if (before.isPresent()
+                && after.filter(ring -> isValidSuccessor(ring, before.get())).isEmpty()) {
             return Optional.of("the passphrases have changed since it was read");
         }
         if (old.filter(was -> !was.domain().equals(next.domain()))
@@ -60,12 +61,12 @@ public final class DomainKeyRules {
                 .map(other -> "the new passphrase would not open key '" + other.name() + "'");
     }
 
-    private static boolean follows(Keyring next, Keyring before) {
+    private static boolean isValidSuccessor(Keyring next, Keyring before) {
         return next.equals(before)
                 || (next.revision() > before.revision() && next.hasSecretsOf(before));
     }
 
-    private static boolean isContained(DomainKeyResource old, DomainKeyResource next) {
+    private static boolean preservesAllSlots(DomainKeyResource old, DomainKeyResource next) {
         return old.domain().equals(next.domain())
                 && old.slots().entrySet().stream()
                         .allMatch(slot ->

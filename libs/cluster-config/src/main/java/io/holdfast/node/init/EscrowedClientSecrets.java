@@ -18,29 +18,34 @@ import java.util.stream.IntStream;
 /** A client's own secrets as stored in its resource, each encrypted for the recovery key. */
 public final class EscrowedClientSecrets {
     /** Followed by the secret's key epoch. */
-    private static final String FIELD = "clientSecret.";
+    private static final String SECRET_PREFIX = "clientSecret.";
 
     /** Followed by a number. Marks a secret from a disconnected site, whose epoch the other site also used. */
-    private static final String MERGED = "mergedSecret.";
+    private static final String MERGED_SECRET_PREFIX = "mergedSecret.";
 
     private EscrowedClientSecrets() {}
 
-    public static Map<String, String> fields(Resource client) {
+    public static Map<String, String> secretFields(Resource client) {
         Map<String, String> secrets = new TreeMap<>(client.optional());
-        secrets.keySet().removeIf(field -> !field.startsWith(FIELD) && !field.startsWith(MERGED));
+        secrets.keySet()
+                .removeIf(field ->
+                        !field.startsWith(SECRET_PREFIX)
+                                && !field.startsWith(MERGED_SECRET_PREFIX));
         return secrets;
     }
 
     /** Returns {@code ours} with the secrets of another version of the same client, too. */
     public static Resource union(Resource ours, Resource theirs) {
-        Map<String, String> known = fields(ours);
-        boolean hasDiverged = !fields(theirs).entrySet().containsAll(known.entrySet());
+        Map<String, String> known = secretFields(ours);
+        boolean hasDiverged = !secretFields(theirs).entrySet().containsAll(known.entrySet());
         Resource all = ours;
-        for (Map.Entry<String, String> secret : fields(theirs).entrySet()) {
+        for (Map.Entry<String, String> secret : secretFields(theirs).entrySet()) {
             if (!known.containsValue(secret.getValue())) {
                 all =
                         all.withOptional(
-                                hasDiverged ? MERGED + fields(all).size() : secret.getKey(),
+                                hasDiverged
+                                        ? MERGED_SECRET_PREFIX + secretFields(all).size()
+                                        : secret.getKey(),
                                 secret.getValue());
             }
         }
@@ -51,12 +56,12 @@ public final class EscrowedClientSecrets {
      * Gives each merged secret an unused epoch; any epoch can decrypt. The highest epoch encrypts, so unless rotating, only the
      * gaps below it are used, which the last enrolment left.
      */
-    private static void addMerged(
+    private static void addMergedSecrets(
             Resource client, SortedMap<Integer, byte[]> slots, boolean rotate) {
         int limit = rotate || slots.isEmpty() ? Integer.MAX_VALUE : slots.lastKey();
         client.optional()
                 .forEach((field, slot) -> {
-                    if (field.startsWith(MERGED)) {
+                    if (field.startsWith(MERGED_SECRET_PREFIX)) {
                         IntStream.range(1, limit)
                                 .filter(epoch -> !slots.containsKey(epoch))
                                 .findFirst()
@@ -67,8 +72,8 @@ public final class EscrowedClientSecrets {
     }
 
     /** Returns the client with the keys' current secret added, unless its epoch is already recorded. */
-    public static Resource recorded(Resource client, ClientKeys keys) {
-        String field = FIELD + keys.epoch();
+    public static Resource withCurrentSecret(Resource client, ClientKeys keys) {
+        String field = SECRET_PREFIX + keys.epoch();
         return client.optional().containsKey(field)
                 ? client
                 : client.withOptional(
@@ -77,7 +82,7 @@ public final class EscrowedClientSecrets {
 
     /** Whether one of a client's secrets was recorded for this recovery key. */
     static boolean isSealedFor(Resource client, RecoveryKey key) {
-        for (String slot : fields(client).values()) {
+        for (String slot : secretFields(client).values()) {
             try {
                 var _ =
                         KeySlot.open(
@@ -100,10 +105,10 @@ public final class EscrowedClientSecrets {
      * @param rotate whether to generate a new secret for future backups; implied if the client has none
      * @throws IOException if a recorded secret belongs to none of these domains
      */
-    public static ClientKeys open(
+    public static ClientKeys recoverKeys(
             Resource client,
             UUID domain,
-            UnlockedDomainKeys opened,
+            UnlockedDomainKeys domainKeys,
             List<RecoveryKey> former,
             boolean rotate,
             SecureRandom random)
@@ -111,26 +116,30 @@ public final class EscrowedClientSecrets {
         SortedMap<Integer, byte[]> slots = new TreeMap<>();
         client.optional()
                 .forEach((field, slot) -> {
-                    if (field.startsWith(FIELD)) {
+                    if (field.startsWith(SECRET_PREFIX)) {
                         slots.put(
-                                Integer.valueOf(field.substring(FIELD.length())),
+                                Integer.valueOf(field.substring(SECRET_PREFIX.length())),
                                 Base64.getDecoder().decode(slot));
                     }
                 });
-        addMerged(client, slots, rotate);
+        addMergedSecrets(client, slots, rotate);
         slots.replaceAll(
-                (_, slot) -> resealed(slot, client.id(), former, opened.recoveryKey(), random));
+                (_, slot) -> resealed(slot, client.id(), former, domainKeys.recoveryKey(), random));
         try {
             return rotate || slots.isEmpty()
                     ? ClientKeys.recover(
                             domain,
                             client.id(),
-                            opened.secret(),
+                            domainKeys.secret(),
                             slots,
-                            opened.recoveryKey(),
+                            domainKeys.recoveryKey(),
                             random)
                     : ClientKeys.reopen(
-                            domain, client.id(), opened.secret(), slots, opened.recoveryKey());
+                            domain,
+                            client.id(),
+                            domainKeys.secret(),
+                            slots,
+                            domainKeys.recoveryKey());
         } catch (WrongKey e) {
             throw new IOException(
                     "The cluster state has a secret of client "

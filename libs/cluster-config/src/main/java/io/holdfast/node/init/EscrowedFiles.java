@@ -26,15 +26,17 @@ import java.util.Optional;
  * @param files their texts, by path below the folder of an operator or a node
  */
 public record EscrowedFiles(Map<String, String> files) {
-    static final String CERTIFICATE = "ca/cert.pem";
-    static final String SEALED_KEY = "ca/key.sealed";
-    private static final List<String> ISSUER = List.of("ca/ca.pem", CERTIFICATE, SEALED_KEY);
+    static final String CA_CERTIFICATE_PATH = "ca/cert.pem";
+    static final String CA_KEY_PATH = "ca/key.sealed";
+    private static final List<String> MEMBER_CA_PATHS =
+            List.of("ca/ca.pem", CA_CERTIFICATE_PATH, CA_KEY_PATH);
 
     /** Accepts only the paths of the member CA and of enrolment keys. */
     public EscrowedFiles {
         files = Map.copyOf(files);
         for (String path : files.keySet()) {
-            if (!ISSUER.contains(path) && !path.matches("identity/domain-[\\w-]+\\.json")) {
+            if (!MEMBER_CA_PATHS.contains(path)
+                    && !path.matches("identity/domain-[\\w-]+\\.json")) {
                 throw new FormatException(
                         "file for a newcomer", path, 0, "the issuer's, or a share");
             }
@@ -42,9 +44,9 @@ public record EscrowedFiles(Map<String, String> files) {
     }
 
     /** Reads the encrypted member CA from the folder of a cluster, an operator or a node. */
-    public static EscrowedFiles issuer(Path folder) throws IOException {
+    public static EscrowedFiles readMemberCa(Path folder) throws IOException {
         Map<String, String> files = new HashMap<>();
-        for (String path : ISSUER) {
+        for (String path : MEMBER_CA_PATHS) {
             files.put(path, Files.readString(folder.resolve(path)));
         }
         return new EscrowedFiles(files);
@@ -52,11 +54,11 @@ public record EscrowedFiles(Map<String, String> files) {
 
     /** The keyring in the issuer's key file; empty when the passphrase had never been changed. */
     public Optional<Keyring> keyring() {
-        return EncryptedKeyFile.keyring(files.getOrDefault(SEALED_KEY, ""));
+        return EncryptedKeyFile.keyring(files.getOrDefault(CA_KEY_PATH, ""));
     }
 
     /** Returns a copy that includes the enrolment keys in an operator's identity folder. */
-    public EscrowedFiles withShares(Path identity) throws IOException {
+    public EscrowedFiles withEnrolmentKeys(Path identity) throws IOException {
         Map<String, String> more = new HashMap<>(files);
         try (DirectoryStream<Path> shares = Files.newDirectoryStream(identity, "domain-*.json")) {
             for (Path share : shares) {
@@ -68,19 +70,19 @@ public record EscrowedFiles(Map<String, String> files) {
 
     /** Keeps only what the operator's rights call for: the member CA to administer, enrolment keys to add clients. */
     public EscrowedFiles neededBy(X509Certificate operator) {
-        Rights rights = CertifiedRights.orNone(operator);
+        Rights rights = CertifiedRights.ofOrNone(operator);
         Map<String, String> needed = new HashMap<>(files);
         needed.keySet()
                 .removeIf(path ->
                         !rights.maySomewhere(
-                                ISSUER.contains(path)
+                                MEMBER_CA_PATHS.contains(path)
                                         ? Permission.ADMINISTER
                                         : Permission.CLIENTS));
         return new EscrowedFiles(needed);
     }
 
     /** Returns the files for a node of this site. A witness is less trusted and gets none. */
-    public EscrowedFiles at(Site site) {
+    public EscrowedFiles forSite(Site site) {
         return site == Site.WITNESS ? new EscrowedFiles(Map.of()) : this;
     }
 
@@ -88,7 +90,7 @@ public record EscrowedFiles(Map<String, String> files) {
     public void save(Path home) throws IOException {
         for (Map.Entry<String, String> file : files.entrySet()) {
             Path path = home.resolve(file.getKey());
-            ClusterFolderLayout.folder(path.resolveSibling(""));
+            ClusterFolderLayout.createPrivateFolder(path.resolveSibling(""));
             DurableFile.writePrivate(path, file.getValue().getBytes(StandardCharsets.UTF_8));
         }
     }

@@ -43,32 +43,32 @@ public record Invitation(
         String verifier,
         Instant since,
         Instant until,
-        String by,
-        Map<String, String> more) {
+        String invitedBy,
+        Map<String, String> extraFields) {
     /** The field with the payload that the operator encrypted with the join token. */
-    public static final String PARCEL = "parcel";
+    public static final String PAYLOAD_KEY = "parcel";
 
     /** For agents: the field with the shell script that downloads the agent. */
-    public static final String SCRIPT = "script";
+    public static final String SCRIPT_KEY = "script";
 
     /** For agents: the field with the agent's site. */
-    public static final String SITE = "site";
+    public static final String SITE_KEY = "site";
 
     /** For nodes: the field that marks a node that has never run. */
-    public static final String FIRST = "first";
+    public static final String FIRST_START_KEY = "first";
 
-    /** The field that identifies who used the invitation: {@code JoinRequest.claim()}. */
-    public static final String CLAIM = "claim";
+    /** The field that identifies who used the invitation: {@code JoinRequest.claimantId()}. */
+    public static final String CLAIM_KEY = "claim";
 
-    private static final String VOUCHER = "voucher";
-    private static final String SIGNATURE = "SHA256withECDSA";
+    private static final String CA_SIGNATURE_KEY = "voucher";
+    private static final String SIGNATURE_ALGORITHM = "SHA256withECDSA";
 
     public Invitation {
-        more = Map.copyOf(more);
+        extraFields = Map.copyOf(extraFields);
     }
 
     /** Returns the endpoint of a node's join server: the REST port plus 2. */
-    public static Endpoint door(Endpoint rest) {
+    public static Endpoint joinEndpoint(Endpoint rest) {
         return Endpoint.of(rest.host(), rest.requirePort() + 2);
     }
 
@@ -81,19 +81,28 @@ public record Invitation(
 
     public static Invitation of(Resource resource) {
         JsonView info = Json.strings(resource.info()).view();
-        Map<String, String> more = new HashMap<>(resource.info());
-        more.keySet().retainAll(Set.of(PARCEL, SCRIPT, SITE, FIRST, CLAIM, VOUCHER));
+        Map<String, String> extraFields = new HashMap<>(resource.info());
+        extraFields
+                .keySet()
+                .retainAll(
+                        Set.of(
+                                PAYLOAD_KEY,
+                                SCRIPT_KEY,
+                                SITE_KEY,
+                                FIRST_START_KEY,
+                                CLAIM_KEY,
+                                CA_SIGNATURE_KEY));
         return new Invitation(
                 resource.name(),
                 info.string("subject"),
                 info.string("verifier"),
-                time(info.get("since")),
-                time(info.get("until")),
+                parseTime(info.get("since")),
+                parseTime(info.get("until")),
                 info.string("by"),
-                more);
+                extraFields);
     }
 
-    private static Instant time(JsonView field) {
+    private static Instant parseTime(JsonView field) {
         try {
             return Instant.parse(field.string());
         } catch (DateTimeException e) {
@@ -102,7 +111,7 @@ public record Invitation(
     }
 
     public Resource toResource(UUID id) {
-        Map<String, String> info = new HashMap<>(more);
+        Map<String, String> info = new HashMap<>(extraFields);
         info.putAll(
                 Map.of(
                         "subject",
@@ -114,7 +123,7 @@ public record Invitation(
                         "until",
                         until.toString(),
                         "by",
-                        by));
+                        invitedBy));
         return new Resource(
                 id, "", "", name, Resource.Type.INVITATION, info, Optional.empty(), Map.of());
     }
@@ -123,70 +132,72 @@ public record Invitation(
      * Returns a view without account secrets or invitation payload. Only the join server returns the payload; otherwise any
      * operator with an old token could decrypt it.
      */
-    public static ResourceView shown(Resource resource, long version) {
+    public static ResourceView redactedView(Resource resource, long version) {
         ResourceView view = UserAccount.withoutSecrets(ResourceView.of(resource, version));
         return resource.type() == Resource.Type.INVITATION
-                ? view.without(PARCEL).without(SCRIPT)
+                ? view.without(PAYLOAD_KEY).without(SCRIPT_KEY)
                 : view;
     }
 
     /** Returns one of the {@link #extraFields}, or an empty string if it is absent. */
     public String field(String key) {
-        return more.getOrDefault(key, "");
+        return extraFields.getOrDefault(key, "");
     }
 
-    public Invitation with(String key, String value) {
-        Map<String, String> next = new HashMap<>(more);
+    public Invitation withField(String key, String value) {
+        Map<String, String> next = new HashMap<>(extraFields);
         next.put(key, value);
-        return new Invitation(name, subject, verifier, since, until, by, next);
+        return new Invitation(name, subject, verifier, since, until, invitedBy, next);
     }
 
-    public boolean isTaken() {
-        return more.containsKey(CLAIM);
+    public boolean isClaimed() {
+        return extraFields.containsKey(CLAIM_KEY);
     }
 
     /** Checks a join token's proof in constant time. */
-    public boolean isProvedBy(String proof) {
+    public boolean matchesProof(String proof) {
         return MessageDigest.isEqual(
                 JoinToken.digest(proof).getBytes(StandardCharsets.UTF_8),
                 verifier.getBytes(StandardCharsets.UTF_8));
     }
 
     /** Returns why the invitation has expired or was revoked; empty while it is valid. */
-    public Optional<String> ended(Instant now, RevocationLookup revocations) {
+    public Optional<String> invalidReason(Instant now, RevocationLookup revocations) {
         if (now.isAfter(until)) {
             return Optional.of("expired at " + until);
         }
-        return Stream.of(subject, PeerIdentity.OPERATOR + "/" + by)
-                .filter(who -> revocations.until(who).filter(at -> !since.isAfter(at)).isPresent())
+        return Stream.of(subject, PeerIdentity.OPERATOR + "/" + invitedBy)
+                .filter(who ->
+                        revocations.revokedUntil(who).filter(at -> !since.isAfter(at)).isPresent())
                 .findFirst()
                 .map(who -> "ended when " + who + " was revoked");
     }
 
     /** Returns a copy signed by the member CA, which proves that the inviter knew the passphrase. */
-    public Invitation vouchedBy(CertificateAuthority members) {
+    public Invitation signedBy(CertificateAuthority memberCa) {
         try {
-            Signature signature = Signature.getInstance(SIGNATURE);
-            signature.initSign(members.credentials().key());
-            signature.update(vouched());
-            return with(VOUCHER, Base64.getEncoder().encodeToString(signature.sign()));
+            Signature signature = Signature.getInstance(SIGNATURE_ALGORITHM);
+            signature.initSign(memberCa.credentials().key());
+            signature.update(signedBytes());
+            return withField(
+                    CA_SIGNATURE_KEY, Base64.getEncoder().encodeToString(signature.sign()));
         } catch (GeneralSecurityException e) {
             throw new IllegalStateException("The issuer of members cannot sign", e);
         }
     }
 
-    public boolean isVouchedBy(PublicKey members) {
+    public boolean isSignedBy(PublicKey memberCa) {
         try {
-            Signature signature = Signature.getInstance(SIGNATURE);
-            signature.initVerify(members);
-            signature.update(vouched());
-            return signature.verify(Base64.getDecoder().decode(field(VOUCHER)));
+            Signature signature = Signature.getInstance(SIGNATURE_ALGORITHM);
+            signature.initVerify(memberCa);
+            signature.update(signedBytes());
+            return signature.verify(Base64.getDecoder().decode(field(CA_SIGNATURE_KEY)));
         } catch (GeneralSecurityException | IllegalArgumentException e) {
             return false;
         }
     }
 
-    private byte[] vouched() {
+    private byte[] signedBytes() {
         return String.join(
                         "\n",
                         "holdfast-invitation-1",
@@ -194,8 +205,8 @@ public record Invitation(
                         verifier,
                         since.toString(),
                         until.toString(),
-                        by,
-                        field(PARCEL))
+                        invitedBy,
+                        field(PAYLOAD_KEY))
                 .getBytes(StandardCharsets.UTF_8);
     }
 }

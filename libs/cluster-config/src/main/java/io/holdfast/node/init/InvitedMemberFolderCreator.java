@@ -29,33 +29,33 @@ import java.util.stream.Stream;
  * member certifies its self-generated keys. The delegate's key is never written to disk.
  */
 public final class InvitedMemberFolderCreator {
-    private final JsonView parcel;
-    private final JsonView answer;
-    private final CertificateAuthority deputy;
-    private final EscrowedFiles escrowed;
+    private final JsonView payload;
+    private final JsonView joinReply;
+    private final CertificateAuthority delegateCa;
+    private final EscrowedFiles escrowedFiles;
 
     public InvitedMemberFolderCreator(
-            JoinClient.Response welcome, InstantSource clock, SecureRandom random) {
-        this.parcel = welcome.parcel();
-        this.answer = welcome.answer();
-        this.deputy =
+            JoinClient.Response response, InstantSource clock, SecureRandom random) {
+        this.payload = response.payload();
+        this.joinReply = response.answer();
+        this.delegateCa =
                 CertificateAuthority.of(
                         new MemberCredentials(
-                                welcome.root(),
-                                Pem.certificates(parcel.string("deputy")),
-                                EcKeys.privateKey(parcel.string("deputyKey"))),
+                                response.root(),
+                                Pem.certificates(payload.string("deputy")),
+                                EcKeys.privateKey(payload.string("deputyKey"))),
                         clock,
                         random);
-        this.escrowed = new EscrowedFiles(parcel.get("files").strings());
+        this.escrowedFiles = new EscrowedFiles(payload.get("files").strings());
     }
 
-    private static Json.Builder parcel(
-            String id, CertificateAuthority deputy, EscrowedFiles escrowed) {
+    private static Json.Builder basePayload(
+            String id, CertificateAuthority delegateCa, EscrowedFiles escrowedFiles) {
         return Json.object()
                 .put("id", id)
-                .put("deputy", Pem.text(deputy.chain()))
-                .put("deputyKey", EcKeys.print(deputy.credentials().key()))
-                .put("files", Json.strings(escrowed.files()));
+                .put("deputy", Pem.text(delegateCa.chain()))
+                .put("deputyKey", EcKeys.toBase64(delegateCa.credentials().key()))
+                .put("files", Json.strings(escrowedFiles.files()));
     }
 
     /**
@@ -64,45 +64,55 @@ public final class InvitedMemberFolderCreator {
      * @param media the device that its storage owns, with that storage's port
      * @param firstStart whether the node has never run, and so has promised no epoch
      */
-    public static Json.Builder forNode(
+    public static Json.Builder nodePayload(
             String id,
-            CertificateAuthority deputy,
-            EscrowedFiles escrowed,
+            CertificateAuthority delegateCa,
+            EscrowedFiles escrowedFiles,
             Endpoint media,
-            boolean first) {
-        return parcel(id, deputy, escrowed).put("media", media.toString()).put("first", first);
+            boolean firstStart) {
+        return basePayload(id, delegateCa, escrowedFiles)
+                .put("media", media.toString())
+                .put("first", firstStart);
     }
 
     /** Builds the payload of an operator's invitation. */
-    public static Json.Builder forOperator(
-            String id, CertificateAuthority deputy, EscrowedFiles escrowed, OperatorContext of) {
-        return parcel(id, deputy, escrowed.neededBy(deputy.chain().getFirst()))
+    public static Json.Builder operatorPayload(
+            String id,
+            CertificateAuthority delegateCa,
+            EscrowedFiles escrowedFiles,
+            OperatorContext inviter) {
+        return basePayload(id, delegateCa, escrowedFiles.neededBy(delegateCa.chain().getFirst()))
                 .put(
                         "context",
                         OperatorContext.print(
-                                of.cluster(), of.name(), id, "identity", ".", of.nodes()));
+                                inviter.cluster(),
+                                inviter.name(),
+                                id,
+                                "identity",
+                                ".",
+                                inviter.nodes()));
     }
 
-    public String id() {
-        return parcel.string("id");
+    public String memberId() {
+        return payload.string("id");
     }
 
     /** Writes an operator's folder. @return the context's file */
-    public Path operator(Path home) throws IOException {
+    public Path writeOperatorFolder(Path home) throws IOException {
         OperatorContext given =
-                OperatorContext.parse(parcel.string("context"), home.resolve("context.json"));
-        return OperatorFolder.fill(
+                OperatorContext.parse(payload.string("context"), home.resolve("context.json"));
+        return OperatorFolder.writeFiles(
                 home,
                 given.name(),
                 given.nodes(),
-                id(),
-                deputy.enrol(
+                memberId(),
+                delegateCa.enrol(
                         PeerIdentity.OPERATOR,
-                        id(),
-                        deputy.chain().getFirst().getNotBefore().toInstant(),
+                        memberId(),
+                        delegateCa.chain().getFirst().getNotBefore().toInstant(),
                         ClusterFolderCreator.MEMBER_VALIDITY,
                         List.of()),
-                escrowed);
+                escrowedFiles);
     }
 
     /**
@@ -112,27 +122,27 @@ public final class InvitedMemberFolderCreator {
      * @param cluster the folder above {@code nodes}
      * @return the path of {@code node.yml}
      */
-    public Path node(Path cluster) throws IOException, ConfigException {
-        Path home = ClusterFolderLayout.node(cluster, id());
+    public Path writeNodeFolder(Path cluster) throws IOException, ConfigException {
+        Path home = ClusterFolderLayout.nodeFolder(cluster, memberId());
         Path file = home.resolve("node.yml");
-        NodeCredentialIssuer enrolment = NodeCredentialIssuer.byDeputy(deputy);
+        NodeCredentialIssuer credentialIssuer = NodeCredentialIssuer.ofDelegate(delegateCa);
         if (Files.exists(file)) {
-            NodeConfig there = NodeConfig.load(file);
+            NodeConfig existing = NodeConfig.load(file);
             boolean same =
-                    there.node().equals(id())
-                            && Pem.readCertificates(there.identity().resolve("ca.pem"))
-                                    .contains(deputy.root());
-            if (!same || (parcel.bool("first") && Files.exists(there.data().resolve("raft")))) {
+                    existing.node().equals(memberId())
+                            && Pem.readCertificates(existing.identity().resolve("ca.pem"))
+                                    .contains(delegateCa.root());
+            if (!same || (payload.bool("first") && Files.exists(existing.data().resolve("raft")))) {
                 throw new IOException(
                         "Folder "
                                 + home
                                 + " belongs to another node, or to an earlier one of this name. Move it away, and run the same command here again");
             }
-            var _ = enrolment.again(file);
+            var _ = credentialIssuer.reissue(file);
         } else {
-            create(home, enrolment);
+            createNodeFolder(home, credentialIssuer);
         }
-        escrowed.save(home);
+        escrowedFiles.save(home);
         return file;
     }
 
@@ -140,36 +150,37 @@ public final class InvitedMemberFolderCreator {
      * Copies files from a draft, since disks may already be mounted in the folder. {@code node.yml} comes last and marks
      * completion.
      */
-    private void create(Path home, NodeCredentialIssuer enrolment) throws IOException {
+    private void createNodeFolder(Path home, NodeCredentialIssuer credentialIssuer)
+            throws IOException {
         Path draft = home.resolve(".joining");
-        ClusterFolderLayout.delete(draft);
-        Endpoint media = Endpoint.parse(parcel.string("media"));
+        ClusterFolderLayout.deleteRecursively(draft);
+        Endpoint media = Endpoint.parse(payload.string("media"));
         KeyPair clusterKey =
                 new KeyPair(
-                        EcKeys.publicKey(answer.string("clusterPublicKey")),
-                        EcKeys.privateKey(answer.string("clusterKey")));
+                        EcKeys.publicKey(joinReply.string("clusterPublicKey")),
+                        EcKeys.privateKey(joinReply.string("clusterKey")));
         Path file =
                 new NodeFolderInitializer(
-                                MbrFormat.fromJson(answer.get("mbr").value()),
+                                MbrFormat.fromJson(joinReply.get("mbr").value()),
                                 clusterKey,
-                                id(),
+                                memberId(),
                                 media.requirePort(),
                                 media.host())
-                        .write(draft, enrolment, Optional.empty());
-        if (!parcel.bool("first")) {
+                        .write(draft, credentialIssuer, Optional.empty());
+        if (!payload.bool("first")) {
             Files.delete(draft.resolve("data/role.json"));
         }
         try (Stream<Path> tree = Files.walk(draft)) {
-            for (Path made : tree.sorted(Comparator.comparing(file::equals)).toList()) {
-                Path to = home.resolve(draft.relativize(made));
-                if (Files.isDirectory(made)) {
-                    ClusterFolderLayout.folder(to);
+            for (Path source : tree.sorted(Comparator.comparing(file::equals)).toList()) {
+                Path to = home.resolve(draft.relativize(source));
+                if (Files.isDirectory(source)) {
+                    ClusterFolderLayout.createPrivateFolder(to);
                 } else {
-                    DurableFile.writePrivate(to, Files.readAllBytes(made));
+                    DurableFile.writePrivate(to, Files.readAllBytes(source));
                 }
             }
         }
-        ClusterFolderLayout.delete(draft);
+        ClusterFolderLayout.deleteRecursively(draft);
         DurableFile.syncParent(home);
     }
 }

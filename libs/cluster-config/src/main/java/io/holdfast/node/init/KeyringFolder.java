@@ -22,12 +22,12 @@ import java.util.Optional;
  */
 public record KeyringFolder(Path home) {
     /** Whether the folder has the member CA. A witness and most operators have none. */
-    public boolean hasIssuer() {
+    public boolean hasMemberCa() {
         return Files.isRegularFile(file());
     }
 
     private Path file() {
-        return home.resolve(EscrowedFiles.SEALED_KEY);
+        return home.resolve(EscrowedFiles.CA_KEY_PATH);
     }
 
     /** The keyring in the file; empty when it has none, or a damaged one. */
@@ -45,15 +45,15 @@ public record KeyringFolder(Path home) {
      * @param holder the key that holds the keyring, with a verified signature
      * @param epoch of that cluster state
      */
-    public void adopt(DomainKeyResource holder, Epoch epoch) throws IOException {
+    public void updateFrom(DomainKeyResource holder, Epoch epoch) throws IOException {
         Keyring next = KeyringSlots.keyring(holder).orElseThrow();
         if (keyring().filter(own -> !next.supersedes(own, epoch)).isPresent()) {
             return;
         }
         // Write the key file last, so that an interrupted update is retried.
         DurableFile.writePrivate(
-                home.resolve(EscrowedFiles.CERTIFICATE),
-                KeyringSlots.signer(holder).getBytes(UTF_8));
+                home.resolve(EscrowedFiles.CA_CERTIFICATE_PATH),
+                KeyringSlots.signerPem(holder).getBytes(UTF_8));
         DurableFile.writePrivate(file(), EncryptedKeyFile.ofIssuer(next).getBytes(UTF_8));
     }
 }

@@ -29,38 +29,38 @@ import java.util.TreeMap;
  * signature. Only a passphrase opens that CA, so the signature shows that the writer knew one.
  */
 public final class KeyringSlots {
-    private static final String KEYRING = "keyring";
-    private static final String SIGNER = "signer";
-    private static final String SIGNATURE = DomainKeyResource.SIGNATURE;
+    private static final String KEYRING_SLOT = "keyring";
+    private static final String SIGNER_SLOT = "signer";
+    private static final String SIGNATURE_SLOT = DomainKeyResource.SIGNATURE;
     private static final String ALGORITHM = "SHA256withECDSA";
 
     private KeyringSlots() {}
 
     /** The keyring in this key, if it has one. @throws FormatException when that is damaged */
     public static Optional<Keyring> keyring(DomainKeyResource key) {
-        return Optional.ofNullable(key.slots().get(KEYRING)).map(Keyring::parse);
+        return Optional.ofNullable(key.slots().get(KEYRING_SLOT)).map(Keyring::parse);
     }
 
     /** The keyring of the cluster with these keys; empty until its passphrase is first changed. */
-    public static Optional<Keyring> keyring(Collection<DomainKeyResource> all) {
-        return holder(all).flatMap(KeyringSlots::keyring);
+    public static Optional<Keyring> keyring(Collection<DomainKeyResource> keys) {
+        return keyringHolder(keys).flatMap(KeyringSlots::keyring);
     }
 
     /** Returns the default domain key, which holds the keyring if there is one. */
-    public static Optional<DomainKeyResource> holder(Collection<DomainKeyResource> all) {
-        return all.stream()
-                .filter(key -> key.name().equals(ClusterFolderCreator.DOMAIN_KEY))
+    public static Optional<DomainKeyResource> keyringHolder(Collection<DomainKeyResource> keys) {
+        return keys.stream()
+                .filter(key -> key.name().equals(ClusterFolderCreator.DEFAULT_DOMAIN_KEY))
                 .findFirst();
     }
 
     /** Returns a copy with the keyring set. The caller must sign it. */
-    public static DomainKeyResource with(DomainKeyResource key, Keyring keyring) {
-        return key.withSlot(KEYRING, keyring.bytes());
+    public static DomainKeyResource withKeyring(DomainKeyResource key, Keyring keyring) {
+        return key.withSlot(KEYRING_SLOT, keyring.bytes());
     }
 
     /** Whether a key's recovery key opens through the keyring, and not with a passphrase itself. */
     public static boolean isUnderMasterSecret(DomainKeyResource key) {
-        byte[] slot = key.slots().get(UnlockedDomainKeys.RECOVERY);
+        byte[] slot = key.slots().get(UnlockedDomainKeys.RECOVERY_SLOT);
         return slot != null && KeySlot.isUnderMasterSecret(slot);
     }
 
@@ -78,41 +78,42 @@ public final class KeyringSlots {
     }
 
     /** Copies a key under another name, without the keyring. The caller must sign the copy. */
-    public static DomainKeyResource copy(DomainKeyResource key, String name) {
+    public static DomainKeyResource copyAs(DomainKeyResource key, String name) {
         SortedMap<String, byte[]> slots = new TreeMap<>(key.slots());
-        slots.remove(KEYRING);
+        slots.remove(KEYRING_SLOT);
         return new DomainKeyResource(name, key.domain(), key.keyEpoch(), slots);
     }
 
-    public static DomainKeyResource signed(DomainKeyResource key, CertificateAuthority members) {
-        DomainKeyResource named = key.withSlot(SIGNER, Pem.text(members.chain()).getBytes(UTF_8));
+    public static DomainKeyResource sign(DomainKeyResource key, CertificateAuthority memberCa) {
+        DomainKeyResource named =
+                key.withSlot(SIGNER_SLOT, Pem.text(memberCa.chain()).getBytes(UTF_8));
         try {
             Signature signature = Signature.getInstance(ALGORITHM);
-            signature.initSign(members.credentials().key());
+            signature.initSign(memberCa.credentials().key());
             signature.update(signedBytes(named));
-            return named.withSlot(SIGNATURE, signature.sign());
+            return named.withSlot(SIGNATURE_SLOT, signature.sign());
         } catch (GeneralSecurityException e) {
             throw new IllegalStateException("This JDK cannot sign with " + ALGORITHM, e);
         }
     }
 
     /** The certificate that a key names as its signer, in PEM; not verified. */
-    static String signer(DomainKeyResource key) {
-        return new String(key.slots().getOrDefault(SIGNER, new byte[0]), UTF_8);
+    static String signerPem(DomainKeyResource key) {
+        return new String(key.slots().getOrDefault(SIGNER_SLOT, new byte[0]), UTF_8);
     }
 
     /** Whether a member CA of the cluster with this root has signed the key as it is. */
     public static boolean isSigned(
             DomainKeyResource key, X509Certificate root, RevocationLookup revocations) {
         try {
-            X509Certificate signer = Pem.certificates(signer(key)).getFirst();
+            X509Certificate signer = Pem.certificates(signerPem(key)).getFirst();
             signer.verify(root.getPublicKey());
             revocations.check(
                     IssuerIdentity.from(signer).subject(), signer.getNotBefore().toInstant());
             Signature signature = Signature.getInstance(ALGORITHM);
             signature.initVerify(signer.getPublicKey());
             signature.update(signedBytes(key));
-            return signature.verify(key.slots().getOrDefault(SIGNATURE, new byte[0]));
+            return signature.verify(key.slots().getOrDefault(SIGNATURE_SLOT, new byte[0]));
         } catch (GeneralSecurityException | FormatException e) {
             return false;
         }
@@ -123,7 +124,7 @@ public final class KeyringSlots {
         for (Map.Entry<String, byte[]> slot : key.slots().entrySet()) {
             slots.put(slot.getKey(), Base64.getEncoder().encodeToString(slot.getValue()));
         }
-        slots.remove(SIGNATURE);
+        slots.remove(SIGNATURE_SLOT);
         Json fields =
                 Json.object()
                         .put("name", key.name())

@@ -26,7 +26,7 @@ import java.util.UUID;
  * @param clusterKey the private half, as a {@link KeySlot} in base64
  */
 public record MbrRecoveryKeys(EscrowedFiles issuer, PublicKey clusterPublicKey, String clusterKey) {
-    public static final String HOW_TO_GET =
+    public static final String MISSING_KEYS_ADVICE =
             "A node writes them into its mbr.json when it starts with the folder ca, of any operator, beside its node.yml.";
 
     public static MbrRecoveryKeys of(
@@ -53,11 +53,11 @@ public record MbrRecoveryKeys(EscrowedFiles issuer, PublicKey clusterPublicKey, 
      *
      * @throws FormatException if they are damaged
      */
-    public static Optional<MbrRecoveryKeys> in(String mbrText) {
-        return MbrFormat.keys(mbrText).map(MbrRecoveryKeys::of);
+    public static Optional<MbrRecoveryKeys> fromMbrText(String mbrText) {
+        return MbrFormat.keys(mbrText).map(MbrRecoveryKeys::fromJson);
     }
 
-    public static MbrRecoveryKeys of(Json json) {
+    public static MbrRecoveryKeys fromJson(Json json) {
         JsonView view = json.view();
         return new MbrRecoveryKeys(
                 new EscrowedFiles(view.get("issuer").strings()),
@@ -66,20 +66,22 @@ public record MbrRecoveryKeys(EscrowedFiles issuer, PublicKey clusterPublicKey, 
     }
 
     /** Returns a copy with the domain key's keyring; empty if that key was signed by a different member CA. */
-    public Optional<MbrRecoveryKeys> revised(DomainKeyResource holder) {
+    public Optional<MbrRecoveryKeys> withKeyringOf(DomainKeyResource holder) {
         Map<String, String> files = new HashMap<>(issuer.files());
         files.put(
-                EscrowedFiles.SEALED_KEY,
+                EscrowedFiles.CA_KEY_PATH,
                 EncryptedKeyFile.ofIssuer(KeyringSlots.keyring(holder).orElseThrow()));
-        return Pem.certificates(KeyringSlots.signer(holder))
-                        .equals(Pem.certificates(files.getOrDefault(EscrowedFiles.CERTIFICATE, "")))
+        return Pem.certificates(KeyringSlots.signerPem(holder))
+                        .equals(
+                                Pem.certificates(
+                                        files.getOrDefault(EscrowedFiles.CA_CERTIFICATE_PATH, "")))
                 ? Optional.of(
                         new MbrRecoveryKeys(new EscrowedFiles(files), clusterPublicKey, clusterKey))
                 : Optional.empty();
     }
 
     /** Decrypts the cluster key with the member CA's private key. */
-    public KeyPair open(PrivateKey issuerKey, UUID cluster) throws WrongKey {
+    public KeyPair openClusterKey(PrivateKey issuerKey, UUID cluster) throws WrongKey {
         byte[] pkcs8 =
                 KeySlot.open(
                         Base64.getDecoder().decode(clusterKey),
@@ -93,7 +95,7 @@ public record MbrRecoveryKeys(EscrowedFiles issuer, PublicKey clusterPublicKey, 
     public Json toJson() {
         return Json.object()
                 .put("issuer", Json.strings(issuer.files()))
-                .put("clusterPublicKey", EcKeys.print(clusterPublicKey))
+                .put("clusterPublicKey", EcKeys.toBase64(clusterPublicKey))
                 .put("clusterKey", clusterKey)
                 .build();
     }

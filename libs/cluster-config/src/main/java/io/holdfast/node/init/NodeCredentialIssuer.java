@@ -14,20 +14,20 @@ import java.util.List;
 
 /** Issues new keys and certificates for all of a node's roles, and its CA for agents. */
 public final class NodeCredentialIssuer {
-    private final CertificateAuthority members;
+    private final CertificateAuthority memberCa;
     private final RevocationLookup revocations;
     private final InstantSource clock;
 
     /** New certificates start after any matching entry in {@code revocations}. */
     public NodeCredentialIssuer(
-            CertificateAuthority members, RevocationLookup revocations, InstantSource clock) {
-        this.members = members;
+            CertificateAuthority memberCa, RevocationLookup revocations, InstantSource clock) {
+        this.memberCa = memberCa;
         this.revocations = revocations;
         this.clock = clock;
     }
 
     /** Returns the subjects under which a node's certificates are revoked. */
-    public static List<String> subjects(String node) {
+    public static List<String> revocationSubjects(String node) {
         return List.of("issuer/" + node, "node/" + node, "rehearsal/" + node, "storage/" + node);
     }
 
@@ -36,59 +36,62 @@ public final class NodeCredentialIssuer {
      *
      * @return the folders that were written
      */
-    public List<Path> again(Path file) throws IOException, ConfigException {
-        NodeConfig config = NodeConfig.load(file);
+    public List<Path> reissue(Path configFile) throws IOException, ConfigException {
+        NodeConfig config = NodeConfig.load(configFile);
         List<Path> written = new ArrayList<>();
-        member(PeerIdentity.NODE, config, config.identity(), written);
+        writeCredentials(PeerIdentity.NODE, config, config.identity(), written);
         if (config.storageIdentity().isPresent()) {
-            member(PeerIdentity.STORAGE, config, config.storageIdentity().get(), written);
+            writeCredentials(PeerIdentity.STORAGE, config, config.storageIdentity().get(), written);
         }
         if (config.rehearsalIdentity().isPresent()) {
-            member(PeerIdentity.REHEARSAL, config, config.rehearsalIdentity().get(), written);
+            writeCredentials(
+                    PeerIdentity.REHEARSAL, config, config.rehearsalIdentity().get(), written);
         }
         if (config.issuer().isPresent()) {
-            issuer(config.node(), config.issuer().get());
+            writeAgentIssuer(config.node(), config.issuer().get());
             written.add(config.issuer().get());
         }
         return written;
     }
 
-    private void member(String role, NodeConfig config, Path folder, List<Path> written)
+    private void writeCredentials(String role, NodeConfig config, Path folder, List<Path> written)
             throws IOException {
-        member(role, config.node(), config.listen().host(), folder);
+        writeCredentials(role, config.node(), config.listen().host(), folder);
         written.add(folder);
     }
 
-    void member(String role, String node, String host, Path folder) throws IOException {
-        members.enrol(
+    void writeCredentials(String role, String node, String host, Path folder) throws IOException {
+        memberCa.enrol(
                         role,
                         node,
-                        begin(role + "/" + node),
+                        notBefore(role + "/" + node),
                         ClusterFolderCreator.MEMBER_VALIDITY,
                         List.of(host))
                 .save(folder);
     }
 
-    void issuer(String node, Path folder) throws IOException {
-        members.createAgentIssuer(
-                        node, begin("issuer/" + node), ClusterFolderCreator.MEMBER_VALIDITY)
+    void writeAgentIssuer(String node, Path folder) throws IOException {
+        memberCa.createAgentIssuer(
+                        node, notBefore("issuer/" + node), ClusterFolderCreator.MEMBER_VALIDITY)
                 .save(folder);
     }
 
     /** Returns an issuer that uses a delegate CA. Its certificates start when the delegate's does. */
-    static NodeCredentialIssuer byDeputy(CertificateAuthority deputy) {
+    static NodeCredentialIssuer ofDelegate(CertificateAuthority delegateCa) {
         return new NodeCredentialIssuer(
-                deputy,
+                delegateCa,
                 RevocationLookup.NONE,
                 InstantSource.fixed(
-                        deputy.chain()
+                        delegateCa
+                                .chain()
                                 .getFirst()
                                 .getNotBefore()
                                 .toInstant()
-                                .plus(CertificateAuthority.EARLY)));
+                                .plus(CertificateAuthority.BACKDATE)));
     }
 
-    private Instant begin(String subject) {
-        return revocations.begin(subject, clock.instant().minus(CertificateAuthority.EARLY));
+    private Instant notBefore(String subject) {
+        return revocations.earliestNotBefore(
+                subject, clock.instant().minus(CertificateAuthority.BACKDATE));
     }
 }

@@ -30,40 +30,41 @@ public record NodeFolderInitializer(
      * @param seed the resources that a new cluster begins with, for its local nodes; empty for every other node
      * @return its {@code node.yml}
      */
-    public Path write(Path home, NodeCredentialIssuer enrolment, Optional<String> seed)
+    public Path write(Path home, NodeCredentialIssuer credentialIssuer, Optional<String> seed)
             throws IOException {
         NodeAddress node = mbr.node(id).orElseThrow();
         Site site = mbr.siteOf(id).orElseThrow();
         Path identity = home.resolve("identity");
-        enrolment.member(PeerIdentity.NODE, id, node.host(), identity);
+        credentialIssuer.writeCredentials(PeerIdentity.NODE, id, node.host(), identity);
         Pem.writeKey(identity.resolve("cluster-key.pem"), clusterKey.getPrivate());
-        ClusterFolderLayout.write(
+        ClusterFolderLayout.writeNewFile(
                 identity.resolve("cluster-pub.pem"),
                 ClusterFolderLayout.publicKeyPem(clusterKey.getPublic()));
         if (node.roles().contains(NodeConfig.STORAGE)) {
-            enrolment.member(
+            credentialIssuer.writeCredentials(
                     PeerIdentity.STORAGE, id, node.host(), home.resolve("storage-identity"));
         }
         if (node.roles().contains(NodeConfig.STORAGE) && !node.isStorageNode()) {
-            enrolment.member(
+            credentialIssuer.writeCredentials(
                     PeerIdentity.REHEARSAL, id, node.host(), home.resolve("rehearsal-identity"));
         }
         if (site != Site.WITNESS && !node.isStorageNode()) {
-            enrolment.issuer(id, home.resolve("issuer"));
+            credentialIssuer.writeAgentIssuer(id, home.resolve("issuer"));
         }
-        ClusterFolderLayout.write(
+        ClusterFolderLayout.writeNewFile(
                 home.resolve("mbr.json"), MbrFormat.print(mbr, clusterKey.getPrivate()));
         if (seed.isPresent()) {
-            ClusterFolderLayout.write(home.resolve("resources.json"), seed.get());
+            ClusterFolderLayout.writeNewFile(home.resolve("resources.json"), seed.get());
         }
-        ClusterFolderLayout.write(home.resolve("node.yml"), yaml(site, node, seed.isPresent()));
-        ClusterFolderLayout.folder(home.resolve("data"));
+        ClusterFolderLayout.writeNewFile(
+                home.resolve("node.yml"), nodeYaml(site, node, seed.isPresent()));
+        ClusterFolderLayout.createPrivateFolder(home.resolve("data"));
         String role = seed.isPresent() ? "ACTIVE" : site == Site.WITNESS ? "WITNESS" : "STANDBY";
         new SiteRoleFile(role, mbr.epoch(), mbr.lineage()).write(home.resolve("data/role.json"));
         return home.resolve("node.yml");
     }
 
-    private String yaml(Site site, NodeAddress node, boolean seeded) {
+    private String nodeYaml(Site site, NodeAddress node, boolean seeded) {
         StringBuilder yaml = new StringBuilder();
         yaml.append("# Written by holdfast. Every key: NodeConfig, or break one and start.\n")
                 .append("node: ")
@@ -109,7 +110,7 @@ public record NodeFolderInitializer(
                 .append(node.sitePort())
                 .append('\n');
         if (catalog) {
-            yaml.append("  catalog: ").append(ClusterPlan.CATALOG).append('\n');
+            yaml.append("  catalog: ").append(ClusterPlan.CATALOG_PORT).append('\n');
         }
         if (storage) {
             yaml.append("  storage: ")

@@ -24,7 +24,7 @@ import java.util.UUID;
 public final class NodeReadmission {
     private final NodeConfig config;
     private final long timeMillis;
-    private final List<Path> aside = new ArrayList<>();
+    private final List<Path> archivedPaths = new ArrayList<>();
 
     /** The result of a readmission. */
     public record Done(Epoch promise, boolean newMember, List<Path> setAside) {}
@@ -35,13 +35,13 @@ public final class NodeReadmission {
     }
 
     /** Returns why the node's promise or role file is unusable; empty if both are intact. */
-    public static Optional<String> damage(NodeConfig config) throws IOException {
+    public static Optional<String> findDamage(NodeConfig config) throws IOException {
         try {
             EpochGuard.open(promiseFile(config));
         } catch (MissingEpochException e) {
             return Optional.of(String.valueOf(e.getMessage()));
         }
-        return role(config).isPresent()
+        return readRole(config).isPresent()
                 ? Optional.empty()
                 : Optional.of("No readable role in " + config.roleFile());
     }
@@ -54,20 +54,20 @@ public final class NodeReadmission {
      * @param lineage of that epoch
      * @param promise highest epoch that any node has promised
      */
-    public static Done apply(
+    public static Done readmit(
             NodeConfig config, Epoch active, UUID lineage, Epoch promise, long timeMillis)
             throws IOException {
-        return new NodeReadmission(config, timeMillis).apply(active, lineage, promise);
+        return new NodeReadmission(config, timeMillis).readmit(active, lineage, promise);
     }
 
-    private Done apply(Epoch active, UUID lineage, Epoch promise) throws IOException {
+    private Done readmit(Epoch active, UUID lineage, Epoch promise) throws IOException {
         Files.createDirectories(config.data());
-        Optional<SiteRoleFile> before = role(config);
+        Optional<SiteRoleFile> before = readRole(config);
         if (before.isEmpty()) {
             setAside(config.roleFile());
             Path raft = config.data().resolve("raft");
             if (Files.exists(raft)) {
-                aside.add(RaftFolderArchiver.setAside(raft, asideName(raft)));
+                archivedPaths.add(RaftFolderArchiver.setAside(raft, archiveName(raft)));
             }
         }
         SiteRoleFile role =
@@ -77,14 +77,14 @@ public final class NodeReadmission {
         Epoch highest = promise.compareTo(role.epoch()) >= 0 ? promise : role.epoch();
         role.write(config.roleFile());
         EpochGuard.create(promiseFile(config), highest);
-        return new Done(highest, before.isEmpty(), List.copyOf(aside));
+        return new Done(highest, before.isEmpty(), List.copyOf(archivedPaths));
     }
 
     private static Path promiseFile(NodeConfig config) {
         return config.data().resolve("promise");
     }
 
-    private static Optional<SiteRoleFile> role(NodeConfig config) throws IOException {
+    private static Optional<SiteRoleFile> readRole(NodeConfig config) throws IOException {
         try {
             return SiteRoleFile.read(config.roleFile());
         } catch (FormatException damaged) {
@@ -92,15 +92,15 @@ public final class NodeReadmission {
         }
     }
 
-    private String asideName(Path path) {
+    private String archiveName(Path path) {
         return "lost-" + timeMillis + "-" + path.getFileName();
     }
 
     private void setAside(Path path) throws IOException {
         if (Files.exists(path)) {
-            Path to = path.resolveSibling(asideName(path));
+            Path to = path.resolveSibling(archiveName(path));
             Files.move(path, to);
-            aside.add(to);
+            archivedPaths.add(to);
         }
     }
 }

@@ -4,7 +4,6 @@ import io.holdfast.common.DurableFile;
 import io.holdfast.common.InputFiles;
 import io.holdfast.node.api.SitesView;
 import io.holdfast.standard.Endpoint;
-import io.holdfast.standard.FormatException;
 import io.holdfast.standard.Json;
 import io.holdfast.standard.JsonView;
 import io.holdfast.standard.Mbr;
@@ -41,7 +40,7 @@ public record OperatorContext(
         Path identity,
         Path clusterDir,
         List<Node> nodes) {
-    private static final String VERSION = "holdfastContext";
+    private static final String VERSION_KEY = "holdfastContext";
 
     public OperatorContext {
         nodes = List.copyOf(nodes);
@@ -63,13 +62,13 @@ public record OperatorContext(
     }
 
     /** Returns a copy with the cluster's current nodes, excluding the witness. */
-    public OperatorContext with(SitesView sites) {
-        List<Node> now =
+    public OperatorContext withNodes(SitesView sites) {
+        List<Node> current =
                 sites.nodes().stream()
                         .map(n -> new Node(n.id(), Site.ofWord(n.site()), Endpoint.parse(n.rest())))
                         .filter(n -> n.site() != Site.WITNESS)
                         .toList();
-        return new OperatorContext(file, cluster, name, operator, identity, clusterDir, now);
+        return new OperatorContext(file, cluster, name, operator, identity, clusterDir, current);
     }
 
     /** Rewrites the context file atomically. */
@@ -105,7 +104,7 @@ public record OperatorContext(
                             .build());
         }
         return Json.object()
-                        .put(VERSION, 1)
+                        .put(VERSION_KEY, 1)
                         .put("cluster", cluster)
                         .put("name", name)
                         .put("operator", operator)
@@ -120,14 +119,15 @@ public record OperatorContext(
     /** Reads a context file, resolving its paths against the file's folder. */
     public static OperatorContext read(Path file) throws IOException {
         OperatorContext context = parse(TextFiles.decode(InputFiles.read(file)), file);
-        LegacyIdentityDetector.refuse(context.identity(), "The operator's context " + file);
+        LegacyIdentityDetector.requireNotLegacy(
+                context.identity(), "The operator's context " + file);
         return context;
     }
 
     static OperatorContext parse(String text, Path file) {
         JsonView root = Json.parse(text).view();
-        if (root.intValue(VERSION) != 1) {
-            throw root.get(VERSION).refuse("version 1");
+        if (root.intValue(VERSION_KEY) != 1) {
+            throw root.get(VERSION_KEY).refuse("version 1");
         }
         List<Node> nodes = new ArrayList<>();
         for (JsonView node : root.list("nodes")) {

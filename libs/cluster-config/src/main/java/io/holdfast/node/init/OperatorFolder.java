@@ -26,26 +26,26 @@ public final class OperatorFolder {
      * @return the context file
      * @throws IOException if the folder is not empty or cannot be written
      */
-    public static Path write(
+    public static Path create(
             Path home,
-            OperatorContext of,
+            OperatorContext source,
             String operator,
             MemberCredentials credentials,
-            Path issuer)
+            Path clusterFolder)
             throws IOException {
         if (ClusterFolderLayout.isOccupied(home)) {
             throw new IOException("Folder " + home + " is not empty. Name a new one with --folder");
         }
         try {
-            return fill(
+            return writeFiles(
                     home,
-                    of.name(),
-                    of.nodes(),
+                    source.name(),
+                    source.nodes(),
                     operator,
                     credentials,
-                    EscrowedFiles.issuer(issuer).withShares(of.identity()));
+                    EscrowedFiles.readMemberCa(clusterFolder).withEnrolmentKeys(source.identity()));
         } catch (IOException | RuntimeException e) {
-            ClusterFolderLayout.delete(home);
+            ClusterFolderLayout.deleteRecursively(home);
             throw e;
         }
     }
@@ -56,7 +56,7 @@ public final class OperatorFolder {
      * @return the context file
      * @throws IOException if the folder has another operator's files
      */
-    public static Path fill(
+    public static Path writeFiles(
             Path home,
             String clusterName,
             List<OperatorContext.Node> nodes,
@@ -68,24 +68,25 @@ public final class OperatorFolder {
         Path context = home.resolve("context.json");
         Path identity = home.resolve("identity");
         if (Files.exists(context)) {
-            OperatorContext there = OperatorContext.read(context);
-            if (!there.cluster().equals(cluster) || !there.operator().equals(operator)) {
+            OperatorContext existing = OperatorContext.read(context);
+            if (!existing.cluster().equals(cluster) || !existing.operator().equals(operator)) {
                 throw new IOException(
                         "Folder "
                                 + home
                                 + " has the context of operator "
-                                + there.operator()
+                                + existing.operator()
                                 + " of cluster "
-                                + there.name()
+                                + existing.name()
                                 + ". Move it away, and repeat this");
             }
-        } else if (Files.exists(identity) || Files.exists(ClusterFolderLayout.members(home))) {
+        } else if (Files.exists(identity)
+                || Files.exists(ClusterFolderLayout.memberCaFolder(home))) {
             throw new IOException(
                     "Folder "
                             + home
                             + " has somebody else's keys. Move them away, and repeat this");
         }
-        ClusterFolderLayout.folder(home);
+        ClusterFolderLayout.createPrivateFolder(home);
         DurableFile.write(
                 context,
                 OperatorContext.print(cluster, clusterName, operator, "identity", ".", nodes)
@@ -96,7 +97,7 @@ public final class OperatorFolder {
     }
 
     /** Creates an in-memory file system for an operator folder. The caller must close it. */
-    public static FileSystem inMemory(long maxBytes) {
+    public static FileSystem newInMemoryFileSystem(long maxBytes) {
         return Jimfs.newFileSystem(
                 Configuration.unix().toBuilder()
                         .setAttributeViews("basic", "owner", "posix")
@@ -111,23 +112,28 @@ public final class OperatorFolder {
      *
      * @return the context file
      */
-    public static Path copy(OperatorContext of, Path home) throws IOException {
-        copyFiles(of.identity(), home.resolve("identity"));
-        if (Files.isDirectory(ClusterFolderLayout.members(of.clusterDir()))) {
+    public static Path copy(OperatorContext source, Path home) throws IOException {
+        copyFiles(source.identity(), home.resolve("identity"));
+        if (Files.isDirectory(ClusterFolderLayout.memberCaFolder(source.clusterDir()))) {
             copyFiles(
-                    ClusterFolderLayout.members(of.clusterDir()),
-                    ClusterFolderLayout.members(home));
+                    ClusterFolderLayout.memberCaFolder(source.clusterDir()),
+                    ClusterFolderLayout.memberCaFolder(home));
         }
         Path context = home.resolve("context.json");
-        ClusterFolderLayout.write(
+        ClusterFolderLayout.writeNewFile(
                 context,
                 OperatorContext.print(
-                        of.cluster(), of.name(), of.operator(), "identity", ".", of.nodes()));
+                        source.cluster(),
+                        source.name(),
+                        source.operator(),
+                        "identity",
+                        ".",
+                        source.nodes()));
         return context;
     }
 
     private static void copyFiles(Path from, Path to) throws IOException {
-        ClusterFolderLayout.folder(to);
+        ClusterFolderLayout.createPrivateFolder(to);
         try (DirectoryStream<Path> files = Files.newDirectoryStream(from, Files::isRegularFile)) {
             for (Path file : files) {
                 DurableFile.writePrivate(
@@ -137,6 +143,6 @@ public final class OperatorFolder {
     }
 
     public static void delete(Path home) throws IOException {
-        ClusterFolderLayout.delete(home);
+        ClusterFolderLayout.deleteRecursively(home);
     }
 }

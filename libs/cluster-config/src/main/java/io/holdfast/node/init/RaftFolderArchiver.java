@@ -11,7 +11,7 @@ import java.util.stream.Stream;
 
 /** Sets a stopped node's Raft folder aside, so that it starts as a new member. */
 public final class RaftFolderArchiver {
-    private static final String INSIDE = "set-aside";
+    private static final String ARCHIVE_SUBFOLDER = "set-aside";
 
     private RaftFolderArchiver() {}
 
@@ -29,12 +29,12 @@ public final class RaftFolderArchiver {
                 // A bind mount can only be detected by trying to rename it.
             }
         }
-        Path aside = Files.createDirectories(raft.resolve(INSIDE).resolve(name));
+        Path aside = Files.createDirectories(raft.resolve(ARCHIVE_SUBFOLDER).resolve(name));
         try (Stream<Path> entries = Files.list(raft)) {
             // Reverse order (specs, lineages, incarnation) leaves a usable folder if this is
             // interrupted.
             for (Path entry : entries.sorted(Comparator.reverseOrder()).toList()) {
-                if (!entry.endsWith(INSIDE) && !entry.endsWith("lost+found")) {
+                if (!entry.endsWith(ARCHIVE_SUBFOLDER) && !entry.endsWith("lost+found")) {
                     Files.move(
                             entry,
                             aside.resolve(raft.relativize(entry)),

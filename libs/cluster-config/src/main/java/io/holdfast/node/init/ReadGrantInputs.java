@@ -49,7 +49,7 @@ public record ReadGrantInputs(
      * @param reader name or id of the client whose agents will read the piece
      * @return empty when the piece is the reader's own; and for an unknown reader, which the node will refuse
      */
-    public static Optional<ReadGrantInputs> prepare(NodeApi api, UUID piece, String reader) {
+    public static Optional<ReadGrantInputs> fetch(NodeApi api, UUID piece, String reader) {
         PieceView view = api.piece(piece);
         return resources(api, Resource.Type.CLIENT)
                 .filter(client ->
@@ -61,12 +61,12 @@ public record ReadGrantInputs(
                                 view,
                                 api.sealedPiece(piece),
                                 AgentPublicKey.all(client),
-                                domains(api)));
+                                fetchDomainKeys(api)));
     }
 
     /** Fetches the inputs for a group restore's reference backups, without readers: devices get their keys separately. */
-    public static List<ReadGrantInputs> prepare(NodeApi api, List<PieceView> pieces) {
-        List<DomainKeyResource> domains = domains(api);
+    public static List<ReadGrantInputs> fetch(NodeApi api, List<PieceView> pieces) {
+        List<DomainKeyResource> domains = fetchDomainKeys(api);
         return pieces.stream()
                 .map(view ->
                         new ReadGrantInputs(
@@ -79,7 +79,7 @@ public record ReadGrantInputs(
      *
      * @throws ApiException if the caller is not allowed to see them
      */
-    public static List<DomainKeyResource> domains(NodeApi api) {
+    public static List<DomainKeyResource> fetchDomainKeys(NodeApi api) {
         List<DomainKeyResource> all =
                 resources(api, Resource.Type.DOMAIN_KEY).map(DomainKeyResource::of).toList();
         if (all.stream().anyMatch(key -> key.slots().isEmpty())) {
@@ -101,12 +101,12 @@ public record ReadGrantInputs(
      * @param operator who signs it
      * @throws ApiException FAILED when the passphrase is wrong, or the piece does not open
      */
-    public String make(char[] passphrase, TlsMaterial operator) throws IOException {
-        Reference root = roots(List.of(this), passphrase).getFirst();
+    public String createGrant(char[] passphrase, TlsMaterial operator) throws IOException {
+        Reference root = openRoots(List.of(this), passphrase).getFirst();
         return Base64.getUrlEncoder()
                 .withoutPadding()
                 .encodeToString(
-                        ReadGrantCrypto.make(header(), root, readers, operator).toByteArray());
+                        ReadGrantCrypto.create(header(), root, readers, operator).toByteArray());
     }
 
     /**
@@ -114,7 +114,7 @@ public record ReadGrantInputs(
      *
      * @throws ApiException FAILED if the backup has no readable settings
      */
-    public SettingsDocument settings(Reference root) {
+    public SettingsDocument openSettings(Reference root) {
         try {
             byte[] frames = Base64.getDecoder().decode(Objects.toString(sealed.settings(), ""));
             return SettingsPieceCodec.open(
@@ -149,16 +149,16 @@ public record ReadGrantInputs(
      * @param passphrase wiped here
      * @throws ApiException FAILED when the passphrase is wrong, or a piece does not open
      */
-    public static List<Reference> roots(List<ReadGrantInputs> pieces, char[] passphrase)
+    public static List<Reference> openRoots(List<ReadGrantInputs> pieces, char[] passphrase)
             throws IOException {
-        Map<UUID, PrivateKey> opened = new HashMap<>();
+        Map<UUID, PrivateKey> keysByDomain = new HashMap<>();
         try {
             DomainKeyOpener keys =
                     DomainKeyOpener.of(
                             pieces.isEmpty() ? List.of() : pieces.getFirst().domains(), passphrase);
             List<Reference> roots = new ArrayList<>();
             for (ReadGrantInputs one : pieces) {
-                roots.add(one.root(keys, opened));
+                roots.add(one.openRoot(keys, keysByDomain));
             }
             return roots;
         } finally {
@@ -167,7 +167,8 @@ public record ReadGrantInputs(
     }
 
     /** Caches recovery keys in {@code keysByDomain}, because decrypting one takes about a second. */
-    private Reference root(DomainKeyOpener keys, Map<UUID, PrivateKey> opened) throws IOException {
+    private Reference openRoot(DomainKeyOpener keys, Map<UUID, PrivateKey> keysByDomain)
+            throws IOException {
         try {
             PieceHeader header = header();
             String tag = piece.optional().get(TagRule.FIELD);
@@ -177,10 +178,10 @@ public record ReadGrantInputs(
                             && tag.equals(header.record().optional().get(TagRule.FIELD)))) {
                 throw new WrongKey("it has another device or tag than the catalog says");
             }
-            PrivateKey key = opened.get(header.domain());
+            PrivateKey key = keysByDomain.get(header.domain());
             if (key == null) {
-                key = keys.open(domain(header)).recoveryKey().privateKey();
-                opened.put(header.domain(), key);
+                key = keys.open(domainKeyOf(header)).recoveryKey().privateKey();
+                keysByDomain.put(header.domain(), key);
             }
             return header.recover(key);
         } catch (WrongPassphrase e) {
@@ -196,7 +197,7 @@ public record ReadGrantInputs(
         }
     }
 
-    private DomainKeyResource domain(PieceHeader header) {
+    private DomainKeyResource domainKeyOf(PieceHeader header) {
         return domains.stream()
                 .filter(key -> key.domain().equals(header.domain()))
                 .findFirst()

@@ -16,13 +16,13 @@ import java.util.List;
  * <pre>{@code {"holdfastResources": 1, "resources": [ ... as ResourceFormat ... ]}}</pre>
  */
 public final class ResourceSeedFile {
-    private static final String VERSION = "holdfastResources";
+    private static final String VERSION_KEY = "holdfastResources";
 
     private ResourceSeedFile() {}
 
     public static String print(List<Resource> resources) {
         return Json.object()
-                        .put(VERSION, 1)
+                        .put(VERSION_KEY, 1)
                         .put(
                                 "resources",
                                 Json.array(resources.stream().map(ResourceFormat::toJson).toList()))
@@ -33,8 +33,8 @@ public final class ResourceSeedFile {
 
     public static List<Resource> read(Path file) throws IOException {
         JsonView root = Json.parse(TextFiles.decode(Files.readAllBytes(file))).view();
-        if (root.intValue(VERSION) != 1) {
-            throw root.get(VERSION).refuse("version 1");
+        if (root.intValue(VERSION_KEY) != 1) {
+            throw root.get(VERSION_KEY).refuse("version 1");
         }
         return root.list("resources").stream().map(ResourceFormat::fromJson).toList();
     }

@@ -15,29 +15,29 @@ import java.util.stream.Collectors;
  */
 public final class RetiredDomainKeys {
     /** The optional field with the id of the resource that had this domain. */
-    private static final String SUCCESSOR = "retiredFrom";
+    private static final String SUCCESSOR_KEY = "retiredFrom";
 
     private RetiredDomainKeys() {}
 
-    public static String name(DomainKeyResource key) {
+    public static String retiredName(DomainKeyResource key) {
         String suffix = "-retired-" + key.domain().toString().substring(28);
-        int room = 200 - suffix.length();
-        return key.name().substring(0, Math.min(room, key.name().length())) + suffix;
+        int maxLength = 200 - suffix.length();
+        return key.name().substring(0, Math.min(maxLength, key.name().length())) + suffix;
     }
 
     /** Marks a copy as retired from the resource with this id. */
-    public static Resource retired(Resource copy, UUID successor) {
-        return copy.withOptional(SUCCESSOR, successor.toString());
+    public static Resource markRetired(Resource copy, UUID successor) {
+        return copy.withOptional(SUCCESSOR_KEY, successor.toString());
     }
 
     /** Whether the key is retired, so that it must not be assigned to a client. */
     public static boolean isRetired(Resource key) {
-        return key.optional().containsKey(SUCCESSOR);
+        return key.optional().containsKey(SUCCESSOR_KEY);
     }
 
     /** The id of the key that a retired one was copied from. */
     public static Optional<UUID> successor(Resource key) {
-        return Optional.ofNullable(key.optional().get(SUCCESSOR)).map(UUID::fromString);
+        return Optional.ofNullable(key.optional().get(SUCCESSOR_KEY)).map(UUID::fromString);
     }
 
     /** The domains that each key has had before, by the id of its resource. */

@@ -13,7 +13,7 @@ public final class ReturnedDomainKeys {
     private ReturnedDomainKeys() {}
 
     /** Returns a key's domain as a new resource without keyring or signature. It keeps its id and name where those are free. */
-    public static Resource copy(Resource key, List<Resource> existing) {
+    public static Resource copyForMerge(Resource key, List<Resource> existing) {
         DomainKeyResource read = DomainKeyResource.of(key);
         String name =
                 existing.stream().anyMatch(other -> other.name().equals(key.name()))
@@ -25,7 +25,9 @@ public final class ReturnedDomainKeys {
                         ? read.domain()
                         : key.id();
         Map<String, byte[]> slots = new TreeMap<>(read.slots());
-        slots.keySet().retainAll(Set.of(UnlockedDomainKeys.RECOVERY, UnlockedDomainKeys.SECRET));
+        slots.keySet()
+                .retainAll(
+                        Set.of(UnlockedDomainKeys.RECOVERY_SLOT, UnlockedDomainKeys.SECRET_SLOT));
         return DomainKeyResource.of(name, read.domain(), read.keyEpoch(), slots).toResource(id);
     }
 }

@@ -20,12 +20,12 @@ import javax.crypto.spec.SecretKeySpec;
  */
 public final class SealingKey {
     /** Fixed rather than stored per account, so that a planted account cannot make the server allocate more memory. */
-    private static final Argon2id.Cost COST = new Argon2id.Cost(32 << 10, 3, 1);
+    private static final Argon2id.Cost PASSWORD_HASH_COST = new Argon2id.Cost(32 << 10, 3, 1);
 
-    private static final int BYTES = 32;
+    private static final int KEY_BYTES = 32;
     private static final int NONCE_BYTES = 12;
     private static final int TAG_BYTES = 16;
-    private static final int MAX_CHARS = 256 << 10;
+    private static final int MAX_SEALED_CHARS = 256 << 10;
     private static final Base64.Encoder BASE64 = Base64.getUrlEncoder().withoutPadding();
 
     private final byte[] secret;
@@ -35,7 +35,7 @@ public final class SealingKey {
     }
 
     public static SealingKey random(SecureRandom random) {
-        byte[] secret = new byte[BYTES];
+        byte[] secret = new byte[KEY_BYTES];
         random.nextBytes(secret);
         return new SealingKey(secret);
     }
@@ -51,7 +51,11 @@ public final class SealingKey {
     public static SealingKey ofPassword(String password, String salt) {
         char[] letters = Letters.normal(password, Normalizer.Form.NFKC).toCharArray();
         return new SealingKey(
-                Argon2id.derive(letters, salt.getBytes(StandardCharsets.UTF_8), COST, BYTES));
+                Argon2id.derive(
+                        letters,
+                        salt.getBytes(StandardCharsets.UTF_8),
+                        PASSWORD_HASH_COST,
+                        KEY_BYTES));
     }
 
     public static Optional<SealingKey> parse(String text) {
@@ -65,7 +69,7 @@ public final class SealingKey {
         return BASE64.encodeToString(secret);
     }
 
-    public String close(String purpose, String text, SecureRandom random) {
+    public String seal(String purpose, String text, SecureRandom random) {
         byte[] plain = text.getBytes(StandardCharsets.UTF_8);
         byte[] nonce = new byte[NONCE_BYTES];
         random.nextBytes(nonce);
@@ -82,7 +86,8 @@ public final class SealingKey {
     /** Decrypts the text; empty unless it was sealed with this key for this purpose. */
     public Optional<String> open(String purpose, String sealed) {
         try {
-            byte[] all = Base64.getUrlDecoder().decode(sealed.length() > MAX_CHARS ? "" : sealed);
+            byte[] all =
+                    Base64.getUrlDecoder().decode(sealed.length() > MAX_SEALED_CHARS ? "" : sealed);
             if (all.length < NONCE_BYTES + TAG_BYTES) {
                 return Optional.empty();
             }
@@ -96,8 +101,8 @@ public final class SealingKey {
     }
 
     /** Returns a 22-character keyed hash of the text, which cannot be guessed without this key. */
-    public String mark(String what) {
-        return BASE64.encodeToString(Arrays.copyOf(derive("mark " + what), BYTES / 2));
+    public String keyedHash(String text) {
+        return BASE64.encodeToString(Arrays.copyOf(derive("mark " + text), KEY_BYTES / 2));
     }
 
     private Cipher cipher(int mode, String purpose, byte[] nonce) throws GeneralSecurityException {

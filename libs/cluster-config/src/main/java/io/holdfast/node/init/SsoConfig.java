@@ -44,12 +44,12 @@ public record SsoConfig(
         String authority) {
 
     /** The field with the encrypted client secret, which listings omit. */
-    public static final String SECRET = "secret";
+    public static final String SECRET_FIELD = "secret";
 
-    public static final String WAY_BACK = PortalApi.Trip.WAY_BACK;
+    public static final String CALLBACK_PATH = PortalApi.Trip.WAY_BACK;
 
     public SsoConfig {
-        var _ = address(issuer);
+        var _ = parseHttpsUrl(issuer);
         if (client.isBlank() || nameClaim.isBlank()) {
             throw new FormatException(
                     "single sign-on", issuer, 0, "a client's id, and a claim for the name");
@@ -59,7 +59,7 @@ public record SsoConfig(
         }
     }
 
-    public static URI address(String text) {
+    public static URI parseHttpsUrl(String text) {
         try {
             URI uri = new URI(text);
             if ("https".equals(uri.getScheme())
@@ -78,14 +78,14 @@ public record SsoConfig(
         return new SsoConfig(
                 all.string("issuer"),
                 all.string("client"),
-                info.getOrDefault(SECRET, ""),
+                info.getOrDefault(SECRET_FIELD, ""),
                 all.string("nameClaim"),
                 info.getOrDefault("keyClaim", ""),
                 info.getOrDefault("authority", ""));
     }
 
-    public static String name(boolean atPortal) {
-        return atPortal ? "portal" : "provider";
+    public static String resourceName(boolean forPortal) {
+        return forPortal ? "portal" : "provider";
     }
 
     /** Whether both use the same OAuth client, which would let a compromised portal use an administrator's code. */
@@ -93,14 +93,14 @@ public record SsoConfig(
         return issuer.equals(other.issuer) && client.equals(other.client);
     }
 
-    public Resource toResource(UUID id, boolean atPortal) {
+    public Resource toResource(UUID id, boolean forPortal) {
         Map<String, String> info =
                 Map.of(
                         "issuer",
                         issuer,
                         "client",
                         client,
-                        SECRET,
+                        SECRET_FIELD,
                         secret,
                         "nameClaim",
                         nameClaim,
@@ -112,7 +112,7 @@ public record SsoConfig(
                 id,
                 "",
                 "",
-                name(atPortal),
+                resourceName(forPortal),
                 Resource.Type.SIGN_ON,
                 info,
                 Optional.empty(),
@@ -120,7 +120,7 @@ public record SsoConfig(
     }
 
     /** Whether users are identified by their email address, which must be verified and is case-insensitive. */
-    public boolean knowsByMail() {
+    public boolean identifiesByEmail() {
         return nameClaim.equals("email");
     }
 
@@ -133,65 +133,71 @@ public record SsoConfig(
      * Identifies the provider, client and name claim. Secrets are bound to this, so changing the provider cannot expose them or
      * any account.
      */
-    public String binding() {
+    public String providerBinding() {
         return Json.strings(List.of(issuer, client, nameClaim)).print();
     }
 
     /** Returns a copy with the client secret encrypted for the nodes. */
-    public SsoConfig withSecret(String plain, PublicKey nodes, SecureRandom random) {
+    public SsoConfig withSecret(String plain, PublicKey nodesKey, SecureRandom random) {
         return new SsoConfig(
                 issuer,
                 client,
-                forNodes(nodes, binding(), plain, random),
+                sealForNodes(nodesKey, providerBinding(), plain, random),
                 nameClaim,
                 keyClaim,
                 authority);
     }
 
-    public Optional<String> openSecret(PrivateKey nodes) {
-        return atNode(nodes, binding(), secret);
+    public Optional<String> openClientSecret(PrivateKey nodesKey) {
+        return openWithNodesKey(nodesKey, providerBinding(), secret);
     }
 
     /** Encrypts an account so that any node can open it for this user. Drops enrolment keys, which no server may have. */
-    public UserAccount lock(
+    public UserAccount sealAccount(
             UserAccount account,
-            String who,
+            String ssoUser,
             AccountSecrets secrets,
-            PublicKey nodes,
+            PublicKey nodesKey,
             SecureRandom random) {
-        SealingKey opener = SealingKey.random(random);
+        SealingKey accountKey = SealingKey.random(random);
         UserAccount full =
-                account.holding(secrets.withoutShares(), opener, Way.SIGN_ON, who, random);
-        return full.with(
+                account.withSealedSecrets(
+                        secrets.withoutEnrolmentKeys(), accountKey, Way.SIGN_ON, ssoUser, random);
+        return full.withFields(
                 Map.of(
-                        UserAccount.LOCK,
-                        forNodes(nodes, full.purpose(binding()), opener.print(), random)));
+                        UserAccount.WRAPPED_KEY_FIELD,
+                        sealForNodes(
+                                nodesKey,
+                                full.keyWrapContext(providerBinding()),
+                                accountKey.print(),
+                                random)));
     }
 
     /** Encrypts an account with a key that the provider supplies in the key claim. */
-    public UserAccount lock(
+    public UserAccount sealAccount(
             UserAccount account,
-            String who,
+            String ssoUser,
             AccountSecrets secrets,
-            SealingKey claimed,
+            SealingKey claimKey,
             SecureRandom random) {
-        SealingKey opener = SealingKey.random(random);
-        return account.holding(secrets, opener, Way.SIGN_ON_WITH_KEY, who, random)
-                .locked(claimed, binding(), opener, random);
+        SealingKey accountKey = SealingKey.random(random);
+        return account.withSealedSecrets(secrets, accountKey, Way.SIGN_ON_WITH_KEY, ssoUser, random)
+                .withWrappedKey(claimKey, providerBinding(), accountKey, random);
     }
 
     /** Decrypts the account key; empty if the account belongs to another provider or the key claim does not match. */
-    public Optional<SealingKey> opener(UserAccount account, String claimed, PrivateKey nodes) {
-        String purpose = account.purpose(binding());
-        String lock = account.field(UserAccount.LOCK);
-        return (account.way() == Way.SIGN_ON
-                        ? atNode(nodes, purpose, lock)
-                        : SealingKey.parse(claimed).flatMap(seal -> seal.open(purpose, lock)))
+    public Optional<SealingKey> unwrapAccountKey(
+            UserAccount account, String claimKey, PrivateKey nodesKey) {
+        String purpose = account.keyWrapContext(providerBinding());
+        String lock = account.field(UserAccount.WRAPPED_KEY_FIELD);
+        return (account.authMethod() == Way.SIGN_ON
+                        ? openWithNodesKey(nodesKey, purpose, lock)
+                        : SealingKey.parse(claimKey).flatMap(seal -> seal.open(purpose, lock)))
                 .flatMap(SealingKey::parse);
     }
 
-    private static String forNodes(
-            PublicKey nodes, String purpose, String text, SecureRandom random) {
+    private static String sealForNodes(
+            PublicKey nodesKey, String purpose, String text, SecureRandom random) {
         byte[] plain = text.getBytes(StandardCharsets.UTF_8);
         if (plain.length == 0 || plain.length > KeySlot.MAX_SECRET_BYTES) {
             throw new FormatException(
@@ -203,19 +209,20 @@ public record SsoConfig(
         return Base64.getEncoder()
                 .encodeToString(
                         KeySlot.sealFor(
-                                nodes,
+                                nodesKey,
                                 KeySlot.Content.SIGN_ON_SECRET,
                                 subject(purpose),
                                 plain,
                                 random));
     }
 
-    private static Optional<String> atNode(PrivateKey nodes, String purpose, String sealed) {
+    private static Optional<String> openWithNodesKey(
+            PrivateKey nodesKey, String purpose, String sealed) {
         try {
             byte[] plain =
                     KeySlot.open(
                             Base64.getDecoder().decode(sealed),
-                            nodes,
+                            nodesKey,
                             KeySlot.Content.SIGN_ON_SECRET,
                             subject(purpose));
             return Optional.of(new String(plain, StandardCharsets.UTF_8));

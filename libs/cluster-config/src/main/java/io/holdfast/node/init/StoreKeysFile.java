@@ -50,7 +50,7 @@ public record StoreKeysFile(
      *
      * @param epoch the epoch of that state
      */
-    public StoreKeysFile with(Collection<DomainKeyResource> domains, Epoch epoch) {
+    public StoreKeysFile withDomainKeys(Collection<DomainKeyResource> domains, Epoch epoch) {
         Optional<Keyring> next = KeyringSlots.keyring(domains);
         boolean isCurrent =
                 keyring.isEmpty()
@@ -58,7 +58,7 @@ public record StoreKeysFile(
                         || next.filter(ring -> ring.supersedes(keyring.get(), epoch)).isPresent();
         Map<String, String> all = new TreeMap<>(recoveryKeys);
         for (DomainKeyResource domain : domains) {
-            byte[] slot = domain.slots().get(UnlockedDomainKeys.RECOVERY);
+            byte[] slot = domain.slots().get(UnlockedDomainKeys.RECOVERY_SLOT);
             if (slot != null
                     && (!all.containsKey(domain.domain().toString())
                             || (isCurrent
@@ -70,14 +70,14 @@ public record StoreKeysFile(
     }
 
     /** Whether this file may replace another without the loss of a key. */
-    public boolean opensAllOf(StoreKeysFile other) {
+    public boolean canReplace(StoreKeysFile other) {
         return cluster.equals(other.cluster)
                 && other.keyring
                         .map(old -> keyring.filter(own -> own.hasSecretsOf(old)).isPresent())
                         .orElse(true);
     }
 
-    /** The sealed recovery key of a domain, for {@link DomainKeyOpener#recoveryKey}. */
+    /** The sealed recovery key of a domain, for {@link DomainKeyOpener#openRecoveryKey}. */
     public Optional<byte[]> recoveryKey(UUID domain) {
         return Optional.ofNullable(recoveryKeys.get(domain.toString()))
                 .map(Base64.getDecoder()::decode);
@@ -122,10 +122,10 @@ public record StoreKeysFile(
         }
     }
 
-    public static List<Path> copies(Path store) {
+    public static List<Path> copyPaths(Path store) {
         return List.of(
-                store.resolve(FolderChunkStore.KEYS),
-                store.resolve("packs").resolve(FolderChunkStore.KEYS));
+                store.resolve(FolderChunkStore.KEYS_FILE_PREFIX),
+                store.resolve("packs").resolve(FolderChunkStore.KEYS_FILE_PREFIX));
     }
 
     /**
@@ -133,12 +133,14 @@ public record StoreKeysFile(
      *
      * @param warnings receives a message for each unreadable copy that is skipped
      */
-    public static Optional<StoreKeysFile> read(Path store, Consumer<String> unread) {
-        return copies(store).stream().flatMap(copy -> readCopy(copy, unread).stream()).findFirst();
+    public static Optional<StoreKeysFile> read(Path store, Consumer<String> warnings) {
+        return copyPaths(store).stream()
+                .flatMap(copy -> readCopy(copy, warnings).stream())
+                .findFirst();
     }
 
     /** As {@link #read}, for one copy. */
-    public static Optional<StoreKeysFile> readCopy(Path file, Consumer<String> unread) {
+    public static Optional<StoreKeysFile> readCopy(Path file, Consumer<String> warnings) {
         try {
             UnreadableFileExplainer.requireReadable(file);
             if (Files.size(file) > MAX_BYTES) {
@@ -148,7 +150,7 @@ public record StoreKeysFile(
         } catch (NoSuchFileException e) {
             return Optional.empty();
         } catch (IOException e) {
-            unread.accept(file + " cannot be read: " + ErrorText.of(e) + ".");
+            warnings.accept(file + " cannot be read: " + ErrorText.of(e) + ".");
             return Optional.empty();
         }
     }

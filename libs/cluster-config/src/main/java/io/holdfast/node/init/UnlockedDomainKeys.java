@@ -19,21 +19,21 @@ import java.util.UUID;
  */
 @SuppressWarnings("ArrayRecordComponent")
 public record UnlockedDomainKeys(RecoveryKey recoveryKey, byte[] secret) {
-    static final String RECOVERY = "recovery";
-    static final String SECRET = "secret";
+    static final String RECOVERY_SLOT = "recovery";
+    static final String SECRET_SLOT = "secret";
 
     /** Generates the keys of a new domain, encrypted with the passphrase, which the caller must wipe. */
     public static DomainKeyResource create(
             String name, UUID domain, char[] passphrase, SecureRandom random) {
         RecoveryKey recovery = RecoveryKey.create(random);
-        return create(name, domain, recovery, recovery.sealed(domain, passphrase, random), random);
+        return create(name, domain, recovery, recovery.seal(domain, passphrase, random), random);
     }
 
     /** Generates the keys of a new domain, encrypted with the keyring's master secret. */
     public static DomainKeyResource create(
             String name, UUID domain, Keyring.Unlocked keyring, SecureRandom random) {
         RecoveryKey recovery = RecoveryKey.create(random);
-        return create(name, domain, recovery, recovery.sealed(domain, keyring, random), random);
+        return create(name, domain, recovery, recovery.seal(domain, keyring, random), random);
     }
 
     private static DomainKeyResource create(
@@ -43,9 +43,9 @@ public record UnlockedDomainKeys(RecoveryKey recoveryKey, byte[] secret) {
                 domain,
                 1,
                 Map.of(
-                        RECOVERY,
+                        RECOVERY_SLOT,
                         sealed,
-                        SECRET,
+                        SECRET_SLOT,
                         KeySlot.sealFor(
                                 recovery.publicKey(),
                                 KeySlot.Content.DOMAIN_SECRET,
@@ -68,14 +68,14 @@ public record UnlockedDomainKeys(RecoveryKey recoveryKey, byte[] secret) {
     /** The resource of this domain, with its recovery key under the keyring's master secret. It must be signed afterwards. */
     public DomainKeyResource resealed(
             DomainKeyResource key, Keyring.Unlocked keyring, SecureRandom random) {
-        return key.withSlot(RECOVERY, recoveryKey.sealed(key.domain(), keyring, random));
+        return key.withSlot(RECOVERY_SLOT, recoveryKey.seal(key.domain(), keyring, random));
     }
 
     static byte[] recoverySlot(DomainKeyResource key) throws IOException {
-        return slot(key, RECOVERY);
+        return requireSlot(key, RECOVERY_SLOT);
     }
 
-    private static byte[] slot(DomainKeyResource key, String name) throws IOException {
+    private static byte[] requireSlot(DomainKeyResource key, String name) throws IOException {
         byte[] slot = key.slots().get(name);
         if (slot == null) {
             throw new IOException(
@@ -85,7 +85,7 @@ public record UnlockedDomainKeys(RecoveryKey recoveryKey, byte[] secret) {
     }
 
     static UnlockedDomainKeys of(DomainKeyResource key, RecoveryKey opened) throws IOException {
-        byte[] secret = slot(key, SECRET);
+        byte[] secret = requireSlot(key, SECRET_SLOT);
         try {
             return new UnlockedDomainKeys(
                     opened,

@@ -30,29 +30,29 @@ import java.util.UUID;
 
 /** An MBR file whose {@link MbrRecoveryKeys} are decrypted and whose signature is verified. Closing it wipes the passphrase. */
 public final class UnlockedMbr implements AutoCloseable {
-    private static final Duration SHORT_LIFE = Duration.ofHours(1);
+    private static final Duration TEMPORARY_VALIDITY = Duration.ofHours(1);
 
     private final Mbr mbr;
     private final MbrRecoveryKeys keys;
-    private final CertificateAuthority members;
+    private final CertificateAuthority memberCa;
     private final KeyPair clusterKey;
     private final char[] passphrase;
-    private final DomainKeyOpener domains;
+    private final DomainKeyOpener domainKeyOpener;
     private final InstantSource clock;
 
     private UnlockedMbr(
             Mbr mbr,
             MbrRecoveryKeys keys,
-            CertificateAuthority members,
+            CertificateAuthority memberCa,
             KeyPair clusterKey,
             char[] passphrase,
             InstantSource clock) {
         this.mbr = mbr;
         this.keys = keys;
-        this.members = members;
+        this.memberCa = memberCa;
         this.clusterKey = clusterKey;
         this.passphrase = passphrase.clone();
-        this.domains = new DomainKeyOpener(keys.issuer().keyring(), this.passphrase);
+        this.domainKeyOpener = new DomainKeyOpener(keys.issuer().keyring(), this.passphrase);
         this.clock = clock;
     }
 
@@ -62,27 +62,28 @@ public final class UnlockedMbr implements AutoCloseable {
      * @throws IOException also when the file is missing or damaged
      */
     public static void requireKeys(Path file) throws IOException {
-        var _ = MbrNodeBootstrap.read(file);
+        var _ = MbrNodeBootstrap.readUnverified(file);
         if (MbrFormat.keys(TextFiles.decode(InputFiles.read(file))).isEmpty()) {
             // Where format 1 kept the root certificate: in a node's folder, and in that of init.
             for (String identity : List.of("identity", "ca/root")) {
-                LegacyIdentityDetector.refuse(file.resolveSibling(identity), "The MBR " + file);
+                LegacyIdentityDetector.requireNotLegacy(
+                        file.resolveSibling(identity), "The MBR " + file);
             }
-            throw noKeys(file);
+            throw missingKeysError(file);
         }
     }
 
     /** The file alone cannot tell format 1 from a later MBR without keys. */
-    private static IOException noKeys(Path file) {
+    private static IOException missingKeysError(Path file) {
         return new IOException(
                 "The MBR "
                         + file
                         + " has no keys: it is a witness', or of version 0.1, or of format 1."
                         + " Nothing was changed. "
-                        + MbrRecoveryKeys.HOW_TO_GET
+                        + MbrRecoveryKeys.MISSING_KEYS_ADVICE
                         + " A cluster of format 1 has no such keys, and this version of Holdfast"
                         + " can only import it. "
-                        + LegacyFormatMessage.ADVICE);
+                        + LegacyFormatMessage.MIGRATION_ADVICE);
     }
 
     /**
@@ -94,7 +95,7 @@ public final class UnlockedMbr implements AutoCloseable {
     public static UnlockedMbr open(
             Path file, char[] passphrase, InstantSource clock, SecureRandom random)
             throws IOException, WrongPassphrase {
-        var _ = MbrNodeBootstrap.read(file);
+        var _ = MbrNodeBootstrap.readUnverified(file);
         return open(TextFiles.decode(InputFiles.read(file)), file, passphrase, clock, random);
     }
 
@@ -105,26 +106,31 @@ public final class UnlockedMbr implements AutoCloseable {
         UUID cluster = MbrFormat.parseUnverified(text).cluster();
         Path sealed = Files.createTempDirectory("holdfast-mbr-");
         try {
-            MbrRecoveryKeys keys = MbrRecoveryKeys.in(text).orElseThrow(() -> noKeys(file));
+            MbrRecoveryKeys keys =
+                    MbrRecoveryKeys.fromMbrText(text).orElseThrow(() -> missingKeysError(file));
             keys.issuer().save(sealed);
-            CertificateAuthority members =
+            CertificateAuthority memberCa =
                     CertificateAuthority.open(
-                            ClusterFolderLayout.members(sealed), passphrase, clock, random);
-            PrivateKey key = keys.open(members.credentials().key(), cluster).getPrivate();
+                            ClusterFolderLayout.memberCaFolder(sealed), passphrase, clock, random);
+            PrivateKey key =
+                    keys.openClusterKey(memberCa.credentials().key(), cluster).getPrivate();
             Mbr mbr = MbrFormat.parse(text, keys.clusterPublicKey());
-            var _ = MbrFormat.parse(MbrFormat.print(mbr, key), keys.clusterPublicKey()); // checks that the keys are a pair
-            if (!members.cluster().equals(cluster)) {
+            var _ =
+                    MbrFormat.parse(
+                            MbrFormat.print(mbr, key),
+                            keys.clusterPublicKey()); // checks that the keys are a pair
+            if (!memberCa.cluster().equals(cluster)) {
                 throw new IOException(
                         "The MBR "
                                 + file
                                 + " has the issuer of another cluster, "
-                                + members.cluster()
+                                + memberCa.cluster()
                                 + ". Name another copy of it.");
             }
             return new UnlockedMbr(
                     mbr,
                     keys,
-                    members,
+                    memberCa,
                     new KeyPair(keys.clusterPublicKey(), key),
                     passphrase,
                     clock);
@@ -137,7 +143,7 @@ public final class UnlockedMbr implements AutoCloseable {
                             + ". Name another copy of it.",
                     e);
         } finally {
-            ClusterFolderLayout.delete(sealed);
+            ClusterFolderLayout.deleteRecursively(sealed);
         }
     }
 
@@ -145,11 +151,11 @@ public final class UnlockedMbr implements AutoCloseable {
         return mbr;
     }
 
-    public CertificateAuthority members() {
-        return members;
+    public CertificateAuthority memberCa() {
+        return memberCa;
     }
 
-    public EscrowedFiles sealedIssuer() {
+    public EscrowedFiles sealedMemberCa() {
         return keys.issuer();
     }
 
@@ -159,16 +165,18 @@ public final class UnlockedMbr implements AutoCloseable {
     }
 
     /** Opens a dedup domain with the same passphrase, and this file's keyring. */
-    public UnlockedDomainKeys open(DomainKeyResource key) throws IOException, WrongPassphrase {
-        return domains.open(key);
+    public UnlockedDomainKeys openDomain(DomainKeyResource key)
+            throws IOException, WrongPassphrase {
+        return domainKeyOpener.open(key);
     }
 
     /** Issues an in-memory identity that is valid for one hour. */
-    public TlsMaterial identity(String role, String id, Instant notBefore) throws IOException {
-        return identity(members.enrol(role, id, notBefore, SHORT_LIFE, List.of()));
+    public TlsMaterial temporaryIdentity(String role, String id, Instant notBefore)
+            throws IOException {
+        return toTlsMaterial(memberCa.enrol(role, id, notBefore, TEMPORARY_VALIDITY, List.of()));
     }
 
-    public TlsMaterial identity(MemberCredentials credentials) throws IOException {
+    public TlsMaterial toTlsMaterial(MemberCredentials credentials) throws IOException {
         try {
             return TlsMaterial.of(credentials, clock);
         } catch (CertificateException e) {
@@ -188,7 +196,7 @@ public final class UnlockedMbr implements AutoCloseable {
      * @param newest the MBR whose nodes the context names
      * @return the context's file
      */
-    public Path writeOperator(
+    public Path writeOperatorFolder(
             Path home,
             Mbr newest,
             String name,
@@ -196,7 +204,7 @@ public final class UnlockedMbr implements AutoCloseable {
             Map<UUID, UnlockedDomainKeys> domains)
             throws IOException {
         Path context =
-                OperatorFolder.fill(
+                OperatorFolder.writeFiles(
                         home,
                         newest.name(),
                         OperatorContext.nodesOf(newest),

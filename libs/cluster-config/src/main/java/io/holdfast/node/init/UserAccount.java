@@ -35,33 +35,41 @@ import java.util.stream.Stream;
  * @param fields by the constants of this class
  */
 public record UserAccount(UUID id, String name, Map<String, String> fields) {
-    public static final String TOKEN_PREFIX = "token.";
+    public static final String TOKEN_NAME_PREFIX = "token.";
 
     /** Holds the account's certificate chain in PEM. */
-    public static final String CHAIN = "chain";
+    public static final String CHAIN_FIELD = "chain";
 
     /** Holds the {@link AccountSecrets}, encrypted with the account key. */
-    public static final String WALLET = "wallet";
+    public static final String SECRETS_FIELD = "wallet";
 
     /** Holds the account key, encrypted with the user's credential. */
-    public static final String LOCK = "lock";
+    public static final String WRAPPED_KEY_FIELD = "lock";
 
-    public static final String WAY = "way";
+    public static final String AUTH_METHOD_FIELD = "way";
 
     /** Holds the password salt, the link's expiry or the single sign-on name, depending on the authentication method. */
-    public static final String DETAIL = "detail";
+    public static final String AUTH_DETAIL_FIELD = "detail";
 
-    public static final String BY = "by";
+    public static final String CREATED_BY_FIELD = "by";
 
     /** Holds the ended sessions and used one-time codes. */
-    public static final String SPENT = "spent";
+    public static final String SPENT_FIELD = "spent";
 
     /** The problem of an account whose certificate is revoked. */
     public static final String REVOKED = "revoked";
 
-    private static final int LONGEST_PASSWORD = 256;
+    private static final int MAX_PASSWORD_LENGTH = 256;
     private static final int MAX_FIELD_CHARS = 64 << 10;
-    private static final Set<String> FIELDS = Set.of(CHAIN, WALLET, LOCK, WAY, DETAIL, BY, SPENT);
+    private static final Set<String> FIELDS =
+            Set.of(
+                    CHAIN_FIELD,
+                    SECRETS_FIELD,
+                    WRAPPED_KEY_FIELD,
+                    AUTH_METHOD_FIELD,
+                    AUTH_DETAIL_FIELD,
+                    CREATED_BY_FIELD,
+                    SPENT_FIELD);
 
     public UserAccount {
         fields = Map.copyOf(fields);
@@ -72,8 +80,12 @@ public record UserAccount(UUID id, String name, Map<String, String> fields) {
     }
 
     /** Creates an account that has no secrets or credential yet. */
-    public static UserAccount begin(UUID id, String name, List<X509Certificate> chain, String by) {
-        return new UserAccount(id, name, Map.of(CHAIN, Pem.text(chain), BY, by, SPENT, ""));
+    public static UserAccount create(
+            UUID id, String name, List<X509Certificate> chain, String createdBy) {
+        return new UserAccount(
+                id,
+                name,
+                Map.of(CHAIN_FIELD, Pem.text(chain), CREATED_BY_FIELD, createdBy, SPENT_FIELD, ""));
     }
 
     /**
@@ -92,13 +104,13 @@ public record UserAccount(UUID id, String name, Map<String, String> fields) {
             }
         });
         var _ = chain();
-        var _ = linkEnd();
-        if ((way() == Way.TOKEN) != name.startsWith(TOKEN_PREFIX)) {
+        var _ = linkExpiry();
+        if ((authMethod() == Way.TOKEN) != name.startsWith(TOKEN_NAME_PREFIX)) {
             throw new FormatException(
                     "account",
                     name,
                     0,
-                    "'" + TOKEN_PREFIX + "' before the names of tokens, and of no others");
+                    "'" + TOKEN_NAME_PREFIX + "' before the names of tokens, and of no others");
         }
         return new Resource(
                 id, "", "", name, Resource.Type.ACCOUNT, fields, Optional.empty(), Map.of());
@@ -109,48 +121,51 @@ public record UserAccount(UUID id, String name, Map<String, String> fields) {
         return fields.getOrDefault(key, "");
     }
 
-    public UserAccount with(Map<String, String> more) {
+    public UserAccount withFields(Map<String, String> more) {
         Map<String, String> next = new HashMap<>(fields);
         next.putAll(more);
         return new UserAccount(id, name, next);
     }
 
     public List<X509Certificate> chain() {
-        return Pem.certificates(field(CHAIN));
+        return Pem.certificates(field(CHAIN_FIELD));
     }
 
     /** Whether the account belongs to a data owner, who can sign in only at a portal. */
-    public boolean isOwner() {
-        return CertifiedRights.orNone(chain().getFirst()).isOwner();
+    public boolean isDataOwner() {
+        return CertifiedRights.ofOrNone(chain().getFirst()).isOwner();
     }
 
-    public Way way() {
+    public Way authMethod() {
         return Stream.of(Way.values())
-                .filter(way -> way.name().equals(field(WAY)))
+                .filter(way -> way.name().equals(field(AUTH_METHOD_FIELD)))
                 .findFirst()
                 .orElseThrow(() ->
                         new FormatException(
                                 "way of account " + name,
-                                field(WAY),
+                                field(AUTH_METHOD_FIELD),
                                 0,
                                 Arrays.toString(Way.values())));
     }
 
     /** Returns when the invitation link expires; empty if the account does not use one. */
-    public Optional<Instant> linkEnd() {
-        if (way() != Way.LINK) {
+    public Optional<Instant> linkExpiry() {
+        if (authMethod() != Way.LINK) {
             return Optional.empty();
         }
-        if (!field(DETAIL).matches("\\d{1,11}")) {
+        if (!field(AUTH_DETAIL_FIELD).matches("\\d{1,11}")) {
             throw new FormatException(
-                    "end of the link of " + name, field(DETAIL), 0, "seconds since 1970");
+                    "end of the link of " + name,
+                    field(AUTH_DETAIL_FIELD),
+                    0,
+                    "seconds since 1970");
         }
-        return Optional.of(Instant.ofEpochSecond(Long.parseLong(field(DETAIL))));
+        return Optional.of(Instant.ofEpochSecond(Long.parseLong(field(AUTH_DETAIL_FIELD))));
     }
 
-    public AccountView view(RevocationLookup revocations, Instant now) {
+    public AccountView toView(RevocationLookup revocations, Instant now) {
         X509Certificate own = chain().getFirst();
-        Instant until = linkEnd().orElse(own.getNotAfter().toInstant());
+        Instant until = linkExpiry().orElse(own.getNotAfter().toInstant());
         String problem = now.isBefore(until) ? null : "ended";
         try {
             revocations.check(own);
@@ -160,34 +175,38 @@ public record UserAccount(UUID id, String name, Map<String, String> fields) {
         return new AccountView(
                 id,
                 name,
-                CertifiedRights.orNone(own).toString(),
-                way(),
-                way().needsProvider() ? field(DETAIL) : null,
+                CertifiedRights.ofOrNone(own).toString(),
+                authMethod(),
+                authMethod().needsProvider() ? field(AUTH_DETAIL_FIELD) : null,
                 Moment.of(TimeUnit.SECONDS.toMicros(until.getEpochSecond())),
                 problem,
-                field(BY),
-                field(CHAIN));
+                field(CREATED_BY_FIELD),
+                field(CHAIN_FIELD));
     }
 
     /** Strips encrypted credentials from a resource, since they would allow offline password guessing. */
     public static ResourceView withoutSecrets(ResourceView view) {
         if (view.type().equals(Resource.Type.ACCOUNT.word())) {
-            return view.without(LOCK).without(WALLET).without(DETAIL).without(SPENT).without(CHAIN);
+            return view.without(WRAPPED_KEY_FIELD)
+                    .without(SECRETS_FIELD)
+                    .without(AUTH_DETAIL_FIELD)
+                    .without(SPENT_FIELD)
+                    .without(CHAIN_FIELD);
         }
         return view.type().equals(Resource.Type.SIGN_ON.word())
-                ? view.without(SsoConfig.SECRET)
+                ? view.without(SsoConfig.SECRET_FIELD)
                 : view;
     }
 
     /** Returns why the password is too weak for this user; empty if it is acceptable. */
-    public static Optional<String> weakness(String name, String password) {
+    public static Optional<String> passwordWeakness(String name, String password) {
         if (password.length() < AccountView.SHORTEST_PASSWORD
-                || password.length() > LONGEST_PASSWORD) {
+                || password.length() > MAX_PASSWORD_LENGTH) {
             return Optional.of(
                     "A password must have "
                             + AccountView.SHORTEST_PASSWORD
                             + " to "
-                            + LONGEST_PASSWORD
+                            + MAX_PASSWORD_LENGTH
                             + " characters.");
         }
         if (password.matches("(?i)(p[a@]ssw[o0]rd|holdfast|qwerty(uiop)?)+\\d{0,8}!?")) {
@@ -200,67 +219,84 @@ public record UserAccount(UUID id, String name, Map<String, String> fields) {
     }
 
     /** Returns a copy that only this password opens, plus the second factor if there is one. Runs Argon2id. */
-    public UserAccount underPassword(
-            String password, AccountSecrets secrets, SealingKey opener, SecureRandom random) {
+    public UserAccount withPassword(
+            String password, AccountSecrets secrets, SealingKey accountKey, SecureRandom random) {
         String salt = SealingKey.random(random).print();
-        return holding(
+        return withSealedSecrets(
                         secrets,
-                        opener,
-                        secrets.factor().isPresent() ? Way.PASSWORD_AND_CODE : Way.PASSWORD,
+                        accountKey,
+                        secrets.secondFactor().isPresent() ? Way.PASSWORD_AND_CODE : Way.PASSWORD,
                         salt,
                         random)
-                .locked(SealingKey.ofPassword(password, salt), "", opener, random);
+                .withWrappedKey(SealingKey.ofPassword(password, salt), "", accountKey, random);
     }
 
     /** Returns a copy that an invitation link opens, until the user chooses a password. */
-    public UserAccount underLink(
+    public UserAccount withInvitationLink(
             AccountToken link, Instant until, AccountSecrets secrets, SecureRandom random) {
-        SealingKey opener = SealingKey.random(random);
-        return holding(secrets, opener, Way.LINK, Long.toString(until.getEpochSecond()), random)
-                .locked(link.secret(), "", opener, random);
+        SealingKey accountKey = SealingKey.random(random);
+        return withSealedSecrets(
+                        secrets,
+                        accountKey,
+                        Way.LINK,
+                        Long.toString(until.getEpochSecond()),
+                        random)
+                .withWrappedKey(link.secret(), "", accountKey, random);
     }
 
-    public UserAccount underToken(AccountToken token, AccountSecrets secrets, SecureRandom random) {
-        SealingKey opener = SealingKey.random(random);
-        return holding(secrets, opener, Way.TOKEN, "", random)
-                .locked(token.secret(), "", opener, random);
+    public UserAccount withApiToken(
+            AccountToken token, AccountSecrets secrets, SecureRandom random) {
+        SealingKey accountKey = SealingKey.random(random);
+        return withSealedSecrets(secrets, accountKey, Way.TOKEN, "", random)
+                .withWrappedKey(token.secret(), "", accountKey, random);
     }
 
-    UserAccount holding(
+    UserAccount withSealedSecrets(
             AccountSecrets secrets,
-            SealingKey opener,
+            SealingKey accountKey,
             Way way,
             String detail,
             SecureRandom random) {
-        return with(
+        return withFields(
                 Map.of(
-                        WAY,
+                        AUTH_METHOD_FIELD,
                         way.name(),
-                        DETAIL,
+                        AUTH_DETAIL_FIELD,
                         detail,
-                        WALLET,
-                        opener.close("wallet " + id, secrets.print(), random)));
+                        SECRETS_FIELD,
+                        accountKey.seal("wallet " + id, secrets.print(), random)));
     }
 
-    UserAccount locked(
-            SealingKey brought, String provider, SealingKey opener, SecureRandom random) {
-        return with(Map.of(LOCK, brought.close(purpose(provider), opener.print(), random)));
+    UserAccount withWrappedKey(
+            SealingKey credential, String provider, SealingKey accountKey, SecureRandom random) {
+        return withFields(
+                Map.of(
+                        WRAPPED_KEY_FIELD,
+                        credential.seal(keyWrapContext(provider), accountKey.print(), random)));
     }
 
     /** Returns the context to which the wrapped key is bound, so that tampering with these fields makes decryption fail. */
-    String purpose(String provider) {
-        return Json.strings(List.of(id.toString(), name, field(WAY), field(DETAIL), provider))
+    String keyWrapContext(String provider) {
+        return Json.strings(
+                        List.of(
+                                id.toString(),
+                                name,
+                                field(AUTH_METHOD_FIELD),
+                                field(AUTH_DETAIL_FIELD),
+                                provider))
                 .print();
     }
 
     /** Decrypts the account key; empty unless the credential is the account's password, link or token. */
-    public Optional<SealingKey> opener(SealingKey brought) {
-        return brought.open(purpose(""), field(LOCK)).flatMap(SealingKey::parse);
+    public Optional<SealingKey> unwrapAccountKey(SealingKey credential) {
+        return credential
+                .open(keyWrapContext(""), field(WRAPPED_KEY_FIELD))
+                .flatMap(SealingKey::parse);
     }
 
     /** Decrypts the account's secrets; empty if the account key is wrong or outdated. */
-    public Optional<AccountSecrets> wallet(SealingKey opener) {
-        return opener.open("wallet " + id, field(WALLET)).map(AccountSecrets::parse);
+    public Optional<AccountSecrets> openSecrets(SealingKey accountKey) {
+        return accountKey.open("wallet " + id, field(SECRETS_FIELD)).map(AccountSecrets::parse);
     }
 
     /** Omits the encrypted fields. */

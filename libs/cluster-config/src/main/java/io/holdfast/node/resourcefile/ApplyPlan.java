@@ -77,17 +77,17 @@ public record ApplyPlan(List<Change> changes, List<String> others) {
         return changes.isEmpty();
     }
 
-    public List<Change> of(Verb verb) {
+    public List<Change> changesOf(Verb verb) {
         return changes.stream().filter(c -> c.verb() == verb).toList();
     }
 
-    public Requests.Changes request() {
+    public Requests.Changes toRequest() {
         return new Requests.Changes(
                 changes.stream()
                         .filter(c -> c.verb() != Verb.REMOVE)
                         .map(Change::resource)
                         .toList(),
-                of(Verb.REMOVE).stream().map(c -> c.resource().id()).toList());
+                changesOf(Verb.REMOVE).stream().map(c -> c.resource().id()).toList());
     }
 
     /**
@@ -101,26 +101,27 @@ public record ApplyPlan(List<Change> changes, List<String> others) {
     public static ApplyPlan of(
             String name,
             ResourceYamlFile file,
-            List<ResourceView> record,
+            List<ResourceView> current,
             boolean prune,
             Supplier<UUID> ids)
             throws ConfigException {
         Map<String, ResourceView> known = new LinkedHashMap<>();
-        for (ResourceView view : record) {
+        for (ResourceView view : current) {
             EditableResourceType.of(ResourceView.typeOf(view.type()))
-                    .ifPresent(kind -> known.put(kind.called(view.name()), view));
+                    .ifPresent(kind -> known.put(kind.qualifiedName(view.name()), view));
         }
         List<Change> changes = new ArrayList<>();
         List<ConfigException.Problem> problems = new ArrayList<>();
         Set<String> wanted = new HashSet<>();
         Set<EditableResourceType> kinds = new HashSet<>();
         for (Entry entry : file.entries()) {
-            wanted.add(entry.kind().called(entry.name()));
+            wanted.add(entry.kind().qualifiedName(entry.name()));
             kinds.add(entry.kind());
             try {
-                change(
+                diff(
                                 entry,
-                                Optional.ofNullable(known.get(entry.kind().called(entry.name()))),
+                                Optional.ofNullable(
+                                        known.get(entry.kind().qualifiedName(entry.name()))),
                                 ids)
                         .ifPresent(changes::add);
             } catch (FormatException e) {
@@ -130,45 +131,45 @@ public record ApplyPlan(List<Change> changes, List<String> others) {
         }
         List<String> others = new ArrayList<>();
         List<Change> removals = new ArrayList<>();
-        known.forEach((called, view) -> {
+        known.forEach((qualifiedName, view) -> {
             EditableResourceType kind =
                     EditableResourceType.of(ResourceView.typeOf(view.type())).orElseThrow();
-            if (wanted.contains(called)) {
+            if (wanted.contains(qualifiedName)) {
                 return;
             }
             if (prune && kinds.contains(kind)) {
                 removals.add(new Change(Verb.REMOVE, kind, view, List.of()));
             } else {
-                others.add(called);
+                others.add(qualifiedName);
             }
         });
         removals.sort((a, b) -> b.kind().compareTo(a.kind()));
         changes.addAll(removals);
-        problems.addAll(dangling(file, record, removals));
-        problems.addAll(shared(file));
+        problems.addAll(danglingReferences(file, current, removals));
+        problems.addAll(duplicateAddresses(file));
         if (!problems.isEmpty()) {
-            throw new ConfigException(name, ResourceYamlFile.sorted(problems));
+            throw new ConfigException(name, ResourceYamlFile.sortedByLine(problems));
         }
         return new ApplyPlan(changes, others);
     }
 
     /** Returns the change that makes a resource match the entry; empty if it already does. */
-    public static Optional<Change> change(
+    public static Optional<Change> diff(
             Entry entry, Optional<ResourceView> known, Supplier<UUID> ids) {
         EditableResourceType kind = entry.kind();
         Optional<Resource> old = known.map(ResourceView::toResource).map(ResourceFields::canonical);
         Resource next =
-                kind.resource(
+                kind.toResource(
                         known.map(ResourceView::id).orElseGet(ids),
                         entry.name(),
-                        entry.words(),
+                        entry.values(),
                         entry.comment(),
                         old);
         if (old.isPresent() && old.get().equals(next)) {
             return Optional.empty();
         }
-        Map<String, String> before = old.map(kind::words).orElse(Map.of());
-        Map<String, String> after = kind.words(next);
+        Map<String, String> before = old.map(kind::fieldValues).orElse(Map.of());
+        Map<String, String> after = kind.fieldValues(next);
         Set<String> keys = new LinkedHashSet<>(after.keySet());
         keys.addAll(before.keySet());
         List<Difference> fields =
@@ -182,24 +183,25 @@ public record ApplyPlan(List<Change> changes, List<String> others) {
                                 .filter(d -> !d.before().equals(d.after()))
                                 .toList());
         // A file from before a move must not take the client back into the shared domain unnoticed.
-        if (before.containsKey("domainKey") && !entry.words().containsKey("domainKey")) {
+        if (before.containsKey("domainKey") && !entry.values().containsKey("domainKey")) {
             throw new FormatException(
-                    kind.called(entry.name()) + ", 'domainKey'",
+                    kind.qualifiedName(entry.name()) + ", 'domainKey'",
                     "",
                     0,
                     "'"
                             + before.get("domainKey")
                             + "', which it has; or '"
-                            + ClusterFolderCreator.DOMAIN_KEY
+                            + ClusterFolderCreator.DEFAULT_DOMAIN_KEY
                             + "', to move it there");
         }
         if (fields.isEmpty()) {
             fields.add(
                     new Difference(
-                            EditableResourceType.COMMENT,
+                            EditableResourceType.COMMENT_KEY,
                             old.map(o ->
                                             o.optional()
-                                                    .getOrDefault(EditableResourceType.COMMENT, ""))
+                                                    .getOrDefault(
+                                                            EditableResourceType.COMMENT_KEY, ""))
                                     .orElse(""),
                             entry.comment()));
         }
@@ -212,10 +214,10 @@ public record ApplyPlan(List<Change> changes, List<String> others) {
     }
 
     /** Finds references to missing resources. The server would reject them too, but without a line number. */
-    private static List<ConfigException.Problem> dangling(
-            ResourceYamlFile file, List<ResourceView> record, List<Change> removals) {
+    private static List<ConfigException.Problem> danglingReferences(
+            ResourceYamlFile file, List<ResourceView> current, List<Change> removals) {
         Map<String, Set<String>> names = new HashMap<>();
-        record.forEach(r -> names.computeIfAbsent(r.type(), _ -> new HashSet<>()).add(r.name()));
+        current.forEach(r -> names.computeIfAbsent(r.type(), _ -> new HashSet<>()).add(r.name()));
         removals.forEach(c ->
                 names.getOrDefault(c.resource().type(), new HashSet<>())
                         .remove(c.resource().name()));
@@ -226,23 +228,23 @@ public record ApplyPlan(List<Change> changes, List<String> others) {
         List<ConfigException.Problem> problems = new ArrayList<>();
         for (Entry entry : file.entries()) {
             for (ResourceField field : entry.kind().fields()) {
-                String value = entry.words().getOrDefault(field.key(), "");
-                if (field.names().isEmpty() || value.isEmpty()) {
+                String value = entry.values().getOrDefault(field.key(), "");
+                if (field.referencedType().isEmpty() || value.isEmpty()) {
                     continue;
                 }
-                String type = field.names().get().word();
-                Set<String> there = names.getOrDefault(type, Set.of());
-                if (!there.contains(value)) {
+                String type = field.referencedType().get().word();
+                Set<String> available = names.getOrDefault(type, Set.of());
+                if (!available.contains(value)) {
                     problems.add(
                             new ConfigException.Problem(
                                     entry.line(),
-                                    entry.kind().called(entry.name())
+                                    entry.kind().qualifiedName(entry.name())
                                             + " names the "
                                             + type
                                             + " '"
                                             + value
                                             + "', which does not exist"
-                                            + known(there)));
+                                            + availableNamesHint(available)));
                 }
             }
         }
@@ -250,25 +252,25 @@ public record ApplyPlan(List<Change> changes, List<String> others) {
     }
 
     /** Two agents cannot listen at one address; a retired client's is free. */
-    private static List<ConfigException.Problem> shared(ResourceYamlFile file) {
+    private static List<ConfigException.Problem> duplicateAddresses(ResourceYamlFile file) {
         Map<String, String> holders = new HashMap<>();
         List<ConfigException.Problem> problems = new ArrayList<>();
         for (Entry entry : file.entries()) {
             if (entry.kind() != EditableResourceType.CLIENT
-                    || BooleanParser.tryParse(entry.words().getOrDefault("retired", ""))
+                    || BooleanParser.tryParse(entry.values().getOrDefault("retired", ""))
                             .orElse(false)) {
                 continue;
             }
             for (String key : List.of("address", "drAddress")) {
                 String address =
-                        EditableResourceType.withAgentPort(entry.words().getOrDefault(key, ""));
+                        EditableResourceType.withAgentPort(entry.values().getOrDefault(key, ""));
                 String holder =
                         address.isEmpty() ? null : holders.putIfAbsent(address, entry.name());
                 if (holder != null) {
                     problems.add(
                             new ConfigException.Problem(
                                     entry.line(),
-                                    entry.kind().called(entry.name())
+                                    entry.kind().qualifiedName(entry.name())
                                             + ": address "
                                             + address
                                             + " is already used by client "
@@ -279,7 +281,7 @@ public record ApplyPlan(List<Change> changes, List<String> others) {
         return problems;
     }
 
-    private static String known(Set<String> names) {
+    private static String availableNamesHint(Set<String> names) {
         return names.isEmpty()
                 ? ""
                 : "; available: "

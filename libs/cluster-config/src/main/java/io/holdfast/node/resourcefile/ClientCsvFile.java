@@ -21,13 +21,14 @@ import java.util.stream.Stream;
  */
 public final class ClientCsvFile {
     /** Enough for about 100,000 clients. */
-    public static final int MOST_CHARS = 16 << 20;
+    public static final int MAX_CHARS = 16 << 20;
 
     private static final String NAME_COLUMN = "name";
     private static final List<Character> SEPARATORS = List.of(',', ';', '\t', '|');
-    private static final Pattern NAME = Pattern.compile("[A-Za-z0-9][A-Za-z0-9._-]{0,62}");
-    private static final Pattern NOT_IN_COLUMN_KEY = Pattern.compile("[^\\p{L}\\p{N}]");
-    private static final int MOST_PROBLEMS = 100;
+    private static final Pattern CLIENT_NAME_PATTERN =
+            Pattern.compile("[A-Za-z0-9][A-Za-z0-9._-]{0,62}");
+    private static final Pattern NON_ALPHANUMERIC = Pattern.compile("[^\\p{L}\\p{N}]");
+    private static final int MAX_PROBLEMS = 100;
 
     private ClientCsvFile() {}
 
@@ -40,13 +41,13 @@ public final class ClientCsvFile {
      */
     public static List<ResourceYamlFile.Entry> parse(
             String file, String text, Consumer<String> warnings) throws ConfigException {
-        if (text.length() > MOST_CHARS) {
+        if (text.length() > MAX_CHARS) {
             throw new ConfigException(
-                    file + " has more than " + (MOST_CHARS >> 20) + " MiB; split it");
+                    file + " has more than " + (MAX_CHARS >> 20) + " MiB; split it");
         }
-        List<Row> rows = table(file, text.lines().toList(), warnings);
+        List<Row> rows = readRows(file, text.lines().toList(), warnings);
         Row header = rows.getFirst();
-        Map<String, Integer> columns = columns(file, header, warnings);
+        Map<String, Integer> columns = columnIndexes(file, header, warnings);
         List<ResourceYamlFile.Entry> entries = new ArrayList<>();
         List<ConfigException.Problem> problems = new ArrayList<>();
         Map<String, Integer> lines = new HashMap<>();
@@ -60,9 +61,9 @@ public final class ClientCsvFile {
             if (comment || cells.equals(header.cells())) {
                 continue;
             }
-            String wrong = "";
+            String error = "";
             if (cells.size() < needed || !cells.stream().skip(width).allMatch(String::isEmpty)) {
-                wrong = "expected " + width + " cells, found " + cells.size();
+                error = "expected " + width + " cells, found " + cells.size();
             } else {
                 String name = cells.get(nameAt);
                 Integer before = lines.putIfAbsent(name, row.line());
@@ -70,17 +71,17 @@ public final class ClientCsvFile {
                         new ResourceYamlFile.Entry(
                                 EditableResourceType.CLIENT,
                                 name,
-                                values(columns, cells),
+                                rowValues(columns, cells),
                                 "",
                                 row.line()));
-                if (!NAME.matcher(name).matches()) {
-                    wrong = "expected a name of letters, digits, '.', '_' and '-', at most 63";
+                if (!CLIENT_NAME_PATTERN.matcher(name).matches()) {
+                    error = "expected a name of letters, digits, '.', '_' and '-', at most 63";
                 } else if (before != null) {
-                    wrong = "client " + name + " is already in line " + before;
+                    error = "client " + name + " is already in line " + before;
                 }
             }
-            if (!wrong.isEmpty() && problems.size() < MOST_PROBLEMS) {
-                problems.add(new ConfigException.Problem(row.line(), wrong));
+            if (!error.isEmpty() && problems.size() < MAX_PROBLEMS) {
+                problems.add(new ConfigException.Problem(row.line(), error));
             }
         }
         if (!problems.isEmpty()) {
@@ -94,10 +95,10 @@ public final class ClientCsvFile {
     }
 
     /** The rows from the header on. The header is the first line with a cell "name", and it shows the separator. */
-    private static List<Row> table(String file, List<String> lines, Consumer<String> warnings)
+    private static List<Row> readRows(String file, List<String> lines, Consumer<String> warnings)
             throws ConfigException {
         List<String> ignored = new ArrayList<>();
-        for (int i = 0; i < lines.size() && ignored.size() < MOST_PROBLEMS; i++) {
+        for (int i = 0; i < lines.size() && ignored.size() < MAX_PROBLEMS; i++) {
             String line = lines.get(i);
             for (char separator : SEPARATORS) {
                 if (isHeader(line, separator)) {
@@ -114,7 +115,7 @@ public final class ClientCsvFile {
                         file + ":" + (i + 1) + ": this line is above the header and is ignored.");
             }
         }
-        throw noHeader(file, 1);
+        throw missingHeaderError(file, 1);
     }
 
     private static boolean isHeader(String line, char separator) {
@@ -124,8 +125,8 @@ public final class ClientCsvFile {
     }
 
     /** The position of each known column, by the key of its field. */
-    private static Map<String, Integer> columns(String file, Row header, Consumer<String> warnings)
-            throws ConfigException {
+    private static Map<String, Integer> columnIndexes(
+            String file, Row header, Consumer<String> warnings) throws ConfigException {
         Map<String, String> known = new HashMap<>(Map.of(NAME_COLUMN, NAME_COLUMN));
         EditableResourceType.CLIENT
                 .fields()
@@ -152,38 +153,38 @@ public final class ClientCsvFile {
             }
         }
         if (!columns.containsKey(NAME_COLUMN)) {
-            throw noHeader(file, header.line());
+            throw missingHeaderError(file, header.line());
         }
         return columns;
     }
 
     /** Normalizes a column title, so that {@code Run Limit}, {@code run_limit} and {@code --run-limit} are equal. */
     private static String columnKey(String title) {
-        return Letters.lower(NOT_IN_COLUMN_KEY.matcher(title).replaceAll(""));
+        return Letters.lower(NON_ALPHANUMERIC.matcher(title).replaceAll(""));
     }
 
-    private static Map<String, String> values(Map<String, Integer> columns, List<String> cells) {
+    private static Map<String, String> rowValues(Map<String, Integer> columns, List<String> cells) {
         Map<String, String> values = new LinkedHashMap<>();
         for (ResourceField field : EditableResourceType.CLIENT.fields()) {
             Integer at = columns.get(field.key());
             if (at != null && !cells.get(at).isEmpty()) {
-                values.put(field.key(), value(field, cells.get(at)));
+                values.put(field.key(), cellValue(field, cells.get(at)));
             }
         }
         return values;
     }
 
-    private static String value(ResourceField field, String cell) {
+    private static String cellValue(ResourceField field, String cell) {
         if (field.isList()) {
             return Stream.of(cell.split("[;\n]", -1))
                     .map(String::strip)
                     .filter(one -> !one.isEmpty())
                     .collect(Collectors.joining("\n"));
         }
-        return field.isTruth() ? Letters.lower(cell) : cell;
+        return field.isBoolean() ? Letters.lower(cell) : cell;
     }
 
-    private static ConfigException noHeader(String file, int line) {
+    private static ConfigException missingHeaderError(String file, int line) {
         return new ConfigException(
                 file, line, "expected a header with a column 'name', as in name,address,source");
     }

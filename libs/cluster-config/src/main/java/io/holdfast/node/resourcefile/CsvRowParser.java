@@ -12,7 +12,7 @@ import java.util.List;
 /** Splits CSV into rows, as spreadsheets and people write it. */
 final class CsvRowParser {
     /** Appended as a last row: FastCSV accepts an unclosed quote, which then swallows this row. */
-    private static final String END = "end";
+    private static final String SENTINEL_ROW = "end";
 
     /** The trimmed cells of a row, and the line in which it starts. */
     record Row(int line, List<String> cells) {}
@@ -35,7 +35,7 @@ final class CsvRowParser {
                         .skipEmptyLines(false)
                         .allowExtraFields(true)
                         .allowMissingFields(true)
-                        .ofCsvRecord(text + "\n" + END)) {
+                        .ofCsvRecord(text + "\n" + SENTINEL_ROW)) {
             List<String> fields = List.of();
             for (CsvRecord record : reader) {
                 fields = record.getFields();
@@ -46,7 +46,7 @@ final class CsvRowParser {
                 nextLine += 1 + CharMatcher.is('\n').countIn(String.join("", fields));
             }
             Row last = rows.removeLast();
-            if (!fields.equals(List.of(END))) {
+            if (!fields.equals(List.of(SENTINEL_ROW))) {
                 throw new ConfigException(file, last.line(), "a quote is opened and never closed");
             }
         } catch (CsvParseException | IOException _) {

@@ -55,7 +55,7 @@ public enum EditableResourceType {
                     "retentionDr", "RETENTION", "Retention at DR. Default: the same as at local."),
             ResourceField.optional(
                     "drMayExpireFirst",
-                    ResourceField.TRUTH,
+                    ResourceField.BOOLEAN_LABEL,
                     "Whether DR may expire a backup that local still keeps."),
             ResourceField.optional(
                     "greenAt",
@@ -118,7 +118,7 @@ public enum EditableResourceType {
             ResourceField.required("address", "HOST:PORT", "Where it is served, at local."),
             ResourceField.optional(
                     "combined",
-                    ResourceField.TRUTH,
+                    ResourceField.BOOLEAN_LABEL,
                     "Whether it is the one at DR into which all others are replicated.")),
     REPLICATION(
             Resource.Type.REPLICATION,
@@ -145,14 +145,14 @@ public enum EditableResourceType {
             "groups",
             "Groups: clients that have schedule, policy and device in common.",
             "sales --schedule nightly --policy gold --device storage",
-            ResourceField.naming(
+            ResourceField.reference(
                     "schedule", Resource.Type.SCHEDULE, "When its clients are backed up."),
-            ResourceField.naming(
+            ResourceField.reference(
                     "policy", Resource.Type.POLICY, "How long their backups are kept."),
-            ResourceField.naming("device", Resource.Type.DEVICE, "Where their backups go."),
+            ResourceField.reference("device", Resource.Type.DEVICE, "Where their backups go."),
             ResourceField.optional(
                     "standInsOnly",
-                    ResourceField.TRUTH,
+                    ResourceField.BOOLEAN_LABEL,
                     "While DR is active, suspend its clients without a stand-in even if DR can reach them.")),
     CLIENT(
             Resource.Type.CLIENT,
@@ -167,7 +167,7 @@ public enum EditableResourceType {
                     "Where the agent of its DR system listens. Without: DR backs up the client itself if it answers, and else suspends it."),
             ResourceField.optional(
                     "roaming",
-                    ResourceField.TRUTH,
+                    ResourceField.BOOLEAN_LABEL,
                     "For laptops, and machines behind NAT: its agent dials the nodes and needs no open port. A missed backup starts when it is back."),
             ResourceField.optional(
                     "awayLimit",
@@ -175,24 +175,24 @@ public enum EditableResourceType {
                     "How long a roaming client may go without a good backup before that is reported. Default: 7d."),
             ResourceField.optional(
                     "critical",
-                    ResourceField.TRUTH,
+                    ResourceField.BOOLEAN_LABEL,
                     "The business needs this client after a failover."),
             ResourceField.required(
                     "source",
                     "PATH...",
                     "What is backed up: an absolute path on the client, or METHOD://NAME as postgres://orders, libvirt://web01 or disk:///dev/vg0/data. May be repeated."),
             ResourceField.required("owner", "OWNER", "The data owner."),
-            ResourceField.naming(
+            ResourceField.reference(
                     "group", Resource.Type.GROUP, "Sets its schedule, policy and device."),
-            ResourceField.naming("catalog", Resource.Type.CATALOG, "Default: the cluster's.")
-                    .optional(),
-            ResourceField.naming(
+            ResourceField.reference("catalog", Resource.Type.CATALOG, "Default: the cluster's.")
+                    .asOptional(),
+            ResourceField.reference(
                             "domainKey",
                             Resource.Type.DOMAIN_KEY,
                             "Its dedup domain: data that clients of one key have in common is stored once. After a change, its next backup is sent in full. Default: "
-                                    + ClusterFolderCreator.DOMAIN_KEY
+                                    + ClusterFolderCreator.DEFAULT_DOMAIN_KEY
                                     + ".")
-                    .optional(),
+                    .asOptional(),
             ResourceField.optional(
                     "exclude",
                     "PATTERN...",
@@ -201,17 +201,17 @@ public enum EditableResourceType {
                             + " includes again, except inside an excluded folder. May be repeated."),
             ResourceField.optional(
                     "oneFileSystem",
-                    ResourceField.TRUTH,
+                    ResourceField.BOOLEAN_LABEL,
                     "Exclude file systems that are mounted below the source."),
             ResourceField.optional(
                     "excludeCaches",
-                    ResourceField.TRUTH,
+                    ResourceField.BOOLEAN_LABEL,
                     "Exclude folders that are marked as caches by a CACHEDIR.TAG."),
             ResourceField.optional(
                     "excludeLarger", "SIZE", "Exclude files larger than this, as in 2GB."),
             ResourceField.optional(
                     "snapshot",
-                    ResourceField.TRUTH,
+                    ResourceField.BOOLEAN_LABEL,
                     "Back up from a snapshot; its sources must be on btrfs, or each backup"
                             + " fails. The two programs below then run around the snapshot alone."),
             ResourceField.optional(
@@ -227,7 +227,7 @@ public enum EditableResourceType {
                     "Timeout for each hook, and for a dump that writes nothing, as in 10m. Default: 1h."),
             ResourceField.optional(
                     "shipWal",
-                    ResourceField.TRUTH,
+                    ResourceField.BOOLEAN_LABEL,
                     "Ship the WAL of its pgbase:// sources continuously, from their next backup on, so that a loss costs seconds."),
             ResourceField.optional("bandwidth", "SIZE", "Bandwidth limit per second, as in 10MB."),
             ResourceField.optional(
@@ -240,7 +240,7 @@ public enum EditableResourceType {
                     "For a device: its tag, which selects its settings in a group restore. If it reports another tag, it is neither backed up nor restored."),
             ResourceField.optional(
                     "retired",
-                    ResourceField.TRUTH,
+                    ResourceField.BOOLEAN_LABEL,
                     "No longer backed up; its backups can be restored until they expire.")),
     OWNER(
             Resource.Type.OWNER,
@@ -307,8 +307,9 @@ public enum EditableResourceType {
                     "SEVERITY",
                     "Minimum severity: warning or critical. Default: warning."),
             ResourceField.optional("owner", "OWNER", "Only report this owner's clients."),
-            ResourceField.naming("group", Resource.Type.GROUP, "Only report this group's clients.")
-                    .optional(),
+            ResourceField.reference(
+                            "group", Resource.Type.GROUP, "Only report this group's clients.")
+                    .asOptional(),
             ResourceField.optional(
                     "gather", "TIME", "How long to collect events into one message. Default: 1m."),
             ResourceField.optional(
@@ -326,22 +327,22 @@ public enum EditableResourceType {
                     "PLACE...",
                     "Data owners may have their own messages sent through this channel to a mail domain, or to URLs with this prefix: https://hooks.example.org/. May be repeated."));
 
-    public static final int AGENT_PORT = 3456;
+    public static final int DEFAULT_AGENT_PORT = 3456;
 
     /** The optional field that stores the YAML comment above a resource. */
-    static final String COMMENT = "comment";
+    static final String COMMENT_KEY = "comment";
 
     /** The key prefix of user-defined fields, written in a file as {@code notes: {KEY: ...}}. */
-    static final String NOTE = "notes.";
+    static final String NOTE_PREFIX = "notes.";
 
     /** The prefix of user-defined fields in the cluster state. Other optional fields are internal, such as a client's keys. */
-    private static final String KEPT_NOTE = "note.";
+    private static final String STORED_NOTE_PREFIX = "note.";
 
     /** The fields whose values are keywords, in any letter case. */
-    private static final Set<String> KEYWORDS =
+    private static final Set<String> KEYWORD_FIELDS =
             Set.of("level", "greenAt", "site", "via", "tls", "severity", "report");
 
-    private static final String REGION = "region";
+    private static final String REGION_KEY = "region";
 
     private final Resource.Type type;
     private final String section;
@@ -398,45 +399,45 @@ public enum EditableResourceType {
     }
 
     /** Prefixes a resource name with its type, as in {@code client db1}. */
-    public String called(String name) {
+    public String qualifiedName(String name) {
         return type.word() + " " + name;
     }
 
     /** Returns the resource's values by YAML key, omitting unset fields. */
-    public Map<String, String> words(Resource resource) {
-        Map<String, String> words = new LinkedHashMap<>();
+    public Map<String, String> fieldValues(Resource resource) {
+        Map<String, String> values = new LinkedHashMap<>();
         for (ResourceField field : fields) {
-            String value = value(resource, field.key());
+            String value = fieldValue(resource, field.key());
             if (!value.isEmpty()
                     && !(field.key().equals("domainKey")
-                            && value.equals(ClusterFolderCreator.DOMAIN_KEY))) {
-                words.put(field.key(), value);
+                            && value.equals(ClusterFolderCreator.DEFAULT_DOMAIN_KEY))) {
+                values.put(field.key(), value);
             }
         }
         if (!resource.domain().isEmpty()) {
-            words.put(REGION, resource.domain());
+            values.put(REGION_KEY, resource.domain());
         }
         resource.optional()
                 .forEach((key, value) -> {
-                    if (key.startsWith(KEPT_NOTE)) {
-                        words.put(NOTE + key.substring(KEPT_NOTE.length()), value);
+                    if (key.startsWith(STORED_NOTE_PREFIX)) {
+                        values.put(NOTE_PREFIX + key.substring(STORED_NOTE_PREFIX.length()), value);
                     }
                 });
-        return words;
+        return values;
     }
 
-    private String value(Resource resource, String key) {
+    private String fieldValue(Resource resource, String key) {
         if (this == REPLICATION) {
             return ReplicationResource.of(resource).remote().toString();
         }
-        return switch (place(key)) {
+        return switch (storedKey(key)) {
             case "category" -> resource.category().equals("critical") ? "true" : "";
             case "catalog" -> resource.catalog().orElse("");
-            default -> resource.info().getOrDefault(place(key), "");
+            default -> resource.info().getOrDefault(storedKey(key), "");
         };
     }
 
-    private String place(String key) {
+    private String storedKey(String key) {
         if (this != CLIENT) {
             return key;
         }
@@ -455,39 +456,41 @@ public enum EditableResourceType {
      * @param old the resource being changed, whose internal fields are kept
      * @throws FormatException naming the resource and the field
      */
-    public Resource resource(
+    public Resource toResource(
             UUID id,
             String name,
-            Map<String, String> words,
+            Map<String, String> values,
             String comment,
             Optional<Resource> old) {
         Map<String, String> info = new TreeMap<>();
-        Map<String, String> free = new TreeMap<>();
+        Map<String, String> optionalFields = new TreeMap<>();
         old.ifPresent(o ->
                 o.optional()
                         .forEach((key, value) -> {
-                            if (!key.startsWith(KEPT_NOTE) && !key.equals(COMMENT)) {
-                                free.put(key, value);
+                            if (!key.startsWith(STORED_NOTE_PREFIX) && !key.equals(COMMENT_KEY)) {
+                                optionalFields.put(key, value);
                             }
                         }));
         if (!comment.isEmpty()) {
-            free.put(COMMENT, comment);
+            optionalFields.put(COMMENT_KEY, comment);
         }
-        Map<String, String> set = new TreeMap<>(words);
+        Map<String, String> set = new TreeMap<>(values);
         set.values().removeIf(String::isEmpty);
         set.forEach((key, value) -> {
-            if (key.startsWith(NOTE)) {
-                free.put(KEPT_NOTE + key.substring(NOTE.length()), value);
+            if (key.startsWith(NOTE_PREFIX)) {
+                optionalFields.put(STORED_NOTE_PREFIX + key.substring(NOTE_PREFIX.length()), value);
             } else if (fields.stream().anyMatch(f -> f.key().equals(key))) {
-                info.put(place(key), KEYWORDS.contains(key) ? Letters.lower(value) : value);
+                info.put(
+                        storedKey(key),
+                        KEYWORD_FIELDS.contains(key) ? Letters.lower(value) : value);
             }
         });
         String category = "";
         Optional<String> catalog = Optional.empty();
         if (this == CLIENT) {
-            category = truth(name, info.remove("category")) ? "critical" : "non-critical";
+            category = parseCritical(name, info.remove("category")) ? "critical" : "non-critical";
             catalog = Optional.ofNullable(info.remove("catalog"));
-            info.putIfAbsent("domainKey", ClusterFolderCreator.DOMAIN_KEY);
+            info.putIfAbsent("domainKey", ClusterFolderCreator.DEFAULT_DOMAIN_KEY);
             info.computeIfPresent("address", (_, address) -> withAgentPort(address));
             info.computeIfPresent("drAddress", (_, address) -> withAgentPort(address));
         } else if (this == POLICY) {
@@ -495,7 +498,7 @@ public enum EditableResourceType {
         } else if (this == REPLICATION) {
             String remote = info.remove("remote");
             if (remote == null) {
-                throw new FormatException(called(name), "", 0, "'remote'; it is missing");
+                throw new FormatException(qualifiedName(name), "", 0, "'remote'; it is missing");
             }
             info.putAll(
                     new ReplicationResource(Endpoint.parse(name), Endpoint.parse(remote))
@@ -505,13 +508,13 @@ public enum EditableResourceType {
         return ResourceFields.canonical(
                 new Resource(
                         id,
-                        set.getOrDefault(REGION, ""),
+                        set.getOrDefault(REGION_KEY, ""),
                         category,
                         name,
                         type,
                         info,
                         catalog,
-                        free));
+                        optionalFields));
     }
 
     /** The address with the default port, unless it has a port. */
@@ -520,17 +523,20 @@ public enum EditableResourceType {
             Endpoint endpoint = Endpoint.parse(address);
             return endpoint.port().isPresent()
                     ? address
-                    : Endpoint.of(endpoint.host(), AGENT_PORT).toString();
+                    : Endpoint.of(endpoint.host(), DEFAULT_AGENT_PORT).toString();
         } catch (FormatException _) {
             return address; // refused later, with the names of client and field
         }
     }
 
-    private boolean truth(String name, @org.jspecify.annotations.Nullable String text) {
+    private boolean parseCritical(String name, @org.jspecify.annotations.Nullable String text) {
         return text != null
                 && BooleanParser.tryParse(text)
                         .orElseThrow(() ->
                                 new FormatException(
-                                        called(name) + ", 'critical'", text, 0, "true or false"));
+                                        qualifiedName(name) + ", 'critical'",
+                                        text,
+                                        0,
+                                        "true or false"));
     }
 }

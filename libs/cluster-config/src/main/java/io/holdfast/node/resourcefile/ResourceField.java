@@ -19,9 +19,9 @@ public record ResourceField(
         String key,
         String label,
         boolean required,
-        Optional<Resource.Type> names,
+        Optional<Resource.Type> referencedType,
         String description) {
-    public static final String TRUTH = "true|false";
+    public static final String BOOLEAN_LABEL = "true|false";
 
     static ResourceField required(String key, String label, String description) {
         return new ResourceField(key, label, true, Optional.empty(), description);
@@ -31,7 +31,7 @@ public record ResourceField(
         return new ResourceField(key, label, false, Optional.empty(), description);
     }
 
-    static ResourceField naming(String key, Resource.Type type, String description) {
+    static ResourceField reference(String key, Resource.Type type, String description) {
         return new ResourceField(
                 key,
                 type.word().toUpperCase(Locale.ROOT).replace('-', '_'),
@@ -40,12 +40,12 @@ public record ResourceField(
                 description);
     }
 
-    ResourceField optional() {
-        return new ResourceField(key, label, false, names, description);
+    ResourceField asOptional() {
+        return new ResourceField(key, label, false, referencedType, description);
     }
 
-    public boolean isTruth() {
-        return label.equals(TRUTH);
+    public boolean isBoolean() {
+        return label.equals(BOOLEAN_LABEL);
     }
 
     public boolean isList() {
@@ -53,7 +53,7 @@ public record ResourceField(
     }
 
     /** Returns the command-line option, such as {@code --dr-address}. */
-    public String option() {
+    public String optionName() {
         return "--" + key.replaceAll("([A-Z])", "-$1").transform(Letters::lower);
     }
 }

@@ -10,13 +10,13 @@ public final class ResourceFileSchema {
     private ResourceFileSchema() {}
 
     /** Builds the schema as nested maps, ready to be serialized as JSON. */
-    public static Map<String, Object> of() {
+    public static Map<String, Object> build() {
         Map<String, Object> sections = new LinkedHashMap<>();
         for (EditableResourceType kind : EditableResourceType.values()) {
             Map<String, Object> section = new LinkedHashMap<>();
             section.put("description", kind.description());
             section.put("type", List.of("object", "null"));
-            section.put("additionalProperties", entry(kind));
+            section.put("additionalProperties", resourceSchema(kind));
             sections.put(kind.section(), section);
         }
         Map<String, Object> schema = new LinkedHashMap<>();
@@ -28,7 +28,7 @@ public final class ResourceFileSchema {
         return schema;
     }
 
-    private static Map<String, Object> entry(EditableResourceType kind) {
+    private static Map<String, Object> resourceSchema(EditableResourceType kind) {
         Map<String, Object> properties = new LinkedHashMap<>();
         List<String> required = new ArrayList<>();
         for (ResourceField field : kind.fields()) {
@@ -38,7 +38,7 @@ public final class ResourceFileSchema {
                             "description",
                             field.description(),
                             "type",
-                            field.isTruth()
+                            field.isBoolean()
                                     ? "boolean"
                                     : field.isList() ? List.of("array", "string") : "string"));
             if (field.required()) {

@@ -45,9 +45,9 @@ import org.yaml.snakeyaml.nodes.Tag;
  */
 public record ResourceYamlFile(List<Entry> entries) {
     private static final int MAX_CHARS = 64 << 20;
-    private static final int MAX_LINE = 16 << 10;
-    private static final int MAX_COMMENT = 2000;
-    private static final Pattern SECOND_PATH = Pattern.compile("[ ,;]/");
+    private static final int MAX_LINE_CHARS = 16 << 10;
+    private static final int MAX_COMMENT_CHARS = 2000;
+    private static final Pattern JOINED_PATHS_PATTERN = Pattern.compile("[ ,;]/");
 
     public ResourceYamlFile {
         entries = List.copyOf(entries);
@@ -58,18 +58,18 @@ public record ResourceYamlFile(List<Entry> entries) {
      *
      * @param kind its type
      * @param name unique among its type
-     * @param words its fields, by their keys
+     * @param values its fields, by their keys
      * @param comment the lines above it
      * @param line its line number, 1-based
      */
     public record Entry(
             EditableResourceType kind,
             String name,
-            Map<String, String> words,
+            Map<String, String> values,
             String comment,
             int line) {
         public Entry {
-            words = java.util.Collections.unmodifiableMap(new LinkedHashMap<>(words));
+            values = java.util.Collections.unmodifiableMap(new LinkedHashMap<>(values));
         }
     }
 
@@ -80,7 +80,7 @@ public record ResourceYamlFile(List<Entry> entries) {
      * @throws ConfigException with every problem that it has, each with its line
      */
     public static ResourceYamlFile parse(String name, String text) throws ConfigException {
-        if (text.length() > MAX_CHARS || text.lines().anyMatch(l -> l.length() > MAX_LINE)) {
+        if (text.length() > MAX_CHARS || text.lines().anyMatch(l -> l.length() > MAX_LINE_CHARS)) {
             throw new ConfigException(
                     name,
                     List.of(
@@ -100,17 +100,18 @@ public record ResourceYamlFile(List<Entry> entries) {
         List<String> lines = text.lines().toList();
         List<Entry> entries = new ArrayList<>();
         for (EditableResourceType kind : EditableResourceType.values()) {
-            if (!top.keys().contains(kind.section()) || isEmpty(top, kind.section())) {
+            if (!top.keys().contains(kind.section()) || skipIfEmpty(top, kind.section())) {
                 continue;
             }
             YamlSection section = top.section(kind.section(), false);
             for (String key : section.keys()) {
-                entries.add(entry(kind, section, key, above(lines, section.lineOf(key))));
+                entries.add(
+                        parseEntry(kind, section, key, commentAbove(lines, section.lineOf(key))));
             }
         }
-        top.end();
+        top.reportUnknownKeys();
         if (!problems.isEmpty()) {
-            throw new ConfigException(name, sorted(problems));
+            throw new ConfigException(name, sortedByLine(problems));
         }
         return new ResourceYamlFile(entries);
     }
@@ -119,10 +120,10 @@ public record ResourceYamlFile(List<Entry> entries) {
     public List<String> warnings(String file) {
         List<String> warnings = new ArrayList<>();
         for (Entry entry : entries) {
-            entry.words()
+            entry.values()
                     .getOrDefault("source", "")
                     .lines()
-                    .filter(SECOND_PATH.asPredicate())
+                    .filter(JOINED_PATHS_PATTERN.asPredicate())
                     .forEach(source ->
                             warnings.add(
                                     file
@@ -136,8 +137,11 @@ public record ResourceYamlFile(List<Entry> entries) {
     }
 
     /** Returns the comment lines directly above a line, without their {@code #}. */
-    private static String above(List<String> lines, int line) {
-        int end = Math.min(line - 1, lines.size()); // YAML recognizes more line breaks than String.lines()
+    private static String commentAbove(List<String> lines, int line) {
+        int end =
+                Math.min(
+                        line - 1,
+                        lines.size()); // YAML recognizes more line breaks than String.lines()
         int first = end;
         while (first > 0 && lines.get(first - 1).strip().startsWith("#")) {
             first--;
@@ -147,14 +151,14 @@ public record ResourceYamlFile(List<Entry> entries) {
                 .collect(Collectors.joining("\n"));
     }
 
-    static List<ConfigException.Problem> sorted(List<ConfigException.Problem> problems) {
+    static List<ConfigException.Problem> sortedByLine(List<ConfigException.Problem> problems) {
         return problems.stream()
                 .sorted(Comparator.comparingInt(ConfigException.Problem::line))
                 .toList();
     }
 
     /** Skips a key that has nothing below it, such as a bare {@code clients:}, and returns whether it did. */
-    private static boolean isEmpty(YamlSection top, String key) {
+    private static boolean skipIfEmpty(YamlSection top, String key) {
         if (!top.isSection(key) && top.isBlank(key)) {
             top.skip(key);
             return true;
@@ -162,16 +166,16 @@ public record ResourceYamlFile(List<Entry> entries) {
         return false;
     }
 
-    private static Entry entry(
+    private static Entry parseEntry(
             EditableResourceType kind, YamlSection section, String key, String comment) {
         YamlSection body = section.section(key, false);
-        Map<String, String> words = new LinkedHashMap<>();
+        Map<String, String> values = new LinkedHashMap<>();
         for (ResourceField field : kind.fields()) {
             if (field.isList()) {
                 body.refuseJoinedLines(field.key());
             }
             if (field.isList() && body.isList(field.key())) {
-                words.put(
+                values.put(
                         field.key(),
                         String.join(
                                 "\n",
@@ -179,27 +183,29 @@ public record ResourceYamlFile(List<Entry> entries) {
                                         field.key(), false, "a list of texts", v -> !v.isBlank())));
             } else if (!body.isBlank(field.key())) {
                 body.text(field.key(), field.required(), field.label())
-                        .ifPresent(value -> words.put(field.key(), value));
+                        .ifPresent(value -> values.put(field.key(), value));
             } else {
                 body.skip(field.key());
             }
         }
         if (body.keys().contains("region")) {
             body.text("region", false, "a region or department")
-                    .ifPresent(value -> words.put("region", value));
+                    .ifPresent(value -> values.put("region", value));
         }
         if (body.keys().contains("notes")) {
             YamlSection notes = body.section("notes", false);
             for (String note : notes.keys()) {
                 notes.text(note, false, "a text")
-                        .ifPresent(value -> words.put(EditableResourceType.NOTE + note, value));
+                        .ifPresent(value ->
+                                values.put(EditableResourceType.NOTE_PREFIX + note, value));
             }
         }
-        body.end();
-        if (comment.length() > MAX_COMMENT) {
-            section.problem(key, "has a comment of more than " + MAX_COMMENT + " characters");
+        body.reportUnknownKeys();
+        if (comment.length() > MAX_COMMENT_CHARS) {
+            section.addProblem(
+                    key, "has a comment of more than " + MAX_COMMENT_CHARS + " characters");
         }
-        return new Entry(kind, key, words, comment, section.lineOf(key));
+        return new Entry(kind, key, values, comment, section.lineOf(key));
     }
 
     /**
@@ -214,7 +220,7 @@ public record ResourceYamlFile(List<Entry> entries) {
                     resources.stream()
                             .filter(r -> r.type() == kind.type())
                             .sorted(Comparator.comparing(Resource::name))
-                            .map(r -> tuple(kind, r))
+                            .map(r -> resourceNode(kind, r))
                             .toList();
             if (!body.isEmpty()) {
                 ScalarNode key = scalar(kind.section(), false);
@@ -237,25 +243,28 @@ public record ResourceYamlFile(List<Entry> entries) {
         return text.toString();
     }
 
-    private static NodeTuple tuple(EditableResourceType kind, Resource resource) {
+    private static NodeTuple resourceNode(EditableResourceType kind, Resource resource) {
         ScalarNode key = scalar(resource.name(), false);
-        String comment = resource.optional().getOrDefault(EditableResourceType.COMMENT, "");
+        String comment = resource.optional().getOrDefault(EditableResourceType.COMMENT_KEY, "");
         if (!comment.isEmpty()) {
             key.setBlockComments(comment.lines().map(ResourceYamlFile::comment).toList());
         }
         List<NodeTuple> fields = new ArrayList<>();
         List<NodeTuple> notes = new ArrayList<>();
-        kind.words(resource)
-                .forEach((word, value) -> {
-                    if (word.startsWith(EditableResourceType.NOTE)) {
+        kind.fieldValues(resource)
+                .forEach((fieldKey, value) -> {
+                    if (fieldKey.startsWith(EditableResourceType.NOTE_PREFIX)) {
                         notes.add(
                                 new NodeTuple(
                                         scalar(
-                                                word.substring(EditableResourceType.NOTE.length()),
+                                                fieldKey.substring(
+                                                        EditableResourceType.NOTE_PREFIX.length()),
                                                 false),
                                         scalar(value, false)));
                     } else {
-                        fields.add(new NodeTuple(scalar(word, false), value(kind, word, value)));
+                        fields.add(
+                                new NodeTuple(
+                                        scalar(fieldKey, false), valueNode(kind, fieldKey, value)));
                     }
                 });
         if (!notes.isEmpty()) {
@@ -264,21 +273,21 @@ public record ResourceYamlFile(List<Entry> entries) {
         return new NodeTuple(key, mapping(fields));
     }
 
-    private static Node value(EditableResourceType kind, String word, String value) {
+    private static Node valueNode(EditableResourceType kind, String fieldKey, String value) {
         Optional<ResourceField> field =
-                kind.fields().stream().filter(f -> f.key().equals(word)).findFirst();
+                kind.fields().stream().filter(f -> f.key().equals(fieldKey)).findFirst();
         boolean alone = field.filter(ResourceField::required).isPresent() && !value.contains("\n");
         return field.filter(ResourceField::isList).isPresent() && !alone
                 ? new SequenceNode(
                         Tag.SEQ,
                         value.lines().map(v -> (Node) scalar(v, false)).toList(),
                         FlowStyle.BLOCK)
-                : scalar(value, field.filter(ResourceField::isTruth).isPresent());
+                : scalar(value, field.filter(ResourceField::isBoolean).isPresent());
     }
 
     /** Returns the YAML comment stored with a resource; empty if it has none. */
     public static String comment(ResourceView resource) {
-        return resource.optional().getOrDefault(EditableResourceType.COMMENT, "");
+        return resource.optional().getOrDefault(EditableResourceType.COMMENT_KEY, "");
     }
 
     private static CommentLine comment(String line) {
@@ -289,7 +298,7 @@ public record ResourceYamlFile(List<Entry> entries) {
         return new MappingNode(Tag.MAP, tuples, FlowStyle.BLOCK);
     }
 
-    private static ScalarNode scalar(String text, boolean truth) {
-        return new ScalarNode(truth ? Tag.BOOL : Tag.STR, text, null, null, ScalarStyle.PLAIN);
+    private static ScalarNode scalar(String text, boolean isBoolean) {
+        return new ScalarNode(isBoolean ? Tag.BOOL : Tag.STR, text, null, null, ScalarStyle.PLAIN);
     }
 }

@@ -129,7 +129,7 @@ class NodeConfigTest {
                                 "holdfast",
                                 temp.resolve("password")));
         assertThat(config.raft().electionMax()).isEqualTo(Duration.ofMillis(300));
-        assertThat(config.replication().degrade()).isEqualTo(Duration.ofSeconds(3));
+        assertThat(config.replication().degradeAfter()).isEqualTo(Duration.ofSeconds(3));
     }
 
     /** All problems of bad.yml at once. Rewritten with -Dgolden.write=true. */

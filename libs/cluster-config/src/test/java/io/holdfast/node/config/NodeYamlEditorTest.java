@@ -21,7 +21,9 @@ class NodeYamlEditorTest {
                   electionMinMillis: 500\
                 """;
 
-        assertThat(NodeYamlEditor.serving(yaml, Set.of(NodeConfig.BACKUP_SERVER), "SE", 9873))
+        assertThat(
+                        NodeYamlEditor.withCatalogServerRole(
+                                yaml, Set.of(NodeConfig.BACKUP_SERVER), "SE", 9873))
                 .isEqualTo(
                         """
                         # In rack 4.

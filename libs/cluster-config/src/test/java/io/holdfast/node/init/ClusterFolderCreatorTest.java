@@ -90,7 +90,7 @@ class ClusterFolderCreatorTest {
                         .isEqualTo(mbr);
                 assertThat(TlsMaterial.load(config.identity()).identity())
                         .isEqualTo(new PeerIdentity(mbr.cluster(), "node", node.id()));
-                if (config.is(NodeConfig.STORAGE)) {
+                if (config.hasRole(NodeConfig.STORAGE)) {
                     assertThat(
                                     TlsMaterial.load(config.storageIdentity().orElseThrow())
                                             .identity()
@@ -104,7 +104,7 @@ class ClusterFolderCreatorTest {
                         .isEqualTo("rw-------");
             }
         }
-        OperatorContext context = OperatorContext.read(ClusterFolderLayout.context(folder));
+        OperatorContext context = OperatorContext.read(ClusterFolderLayout.contextFile(folder));
         assertThat(context.cluster()).isEqualTo(mbr.cluster());
         assertThat(context.nodes()).hasSize(6);
         assertThat(context.clusterDir()).isEqualTo(folder.toAbsolutePath().normalize());
@@ -140,27 +140,28 @@ class ClusterFolderCreatorTest {
                         folder.resolve("nodes/l2/issuer"),
                         InstantSource.system(),
                         new SecureRandom());
-        assertThat(node.judge(issuer.enrol("agent", "a", DAY, List.of()).chain()).id())
+        assertThat(node.verifyPeer(issuer.enrol("agent", "a", DAY, List.of()).chain()).id())
                 .isEqualTo("a");
         for (String role : List.of("node", "operator", "storage")) {
-            assertThatThrownBy(() -> node.judge(issuer.enrol(role, "a", DAY, List.of()).chain()))
+            assertThatThrownBy(
+                            () -> node.verifyPeer(issuer.enrol(role, "a", DAY, List.of()).chain()))
                     .hasMessageContaining("holdfast-issuer://" + mbr.cluster() + "/agents/l2");
         }
         CertificateAuthority members =
                 CertificateAuthority.open(
-                        ClusterFolderLayout.members(folder),
+                        ClusterFolderLayout.memberCaFolder(folder),
                         "correct horse".toCharArray(),
                         InstantSource.system(),
                         new SecureRandom());
-        assertThat(node.judge(members.enrol("node", "l1", DAY, List.of()).chain()).id())
+        assertThat(node.verifyPeer(members.enrol("node", "l1", DAY, List.of()).chain()).id())
                 .isEqualTo("l1");
         assertThat(
                         CertificateAuthority.open(
-                                        ClusterFolderLayout.rootAuthority(folder),
+                                        ClusterFolderLayout.rootCaFolder(folder),
                                         "correct horse".toCharArray(),
                                         InstantSource.system(),
                                         new SecureRandom())
-                                .createIssuing("members", DAY)
+                                .createMemberIssuer("members", DAY)
                                 .cluster())
                 .isEqualTo(mbr.cluster());
     }
@@ -174,18 +175,18 @@ class ClusterFolderCreatorTest {
         Instant revoked = Instant.now().truncatedTo(ChronoUnit.SECONDS);
         RevocationLookup revocations =
                 subject ->
-                        NodeCredentialIssuer.subjects("l1").contains(subject)
+                        NodeCredentialIssuer.revocationSubjects("l1").contains(subject)
                                 ? Optional.of(revoked)
                                 : Optional.empty();
         CertificateAuthority members =
                 CertificateAuthority.open(
-                        ClusterFolderLayout.members(folder),
+                        ClusterFolderLayout.memberCaFolder(folder),
                         "correct horse".toCharArray(),
                         InstantSource.system(),
                         new SecureRandom());
         assertThat(
                         new NodeCredentialIssuer(members, revocations, InstantSource.system())
-                                .again(home.resolve("node.yml")))
+                                .reissue(home.resolve("node.yml")))
                 .hasSize(4);
         TlsMaterial after = TlsMaterial.load(home.resolve("identity"));
         assertThat(after.identity()).isEqualTo(before.identity());
@@ -224,7 +225,7 @@ class ClusterFolderCreatorTest {
                         Identifier.parse(
                                 "127.10.11.44:6543?WRITE:IP:127.10.11.45,dedupe,catalog:main"
                                         + "?/mtree/backup/x"),
-                        EndpointSiteMap.at(Site.DR),
+                        EndpointSiteMap.allAt(Site.DR),
                         AddressMap.of(seed));
         assertThat(resolved).isInstanceOf(AddressResolution.Resolved.class);
         assertThat(((AddressResolution.Resolved) resolved).identifier().toString())

@@ -62,19 +62,22 @@ class KeyringTest {
         Keyring.Unlocked first = keyring();
         mainConverted = holding(opened.resealed(main, first, RANDOM), first);
         otherConverted =
-                KeyringSlots.signed(
+                KeyringSlots.sign(
                         UnlockedDomainKeys.open(other, OLD.toCharArray())
                                 .resealed(other, first, RANDOM),
                         members);
-        changed = first.with(Keyring.FIRST, NEW.toCharArray(), ADA, RANDOM);
+        changed =
+                first.withPassphrase(
+                        Keyring.INITIAL_PASSPHRASE_NAME, NEW.toCharArray(), ADA, RANDOM);
         mainChanged = holding(mainConverted, changed);
-        Keyring.Unlocked second = keyring().without("nobody", ADA).without("nobody", ADA);
+        Keyring.Unlocked second =
+                keyring().withoutPassphrase("nobody", ADA).withoutPassphrase("nobody", ADA);
         rival = holding(opened.resealed(main, second, RANDOM), second);
     }
 
     private static CertificateAuthority issuer() {
         return CertificateAuthority.createRoot(CLUSTER, YEAR, InstantSource.system(), RANDOM)
-                .createIssuing("members", YEAR);
+                .createMemberIssuer("members", YEAR);
     }
 
     private static Keyring.IssuerSealer sealer() {
@@ -86,12 +89,12 @@ class KeyringTest {
     }
 
     private static DomainKeyResource holding(DomainKeyResource key, Keyring.Unlocked keyring) {
-        return KeyringSlots.signed(KeyringSlots.with(key, keyring.keyring()), members);
+        return KeyringSlots.sign(KeyringSlots.withKeyring(key, keyring.keyring()), members);
     }
 
     private static Optional<String> refusal(
             DomainKeyResource old, DomainKeyResource next, DomainKeyResource... others) {
-        return DomainKeyRules.refusal(
+        return DomainKeyRules.refusalReason(
                 Optional.ofNullable(old),
                 next,
                 List.of(others),
@@ -131,9 +134,10 @@ class KeyringTest {
         String refused = "only a command that is given the passphrase can change a key";
         byte[] wrong = otherConverted.slots().get("recovery");
         assertThat(refusal(main, main.withSlot("recovery", wrong))).contains(refused);
-        assertThat(refusal(main, KeyringSlots.with(main, changed.keyring()))).contains(refused);
+        assertThat(refusal(main, KeyringSlots.withKeyring(main, changed.keyring())))
+                .contains(refused);
         assertThat(refusal(mainChanged, mainChanged.withSlot("recovery", wrong))).contains(refused);
-        assertThat(refusal(mainConverted, KeyringSlots.signed(mainChanged, issuer())))
+        assertThat(refusal(mainConverted, KeyringSlots.sign(mainChanged, issuer())))
                 .contains(refused);
         assertThat(
                         refusal(
@@ -148,7 +152,7 @@ class KeyringTest {
         String refused = "the passphrases have changed since it was read";
         assertThat(refusal(mainChanged, mainConverted)).contains(refused);
         assertThat(refusal(mainChanged, rival)).contains(refused);
-        assertThat(refusal(mainChanged, KeyringSlots.signed(main, members))).contains(refused);
+        assertThat(refusal(mainChanged, KeyringSlots.sign(main, members))).contains(refused);
     }
 
     @Test
@@ -168,20 +172,20 @@ class KeyringTest {
     void aStoreKeepsItsKeyringWhileTheLogIsAppliedAgain() throws Exception {
         StoreKeysFile file =
                 new StoreKeysFile(CLUSTER, "", Map.of(), Optional.empty())
-                        .with(List.of(main, other), EPOCH)
-                        .with(List.of(mainChanged, otherConverted), EPOCH);
+                        .withDomainKeys(List.of(main, other), EPOCH)
+                        .withDomainKeys(List.of(mainChanged, otherConverted), EPOCH);
 
         assertThat(StoreKeysFile.parse(file.bytes())).isEqualTo(file);
         assertThat(file.keyring()).contains(changed.keyring());
         assertThat(file.recoveryKey(other.domain()))
                 .contains(otherConverted.slots().get("recovery"));
-        assertThat(file.with(List.of(main, other), EPOCH)).isEqualTo(file);
-        assertThat(file.with(List.of(mainConverted, other), EPOCH)).isEqualTo(file);
+        assertThat(file.withDomainKeys(List.of(main, other), EPOCH)).isEqualTo(file);
+        assertThat(file.withDomainKeys(List.of(mainConverted, other), EPOCH)).isEqualTo(file);
         // After a failover that has lost the change.
-        StoreKeysFile back = file.with(List.of(mainConverted, otherConverted), LATER);
+        StoreKeysFile back = file.withDomainKeys(List.of(mainConverted, otherConverted), LATER);
         assertThat(back.keyring()).isEqualTo(KeyringSlots.keyring(mainConverted));
-        assertThat(back.opensAllOf(file)).isTrue();
-        assertThat(file.with(List.of(rival), LATER).opensAllOf(file)).isFalse();
+        assertThat(back.canReplace(file)).isTrue();
+        assertThat(file.withDomainKeys(List.of(rival), LATER).canReplace(file)).isFalse();
     }
 
     @Test
@@ -191,8 +195,8 @@ class KeyringTest {
         KeyringFolder folder = new KeyringFolder(home);
         assertThat(folder.keyring()).isEmpty();
 
-        folder.adopt(mainChanged, EPOCH);
-        folder.adopt(mainConverted, EPOCH);
+        folder.updateFrom(mainChanged, EPOCH);
+        folder.updateFrom(mainConverted, EPOCH);
 
         assertThat(folder.keyring()).contains(changed.keyring());
         assertThat(
@@ -200,7 +204,7 @@ class KeyringTest {
                                         ca, NEW.toCharArray(), InstantSource.system(), RANDOM)
                                 .credentials())
                 .isEqualTo(members.credentials());
-        folder.adopt(mainConverted, LATER);
+        folder.updateFrom(mainConverted, LATER);
         assertThat(folder.keyring()).isEqualTo(KeyringSlots.keyring(mainConverted));
     }
 

@@ -58,18 +58,18 @@ class NodeReadmissionTest {
     }
 
     private NodeReadmission.Done readmit(Epoch highest) throws Exception {
-        return NodeReadmission.apply(config, ACTIVE, ACTIVE_LINEAGE, highest, 77);
+        return NodeReadmission.readmit(config, ACTIVE, ACTIVE_LINEAGE, highest, 77);
     }
 
     @Test
     void aWholeNodeHasNoDamage() throws Exception {
-        assertThat(NodeReadmission.damage(config)).isEmpty();
+        assertThat(NodeReadmission.findDamage(config)).isEmpty();
     }
 
     @Test
     void aLostPromiseKeepsTheLogAndObeysTheHighestEpoch() throws Exception {
         Files.writeString(promise, "holdfast-ep");
-        assertThat(NodeReadmission.damage(config)).get().asString().contains("truncated");
+        assertThat(NodeReadmission.findDamage(config)).get().asString().contains("truncated");
         Epoch sealed = Epoch.parse("5.dr");
         NodeReadmission.Done done = readmit(sealed);
         assertThat(EpochGuard.open(promise).max()).isEqualTo(sealed);
@@ -78,7 +78,7 @@ class NodeReadmissionTest {
         assertThat(done.newMember()).isFalse();
         assertThat(log).hasContent("entries");
         assertThat(config.data().resolve("lost-77-promise")).hasContent("holdfast-ep");
-        assertThat(NodeReadmission.damage(config)).isEmpty();
+        assertThat(NodeReadmission.findDamage(config)).isEmpty();
     }
 
     @Test
@@ -91,7 +91,7 @@ class NodeReadmissionTest {
     @Test
     void aLostRoleSetsTheLogAsideAndJoinsAnew() throws Exception {
         Files.writeString(config.roleFile(), "{\"role\":");
-        assertThat(NodeReadmission.damage(config)).get().asString().contains("role");
+        assertThat(NodeReadmission.findDamage(config)).get().asString().contains("role");
         NodeReadmission.Done done = readmit(ACTIVE);
         assertThat(SiteRoleFile.read(config.roleFile()))
                 .contains(new SiteRoleFile("FENCED", ACTIVE, ACTIVE_LINEAGE));
@@ -109,7 +109,7 @@ class NodeReadmissionTest {
                 Files.delete(path);
             }
         }
-        assertThat(NodeReadmission.damage(config)).isPresent();
+        assertThat(NodeReadmission.findDamage(config)).isPresent();
         NodeReadmission.Done done = readmit(ACTIVE);
         assertThat(done.setAside()).isEmpty();
         assertThat(done.newMember()).isTrue();

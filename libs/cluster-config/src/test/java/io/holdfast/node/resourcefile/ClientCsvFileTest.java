@@ -28,7 +28,7 @@ class ClientCsvFileTest {
                         "\uFEFFSource,Name,dr-address,critical\r\n\"/a,b; /say \"\"c\"\"\",db1,dr.example,TRUE\r\n,,,\r\n, web ,,");
 
         assertThat(entries).extracting(ResourceYamlFile.Entry::name).containsExactly("db1", "web");
-        assertThat(entries.getFirst().words())
+        assertThat(entries.getFirst().values())
                 .isEqualTo(
                         Map.of(
                                 "source",
@@ -37,7 +37,7 @@ class ClientCsvFileTest {
                                 "dr.example",
                                 "critical",
                                 "true"));
-        assertThat(entries.getLast().words()).isEmpty();
+        assertThat(entries.getLast().values()).isEmpty();
         assertThat(entries.getLast().line()).isEqualTo(4);
     }
 
@@ -77,7 +77,7 @@ class ClientCsvFileTest {
             })
     void readsTheSameClientHoweverItIsWritten(String text) throws Exception {
         assertThat(saved(text, "windows-1252"))
-                .extracting(ResourceYamlFile.Entry::words)
+                .extracting(ResourceYamlFile.Entry::values)
                 .containsExactly(Map.of("source", "/Büro\n/b", "runLimit", "1h"));
         assertThat(warnings).isEmpty();
     }
@@ -88,7 +88,7 @@ class ClientCsvFileTest {
             for (String separator : List.of(",", ";", "\t")) {
                 String text =
                         "\uFEFFname|source\r\na|\"/srv/Büro;/a,b\"\r\n".replace("|", separator);
-                assertThat(saved(text, charset).getFirst().words())
+                assertThat(saved(text, charset).getFirst().values())
                         .isEqualTo(Map.of("source", "/srv/Büro\n/a,b"));
             }
         }

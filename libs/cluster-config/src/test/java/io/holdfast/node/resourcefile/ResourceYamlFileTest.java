@@ -159,8 +159,8 @@ class ResourceYamlFileTest {
         String less = COMPANY.replace("  yes:\n    retention: forever\n", "");
         assertThat(plan(less, false).others()).containsExactly("policy yes");
         ApplyPlan pruned = plan(less, true);
-        assertThat(pruned.of(Verb.REMOVE)).hasSize(1);
-        assertThat(pruned.request().delete()).hasSize(1);
+        assertThat(pruned.changesOf(Verb.REMOVE)).hasSize(1);
+        assertThat(pruned.toRequest().delete()).hasSize(1);
         assertThat(plan("groups:\nclients:\n", true).changes())
                 .as("no names, no section")
                 .isEmpty();
@@ -255,7 +255,7 @@ class ResourceYamlFileTest {
 
     @Test
     void theSchemaKnowsEachField() {
-        String schema = ResourceFileSchema.of().toString();
+        String schema = ResourceFileSchema.build().toString();
         for (EditableResourceType kind : EditableResourceType.values()) {
             assertThat(schema).contains(kind.section() + "={");
             kind.fields().forEach(f -> assertThat(schema).contains(f.key() + "={"));
@@ -285,7 +285,7 @@ class ResourceYamlFileTest {
     @Test
     void keepsWrappedValuesAndWarnsOfSeveralPathsInOne() throws ConfigException {
         String path = "/" + "long".repeat(20);
-        assertThat(withSource("- " + path + "\n  name!").entries().getFirst().words())
+        assertThat(withSource("- " + path + "\n  name!").entries().getFirst().values())
                 .containsEntry("source", path + " name!");
         assertThat(withSource("/etc, /srv").warnings("f"))
                 .singleElement()

@@ -11,7 +11,7 @@ import java.util.UUID;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Commands, files and forms all make their resources through {@link EditableResourceType#resource}. */
+/** Commands, files and forms all make their resources through {@link EditableResourceType#toResource}. */
 class TypedValuesTest {
     private static Map<String, String> stored(EditableResourceType kind, String key, String typed) {
         Map<String, String> words =
@@ -29,7 +29,8 @@ class TypedValuesTest {
                                             "group", "g");
                         });
         words.put(key, typed);
-        return kind.words(kind.resource(new UUID(1, 1), "one", words, "", Optional.empty()));
+        return kind.fieldValues(
+                kind.toResource(new UUID(1, 1), "one", words, "", Optional.empty()));
     }
 
     @ParameterizedTest

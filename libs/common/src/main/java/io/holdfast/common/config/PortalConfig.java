@@ -30,22 +30,22 @@ public record PortalConfig(
         Path data,
         Optional<MariaDb> mariaDb) {
     /** The property that enables the portal's beans. */
-    public static final String ENABLED = "holdfast.portal";
+    public static final String ENABLED_PROPERTY = "holdfast.portal";
 
     /** The portal's own database. The first line of {@code passwordFile} is the password. */
     public record MariaDb(String url, String user, Path passwordFile) {}
 
-    public static final int PORT = 8686;
+    public static final int DEFAULT_PORT = 8686;
 
-    private static final String ADDRESS = "HOST:PORT";
-    private static final int MOST_BYTES = 64 << 10;
+    private static final String ADDRESS_FORMAT = "HOST:PORT";
+    private static final int MAX_FILE_BYTES = 64 << 10;
 
     public PortalConfig {
         nodes = List.copyOf(nodes);
     }
 
     /** Returns the text of a new {@code portal.yml}. */
-    public static String print(Endpoint listen, List<Endpoint> nodes) {
+    public static String initialYaml(Endpoint listen, List<Endpoint> nodes) {
         return "# The data owners' portal. A certificate for browsers goes into the folder https: cert.pem and key.pem.\n"
                 + "listen: '"
                 + listen
@@ -59,7 +59,7 @@ public record PortalConfig(
      * @throws ConfigException listing all problems
      */
     public static PortalConfig load(Path file) throws IOException, ConfigException {
-        if (Files.size(file) > MOST_BYTES) {
+        if (Files.size(file) > MAX_FILE_BYTES) {
             throw new ConfigException(
                     file + " is larger than any portal.yml. Name the one in the portal's folder.");
         }
@@ -70,14 +70,16 @@ public record PortalConfig(
                         TextFiles.decode(InputFiles.read(file)),
                         "listen, identity and nodes",
                         problems);
-        Optional<Endpoint> listen = root.value("listen", true, ADDRESS, PortalConfig::address);
+        Optional<Endpoint> listen =
+                root.value("listen", true, ADDRESS_FORMAT, PortalConfig::address);
         Optional<String> identity = root.text("identity", true, "a folder");
-        List<String> nodes = root.list("nodes", true, ADDRESS, text -> address(text).isPresent());
+        List<String> nodes =
+                root.list("nodes", true, ADDRESS_FORMAT, text -> address(text).isPresent());
         Optional<MariaDb> mariaDb =
                 root.has("mariadb")
                         ? mariaDb(root.section("mariadb", true), file)
                         : Optional.empty();
-        root.end();
+        root.reportUnknownKeys();
         if (!problems.isEmpty()) {
             throw new ConfigException(file.toString(), problems);
         }
@@ -100,7 +102,7 @@ public record PortalConfig(
         Optional<String> user = section.text("user", true, "the database's user");
         Optional<String> password =
                 section.text("passwordFile", true, "a file whose first line is the password");
-        section.end();
+        section.reportUnknownKeys();
         return url.flatMap(u ->
                 user.flatMap(
                         who -> password.map(p -> new MariaDb(u, who, file.resolveSibling(p)))));

@@ -32,26 +32,26 @@ import org.yaml.snakeyaml.nodes.SequenceNode;
 public final class YamlSection {
     private static final int WRAP_COLUMN = 80;
 
-    private final String path;
+    private final String keyPrefix;
     private final int line;
     private final Map<String, Node> values = new LinkedHashMap<>();
-    private final Map<String, Integer> lines = new LinkedHashMap<>();
-    private final Set<String> asked = new TreeSet<>();
+    private final Map<String, Integer> linesByKey = new LinkedHashMap<>();
+    private final Set<String> knownKeys = new TreeSet<>();
     private final List<ConfigException.Problem> problems;
 
     /**
      * Reads a mapping.
      *
-     * @param path dotted prefix with its dot, or empty
+     * @param keyPrefix dotted prefix with its dot, or empty
      * @param line where a missing key is reported
      * @param mapping null for an absent one
      */
     public YamlSection(
-            String path,
+            String keyPrefix,
             int line,
             @Nullable MappingNode mapping,
             List<ConfigException.Problem> problems) {
-        this.path = path;
+        this.keyPrefix = keyPrefix;
         this.line = line;
         this.problems = problems;
         if (mapping == null) {
@@ -59,16 +59,19 @@ public final class YamlSection {
         }
         for (NodeTuple tuple : mapping.getValue()) {
             if (!(tuple.getKeyNode() instanceof ScalarNode key)) {
-                problem(lineOf(tuple.getKeyNode()), "a key must be a word");
+                addProblem(lineOf(tuple.getKeyNode()), "a key must be a word");
                 continue;
             }
             String name = key.getValue();
             if (values.putIfAbsent(name, tuple.getValueNode()) != null) {
-                problem(
+                addProblem(
                         lineOf(key),
-                        path + name + ": appears twice; first in line " + lines.get(name));
+                        keyPrefix
+                                + name
+                                + ": appears twice; first in line "
+                                + linesByKey.get(name));
             } else {
-                lines.put(name, lineOf(key));
+                linesByKey.put(name, lineOf(key));
             }
         }
     }
@@ -82,7 +85,7 @@ public final class YamlSection {
      * @throws ConfigException if the text is not YAML, or not a mapping
      */
     public static YamlSection read(
-            String file, String text, String what, List<ConfigException.Problem> problems)
+            String file, String text, String expected, List<ConfigException.Problem> problems)
             throws ConfigException {
         LoaderOptions options = new LoaderOptions();
         options.setCodePointLimit(Math.max(1, text.length()));
@@ -95,7 +98,7 @@ public final class YamlSection {
             }
         } catch (MarkedYAMLException e) {
             int line = e.getProblemMark() == null ? 1 : e.getProblemMark().getLine() + 1;
-            String hint = hint(String.valueOf(e.getMessage()), text);
+            String hint = syntaxHint(String.valueOf(e.getMessage()), text);
             throw new ConfigException(
                     file,
                     List.of(
@@ -108,12 +111,12 @@ public final class YamlSection {
         }
         if (!(root instanceof MappingNode mapping)) {
             throw new ConfigException(
-                    file, List.of(new ConfigException.Problem(1, "expected " + what)));
+                    file, List.of(new ConfigException.Problem(1, "expected " + expected)));
         }
         return new YamlSection("", 1, mapping, problems);
     }
 
-    private static String hint(String error, String text) {
+    private static String syntaxHint(String error, String text) {
         if (error.contains("alias")) {
             return ". Put what begins with * in quotes";
         }
@@ -153,9 +156,9 @@ public final class YamlSection {
         List<Node> items = node instanceof SequenceNode list ? list.getValue() : List.of(node);
         for (Node item : items) {
             if (item instanceof ScalarNode scalar && isJoined(scalar)) {
-                problem(
+                addProblem(
                         lineOf(item),
-                        path
+                        keyPrefix
                                 + key
                                 + ": YAML would join these lines into the one value '"
                                 + scalar.getValue()
@@ -188,7 +191,7 @@ public final class YamlSection {
 
     /** Ignores a key, so that it is not reported as unknown. */
     public void skip(String key) {
-        asked.add(key);
+        knownKeys.add(key);
     }
 
     /** Whether the key's value is a list. */
@@ -205,41 +208,41 @@ public final class YamlSection {
         return node.getStartMark().getLine() + 1;
     }
 
-    private void problem(int where, String message) {
+    private void addProblem(int where, String message) {
         problems.add(new ConfigException.Problem(where, message));
     }
 
     /** Records a problem at the line of a key. */
-    public void problem(String key, String message) {
-        problem(lineOf(key), path + key + ": " + message);
+    public void addProblem(String key, String message) {
+        addProblem(lineOf(key), keyPrefix + key + ": " + message);
     }
 
     /** The line of a key, or of the section when it is absent. */
     public int lineOf(String key) {
-        return lines.getOrDefault(key, line);
+        return linesByKey.getOrDefault(key, line);
     }
 
     public boolean has(String key) {
-        asked.add(key);
+        knownKeys.add(key);
         return values.containsKey(key);
     }
 
     /** Returns a key's scalar value, or empty. Records a problem if it is blank, not a scalar, or required but missing. */
     public Optional<String> text(String key, boolean required, String expected) {
-        asked.add(key);
+        knownKeys.add(key);
         Node node = values.get(key);
         if (node == null) {
             if (required) {
-                problem(key, "is missing; expected " + expected);
+                addProblem(key, "is missing; expected " + expected);
             }
             return Optional.empty();
         }
         if (!(node instanceof ScalarNode scalar)) {
-            problem(key, "is a " + kind(node) + "; expected " + expected);
+            addProblem(key, "is a " + kind(node) + "; expected " + expected);
             return Optional.empty();
         }
         if (scalar.getValue().isBlank()) {
-            problem(key, "is empty; expected " + expected);
+            addProblem(key, "is empty; expected " + expected);
             return Optional.empty();
         }
         return Optional.of(scalar.getValue());
@@ -254,13 +257,13 @@ public final class YamlSection {
         }
         Optional<T> value = reader.apply(text.get());
         if (value.isEmpty()) {
-            problem(key, "'" + text.get() + "' is not valid; expected " + expected);
+            addProblem(key, "'" + text.get() + "' is not valid; expected " + expected);
         }
         return value;
     }
 
     /** A whole number in a range, or a default when the key is absent. A key in seconds also takes a duration. */
-    public int number(String key, int min, int max, int otherwise) {
+    public int number(String key, int min, int max, int defaultValue) {
         return value(
                         key,
                         false,
@@ -278,39 +281,39 @@ public final class YamlSection {
                                 return Optional.empty();
                             }
                         })
-                .orElse(otherwise);
+                .orElse(defaultValue);
     }
 
     /** Returns a list of strings. Each invalid item is reported at its own line. */
     public List<String> list(
-            String key, boolean required, String expected, Function<String, Boolean> good) {
-        asked.add(key);
+            String key, boolean required, String expected, Function<String, Boolean> isValid) {
+        knownKeys.add(key);
         Node node = values.get(key);
         List<String> list = new ArrayList<>();
         if (node == null) {
             if (required) {
-                problem(key, "is missing; expected " + expected);
+                addProblem(key, "is missing; expected " + expected);
             }
             return list;
         }
         if (!(node instanceof SequenceNode sequence)) {
-            problem(key, "is a " + kind(node) + "; expected " + expected);
+            addProblem(key, "is a " + kind(node) + "; expected " + expected);
             return list;
         }
         if (required && sequence.getValue().isEmpty()) {
-            problem(key, "is empty; expected " + expected);
+            addProblem(key, "is empty; expected " + expected);
         }
         int index = 0;
         for (Node item : sequence.getValue()) {
-            String name = path + key + "[" + index++ + "]";
+            String name = keyPrefix + key + "[" + index++ + "]";
             if (!(item instanceof ScalarNode scalar)) {
-                problem(lineOf(item), name + ": is a " + kind(item) + "; expected " + expected);
-            } else if (!good.apply(scalar.getValue())) {
-                problem(
+                addProblem(lineOf(item), name + ": is a " + kind(item) + "; expected " + expected);
+            } else if (!isValid.apply(scalar.getValue())) {
+                addProblem(
                         lineOf(item),
                         name + ": '" + scalar.getValue() + "' is not valid; expected " + expected);
             } else if (list.contains(scalar.getValue())) {
-                problem(lineOf(item), name + ": '" + scalar.getValue() + "' appears twice");
+                addProblem(lineOf(item), name + ": '" + scalar.getValue() + "' appears twice");
             } else {
                 list.add(scalar.getValue());
             }
@@ -320,24 +323,25 @@ public final class YamlSection {
 
     /** A section below this one; an empty one when it is absent (reported when required). */
     public YamlSection section(String key, boolean required) {
-        asked.add(key);
+        knownKeys.add(key);
         Node node = values.get(key);
         if (node instanceof MappingNode mapping) {
-            return new YamlSection(path + key + ".", lineOf(key), mapping, problems);
+            return new YamlSection(keyPrefix + key + ".", lineOf(key), mapping, problems);
         }
         if (node != null) {
-            problem(key, "is a " + kind(node) + "; expected keys and values below it");
+            addProblem(key, "is a " + kind(node) + "; expected keys and values below it");
         } else if (required) {
-            problem(key, "is missing; expected keys and values below it");
+            addProblem(key, "is missing; expected keys and values below it");
         }
-        return new YamlSection(path + key + ".", lineOf(key), null, problems);
+        return new YamlSection(keyPrefix + key + ".", lineOf(key), null, problems);
     }
 
     /** Reports every key that has not been read. Call this last. */
-    public void end() {
+    public void reportUnknownKeys() {
         for (String key : values.keySet()) {
-            if (!asked.contains(key)) {
-                problem(key, "is an unknown key; expected one of " + String.join(", ", asked));
+            if (!knownKeys.contains(key)) {
+                addProblem(
+                        key, "is an unknown key; expected one of " + String.join(", ", knownKeys));
             }
         }
     }

@@ -21,7 +21,8 @@ class PortalConfigTest {
         List<Endpoint> nodes =
                 List.of(Endpoint.parse("10.0.0.1:8443"), Endpoint.parse("d1.example:8443"));
         Path file =
-                Files.writeString(folder.resolve("portal.yml"), PortalConfig.print(listen, nodes));
+                Files.writeString(
+                        folder.resolve("portal.yml"), PortalConfig.initialYaml(listen, nodes));
         assertThat(PortalConfig.load(file))
                 .isEqualTo(
                         new PortalConfig(

@@ -14,9 +14,9 @@ import java.util.function.Function;
  * method replaces the built-in method of the same name. Thread-safe.
  */
 public final class MethodRegistry {
-    private final Method usual;
+    private final Method defaultMethod;
     private final Map<String, Method> builtIn = new LinkedHashMap<>();
-    private final Map<Method, String> packages = new MapMaker().weakKeys().makeMap();
+    private final Map<Method, String> sha256ByMethod = new MapMaker().weakKeys().makeMap();
     private volatile Map<String, Method> byName = builtIn;
 
     /**
@@ -25,34 +25,34 @@ public final class MethodRegistry {
      * @param defaultMethod handles identifiers that name no method
      * @throws IllegalArgumentException if a name is used by another method, or by a parameter of the default method
      */
-    public MethodRegistry(Method usual, List<Method> others) {
-        this.usual = usual;
-        builtIn.put(usual.name(), usual);
+    public MethodRegistry(Method defaultMethod, List<Method> others) {
+        this.defaultMethod = defaultMethod;
+        builtIn.put(defaultMethod.name(), defaultMethod);
         for (Method other : others) {
             requireFree(other.name());
             if (builtIn.put(other.name(), other) != null) {
-                throw taken(other.name());
+                throw nameTakenError(other.name());
             }
         }
     }
 
     /** @throws IllegalArgumentException if the method name collides with a parameter of the default method */
     public void requireFree(String name) {
-        if (usual.sourceParameters().words().contains(name)
-                || usual.targetParameters().words().contains(name)) {
-            throw taken(name);
+        if (defaultMethod.sourceParameters().words().contains(name)
+                || defaultMethod.targetParameters().words().contains(name)) {
+            throw nameTakenError(name);
         }
     }
 
-    private static IllegalArgumentException taken(String name) {
+    private static IllegalArgumentException nameTakenError(String name) {
         return new IllegalArgumentException("the name of method '" + name + "' is taken");
     }
 
     /** Replaces all pushed methods. Running jobs keep the method they started with. */
-    public void pushed(Map<String, Method> pushed) {
+    public void pushed(Map<String, Method> methodsBySha256) {
         Map<String, Method> next = new LinkedHashMap<>(builtIn);
-        pushed.forEach((sha256, method) -> {
-            packages.put(method, sha256);
+        methodsBySha256.forEach((sha256, method) -> {
+            sha256ByMethod.put(method, sha256);
             next.put(method.name(), method);
         });
         byName = next;
@@ -60,7 +60,7 @@ public final class MethodRegistry {
 
     /** Returns the digest of a method's package, even if it has been replaced; empty for a built-in method. */
     public String packageOf(Method method) {
-        return packages.getOrDefault(method, "");
+        return sha256ByMethod.getOrDefault(method, "");
     }
 
     /** Returns the built-in method with this name, even if a pushed method replaces it. */
@@ -80,12 +80,12 @@ public final class MethodRegistry {
 
     /** The method that reads the input of a backup. Refuses an unknown method or parameter by name. */
     public Method forSource(Identifier input) {
-        return checked(input, Method::sourceParameters);
+        return resolve(input, Method::sourceParameters);
     }
 
     /** The method that writes the output of a restore. Refuses an unknown method or parameter by name. */
     public Method forTarget(Identifier output) {
-        return checked(output, Method::targetParameters);
+        return resolve(output, Method::targetParameters);
     }
 
     private static Optional<String> firstWord(Identifier identifier) {
@@ -95,10 +95,10 @@ public final class MethodRegistry {
                 .map(Identifier.Param::value);
     }
 
-    private Method checked(Identifier identifier, Function<Method, Parameters> side) {
+    private Method resolve(Identifier identifier, Function<Method, Parameters> parametersOf) {
         Optional<Method> named = firstWord(identifier).map(byName::get);
-        Method method = named.orElse(byName.getOrDefault(usual.name(), usual));
-        Parameters known = side.apply(method);
+        Method method = named.orElse(byName.getOrDefault(defaultMethod.name(), defaultMethod));
+        Parameters known = parametersOf.apply(method);
         for (int i = named.isPresent() ? 1 : 0; i < identifier.params().size(); i++) {
             Identifier.Param param = identifier.params().get(i);
             if (known.takes(param)) {
@@ -115,7 +115,7 @@ public final class MethodRegistry {
             }
             throw RpcErrors.refused(
                     "Refused: method %s has no parameter '%s' (it has %s)"
-                            .formatted(method.name(), name, known.forms()),
+                            .formatted(method.name(), name, known.usageForms()),
                     "Correct it, or add a package that knows it");
         }
         return method;

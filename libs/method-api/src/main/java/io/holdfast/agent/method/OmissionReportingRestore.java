@@ -36,7 +36,7 @@ public final class OmissionReportingRestore implements Method.Transfer {
         }
         List<String> lines = report.lines();
         lines.forEach(monitor::warn); // first, since an omission may be why the restore fails
-        Outcome.Builder outcome = transfer.run(storage, monitor).setLeftOut(report.recorded());
+        Outcome.Builder outcome = transfer.run(storage, monitor).setLeftOut(report.totalCount());
         if (lines.isEmpty()) {
             return outcome;
         }

@@ -8,7 +8,7 @@ import java.util.Arrays;
  * costs a lookup at the storage, which knows what the job has sent. Thread-safe.
  */
 final class ChunkIdSet {
-    static final int MOST_IDS = 1 << 17;
+    static final int MAX_IDS = 1 << 17;
 
     private byte[] slots = new byte[1024 * ChunkId.BYTES];
     private int capacity = 1024;
@@ -16,14 +16,14 @@ final class ChunkIdSet {
 
     /** Adds an id, and returns true if it was absent. The all-zero id marks a free slot, so it is never stored. */
     synchronized boolean add(ChunkId id) {
-        if (size == MOST_IDS) {
+        if (size == MAX_IDS) {
             Arrays.fill(slots, (byte) 0);
             size = 0;
         } else if (size * 2 >= capacity) {
             grow();
         }
         byte[] bytes = id.bytes();
-        int at = find(slots, capacity, bytes, id.prefix());
+        int at = findFreeSlot(slots, capacity, bytes, id.prefix());
         if (at < 0) {
             return false;
         }
@@ -40,7 +40,7 @@ final class ChunkIdSet {
                 continue;
             }
             byte[] bytes = Arrays.copyOfRange(slots, i, i + ChunkId.BYTES);
-            int at = find(larger, next, bytes, ChunkId.of(bytes).prefix());
+            int at = findFreeSlot(larger, next, bytes, ChunkId.of(bytes).prefix());
             System.arraycopy(bytes, 0, larger, at, ChunkId.BYTES);
         }
         slots = larger;
@@ -48,7 +48,7 @@ final class ChunkIdSet {
     }
 
     /** Returns the offset of a free slot for the id, or -1 if the id is present. */
-    private static int find(byte[] slots, int capacity, byte[] bytes, long prefix) {
+    private static int findFreeSlot(byte[] slots, int capacity, byte[] bytes, long prefix) {
         int slot = (int) prefix & capacity - 1;
         while (true) {
             int at = slot * ChunkId.BYTES;

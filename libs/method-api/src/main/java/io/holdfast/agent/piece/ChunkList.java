@@ -35,25 +35,25 @@ public final class ChunkList extends AbstractList<KnownChunk> {
     }
 
     private final Records records;
-    private List<KnownChunk> few = List.of();
-    private long start;
+    private List<KnownChunk> heapChunks = List.of();
+    private long startOffset;
     private int size;
 
     /** The number of leading chunks that a part piece already references. Used only by {@link PartPieces}. */
-    int kept;
+    int checkpointedCount;
 
     /** An empty list. Nothing else may be appended to {@code scratch} until its last chunk is added. */
     public ChunkList(ScratchFile scratch) {
         this.records = scratch;
     }
 
-    /** Opens a stored list of more than {@link #FEW} records at offset {@code start}. */
-    public ChunkList(Records records, long start, int size) {
+    /** Opens a stored list of more than {@link #FEW} records at offset {@code startOffset}. */
+    public ChunkList(Records records, long startOffset, int size) {
         if (size <= FEW) {
             throw new IllegalArgumentException("a stored list of " + size + " chunks");
         }
         this.records = records;
-        this.start = start;
+        this.startOffset = startOffset;
         this.size = size;
     }
 
@@ -87,7 +87,7 @@ public final class ChunkList extends AbstractList<KnownChunk> {
     }
 
     private synchronized List<KnownChunk> snapshot() {
-        return size > FEW ? this : few;
+        return size > FEW ? this : heapChunks;
     }
 
     /** Returns the chunks' references, for a manifest entry. Avoids the cost of a stream in the common case of one chunk. */
@@ -106,21 +106,21 @@ public final class ChunkList extends AbstractList<KnownChunk> {
             throw new UnsupportedOperationException("a stored list is complete");
         }
         if (size == 0) {
-            few = List.of(chunk);
+            heapChunks = List.of(chunk);
         } else if (size < FEW) {
-            List<KnownChunk> more = new ArrayList<>(few);
+            List<KnownChunk> more = new ArrayList<>(heapChunks);
             more.add(chunk);
-            few = List.copyOf(more);
+            heapChunks = List.copyOf(more);
         } else {
             if (size == FEW) {
-                start = scratch.size();
-                few.forEach(earlier -> append(scratch, earlier));
+                startOffset = scratch.size();
+                heapChunks.forEach(earlier -> append(scratch, earlier));
             }
             if (scratch.size() != position(size)) {
                 throw new IllegalStateException("Two lists grow in one scratch file");
             }
             append(scratch, chunk);
-            few = List.of();
+            heapChunks = List.of();
         }
         size = Math.incrementExact(size);
         return true;
@@ -133,7 +133,7 @@ public final class ChunkList extends AbstractList<KnownChunk> {
     }
 
     private synchronized long position(int index) {
-        return start + (long) RECORD_BYTES * index;
+        return startOffset + (long) RECORD_BYTES * index;
     }
 
     @Override
@@ -144,10 +144,10 @@ public final class ChunkList extends AbstractList<KnownChunk> {
     @Override
     public synchronized KnownChunk get(int index) {
         Objects.checkIndex(index, size);
-        return size > FEW ? decode(page(index, 1), true) : few.get(index);
+        return size > FEW ? decode(readPage(index, 1), true) : heapChunks.get(index);
     }
 
-    private ByteBuffer page(int from, int count) {
+    private ByteBuffer readPage(int from, int count) {
         byte[] bytes = new byte[RECORD_BYTES * count];
         try {
             records.read(position(from), bytes, bytes.length);
@@ -165,7 +165,7 @@ public final class ChunkList extends AbstractList<KnownChunk> {
     /** Returns an iterator from index {@code first} to the current end of the list. */
     public synchronized Iterator<KnownChunk> from(int first) {
         if (size <= FEW) {
-            return few.listIterator(first);
+            return heapChunks.listIterator(first);
         }
         int end = size;
         return new Iterator<>() {
@@ -183,7 +183,7 @@ public final class ChunkList extends AbstractList<KnownChunk> {
                     throw new NoSuchElementException();
                 }
                 if (page == null || !page.hasRemaining()) {
-                    page = page(next, Math.min(PAGE_RECORDS, end - next));
+                    page = readPage(next, Math.min(PAGE_RECORDS, end - next));
                 }
                 next++;
                 return decode(page, true);

@@ -37,7 +37,7 @@ final class ChunkUploader implements AutoCloseable {
     private static final int BATCH_BYTES = 4 << 20;
     private static final int NODE_BATCH_BYTES = 1 << 20;
 
-    private final Shared job;
+    private final Shared shared;
     private final ChunkSealer sealer;
 
     /** Also the lock that guards this list and {@code batchBytes}. */
@@ -46,33 +46,33 @@ final class ChunkUploader implements AutoCloseable {
     private long batchBytes;
 
     /** Even while the batch is empty, odd while it holds something. */
-    private final AtomicLong flushes = new AtomicLong();
+    private final AtomicLong batchVersion = new AtomicLong();
 
-    ChunkUploader(Shared job, ChunkSealer sealer) {
-        this.job = job;
+    ChunkUploader(Shared shared, ChunkSealer sealer) {
+        this.shared = shared;
         this.sealer = sealer;
-        job.sinks.add(this);
+        shared.uploaders.add(this);
     }
 
     /** State shared by the uploaders of one pass of a job. Thread-safe. */
     static final class Shared {
         final JobStorage storage;
         final JobMonitor monitor;
-        final ChunkIdSet dealtWith = new ChunkIdSet();
+        final ChunkIdSet claimedIds = new ChunkIdSet();
 
         /** Holds only chunks whose ids are already claimed, so that a node referring to one waits for its upload. */
-        final RecentChunkCache sealed = new RecentChunkCache();
+        final RecentChunkCache recentChunks = new RecentChunkCache();
 
         /** Frames that are sealed but not yet sent; at most a few batches. */
         final Set<ChunkId> unsent = ConcurrentHashMap.newKeySet();
 
-        private volatile Consumer<ChunkId> sent = id -> {};
-        final List<ChunkUploader> sinks = new CopyOnWriteArrayList<>();
+        private volatile Consumer<ChunkId> sentListener = id -> {};
+        final List<ChunkUploader> uploaders = new CopyOnWriteArrayList<>();
 
-        private final ReentrantLock sending = new ReentrantLock();
-        private final Deque<NodeBatch> closed = new ArrayDeque<>();
-        private List<Waiting> open = new ArrayList<>();
-        private int openBytes;
+        private final ReentrantLock nodeSendLock = new ReentrantLock();
+        private final Deque<NodeBatch> closedBatches = new ArrayDeque<>();
+        private List<Waiting> openBatch = new ArrayList<>();
+        private int openBatchBytes;
 
         Shared(JobStorage storage, JobMonitor monitor) {
             this.storage = storage;
@@ -80,53 +80,53 @@ final class ChunkUploader implements AutoCloseable {
         }
 
         /** Registers a listener for each frame that is sent, or that the storage already has. */
-        void onSent(Consumer<ChunkId> to) {
-            sent = to;
+        void onSent(Consumer<ChunkId> listener) {
+            sentListener = listener;
         }
 
         private synchronized boolean add(Waiting node) {
-            open.add(node);
+            openBatch.add(node);
             // Until a node is sent its entries stay in memory, however well it compresses.
-            openBytes += Math.max(node.frame().length, node.plainBytes());
-            if (openBytes >= NODE_BATCH_BYTES || open.size() == BATCH_CHUNKS) {
-                close();
+            openBatchBytes += Math.max(node.frame().length, node.plainBytes());
+            if (openBatchBytes >= NODE_BATCH_BYTES || openBatch.size() == BATCH_CHUNKS) {
+                closeBatch();
                 return true;
             }
             return false;
         }
 
-        private synchronized void close() {
-            if (!open.isEmpty()) {
-                long[] flushes = new long[sinks.size()];
+        private synchronized void closeBatch() {
+            if (!openBatch.isEmpty()) {
+                long[] flushes = new long[uploaders.size()];
                 for (int i = 0; i < flushes.length; i++) {
-                    flushes[i] = sinks.get(i).flushes.get();
+                    flushes[i] = uploaders.get(i).batchVersion.get();
                 }
-                closed.add(new NodeBatch(open, flushes));
-                open = new ArrayList<>();
-                openBytes = 0;
+                closedBatches.add(new NodeBatch(openBatch, flushes));
+                openBatch = new ArrayList<>();
+                openBatchBytes = 0;
             }
         }
 
-        private synchronized boolean isReady() {
-            NodeBatch first = closed.peek();
+        private synchronized boolean hasReadyBatch() {
+            NodeBatch first = closedBatches.peek();
             if (first == null) {
                 return false;
             }
-            for (int i = 0; i < first.flushes().length; i++) {
-                long then = first.flushes()[i];
-                if ((then & 1) == 1 && sinks.get(i).flushes.get() == then) {
+            for (int i = 0; i < first.batchVersions().length; i++) {
+                long then = first.batchVersions()[i];
+                if ((then & 1) == 1 && uploaders.get(i).batchVersion.get() == then) {
                     return false;
                 }
             }
             return true;
         }
 
-        private synchronized boolean isBehind() {
-            return closed.size() > 1;
+        private synchronized boolean hasBacklog() {
+            return closedBatches.size() > 1;
         }
 
-        private synchronized List<Waiting> next() {
-            return closed.remove().nodes();
+        private synchronized List<Waiting> takeBatch() {
+            return closedBatches.remove().nodes();
         }
     }
 
@@ -135,7 +135,7 @@ final class ChunkUploader implements AutoCloseable {
     private record Waiting(ChunkId id, byte[] frame, int plainBytes) {}
 
     @SuppressWarnings("ArrayRecordComponent")
-    private record NodeBatch(List<Waiting> nodes, long[] flushes) {}
+    private record NodeBatch(List<Waiting> nodes, long[] batchVersions) {}
 
     /** A failure of the storage or of an agent's own file, as opposed to the file being backed up. */
     static final class Failed extends UncheckedIOException {
@@ -151,26 +151,26 @@ final class ChunkUploader implements AutoCloseable {
      *
      * @param before the file's already stored chunks, which are reused instead of encrypted again
      */
-    KnownChunk data(byte[] plain, int offset, int length, PieceWriter.Earlier before) {
-        job.monitor.checkCancelled();
+    KnownChunk addData(byte[] plain, int offset, int length, PieceWriter.Earlier before) {
+        shared.monitor.checkCancelled();
         ByteBuffer fingerprint = ByteBuffer.wrap(sealer.fingerprint(plain, offset, length));
         Reference same = before.find(fingerprint);
         if (same == null) {
-            same = job.sealed.get(fingerprint);
+            same = shared.recentChunks.get(fingerprint);
         }
         if (same != null) {
             return new KnownChunk(same.withLength(length), fingerprint);
         }
         ChunkSealer.Sealed sealed = sealer.data(plain, offset, length);
-        if (gather(new Waiting(sealed.reference().id(), sealed.frame(), length))) {
+        if (addToBatch(new Waiting(sealed.reference().id(), sealed.frame(), length))) {
             sendReadyNodes();
         }
-        job.sealed.put(fingerprint, sealed.reference());
+        shared.recentChunks.put(fingerprint, sealed.reference());
         return new KnownChunk(sealed.reference().withLength(length), fingerprint);
     }
 
     /** Adds a chunk to the batch. Returns true if a full batch had to be sent first. */
-    private boolean gather(Waiting chunk) {
+    private boolean addToBatch(Waiting chunk) {
         synchronized (batch) {
             boolean full =
                     batchBytes + chunk.frame().length > BATCH_BYTES || batch.size() == BATCH_CHUNKS;
@@ -178,14 +178,14 @@ final class ChunkUploader implements AutoCloseable {
                 sendBatch();
             }
             if (batch.isEmpty()) {
-                flushes.incrementAndGet(); // before the id is claimed: see hasReadyBatch
+                batchVersion.incrementAndGet(); // before the id is claimed: see hasReadyBatch
             }
-            if (job.dealtWith.add(chunk.id())) {
-                job.unsent.add(chunk.id());
+            if (shared.claimedIds.add(chunk.id())) {
+                shared.unsent.add(chunk.id());
                 batch.add(chunk);
                 batchBytes += chunk.frame().length;
             } else if (batch.isEmpty()) {
-                flushes.incrementAndGet();
+                batchVersion.incrementAndGet();
             }
             return full;
         }
@@ -196,14 +196,14 @@ final class ChunkUploader implements AutoCloseable {
      *
      * @param before the nodes that the storage has with all their descendants, by fingerprint
      */
-    KnownChunk node(byte[] plain, List<ChunkId> children, Map<ByteBuffer, Reference> before) {
+    KnownChunk addNode(byte[] plain, List<ChunkId> children, Map<ByteBuffer, Reference> before) {
         ByteBuffer all = ByteBuffer.allocate(4 + children.size() * ChunkId.BYTES + plain.length);
         all.putInt(children.size());
         children.forEach(child -> all.put(child.bytes()));
         all.put(plain);
         ByteBuffer fingerprint = ByteBuffer.wrap(sealer.fingerprint(all.array(), 0, all.limit()));
         Reference same = before.get(fingerprint);
-        return new KnownChunk(same == null ? node(plain, children) : same, fingerprint);
+        return new KnownChunk(same == null ? addNode(plain, children) : same, fingerprint);
     }
 
     /** Returns a folder's fingerprint; empty if it is very large. Encoded with a child count of -1, so it never equals a node's. */
@@ -213,30 +213,30 @@ final class ChunkUploader implements AutoCloseable {
     }
 
     /** Encrypts and queues a manifest node; implements {@code ManifestWriter.NodeSink}. */
-    Reference node(byte[] plain, List<ChunkId> children) {
-        job.monitor.checkCancelled();
+    Reference addNode(byte[] plain, List<ChunkId> children) {
+        shared.monitor.checkCancelled();
         ChunkSealer.Sealed sealed = sealer.node(plain, children);
         ChunkId id = sealed.reference().id();
-        if (job.dealtWith.add(id)) {
-            job.unsent.add(id);
-            if (job.add(new Waiting(id, sealed.frame(), plain.length))) {
+        if (shared.claimedIds.add(id)) {
+            shared.unsent.add(id);
+            if (shared.add(new Waiting(id, sealed.frame(), plain.length))) {
                 sendReadyNodes();
-                catchUp();
+                drainBacklog();
             }
         }
         return sealed.reference();
     }
 
-    private void catchUp() {
-        if (job.isBehind()) {
-            job.sinks.forEach(ChunkUploader::sendBatch);
-            job.sending.lock();
+    private void drainBacklog() {
+        if (shared.hasBacklog()) {
+            shared.uploaders.forEach(ChunkUploader::sendBatch);
+            shared.nodeSendLock.lock();
             try {
-                while (job.isReady()) {
-                    send(job.next());
+                while (shared.hasReadyBatch()) {
+                    send(shared.takeBatch());
                 }
             } finally {
-                job.sending.unlock();
+                shared.nodeSendLock.unlock();
             }
         }
     }
@@ -254,45 +254,45 @@ final class ChunkUploader implements AutoCloseable {
                 send(batch);
                 batch.clear();
                 batchBytes = 0;
-                flushes.incrementAndGet();
+                batchVersion.incrementAndGet();
             }
         }
     }
 
     /** Sends all remaining nodes. Every uploader of the job must have been flushed. */
     void finish() {
-        job.close();
+        shared.closeBatch();
         flush();
     }
 
     private void sendReadyNodes() {
-        while (job.isReady() && job.sending.tryLock()) {
+        while (shared.hasReadyBatch() && shared.nodeSendLock.tryLock()) {
             try {
-                if (job.isReady()) {
-                    send(job.next());
+                if (shared.hasReadyBatch()) {
+                    send(shared.takeBatch());
                 }
             } finally {
-                job.sending.unlock();
+                shared.nodeSendLock.unlock();
             }
         }
     }
 
     private void send(List<Waiting> chunks) {
         try {
-            BitSet missing = job.storage.missing(chunks.stream().map(Waiting::id).toList());
+            BitSet missing = shared.storage.missing(chunks.stream().map(Waiting::id).toList());
             for (int i = 0; i < chunks.size(); i++) {
                 Waiting chunk = chunks.get(i);
                 if (missing.get(i)) {
-                    job.monitor.checkCancelled();
-                    job.storage.put(chunk.frame());
-                    job.monitor.countSent(chunk.plainBytes(), chunk.frame().length);
+                    shared.monitor.checkCancelled();
+                    shared.storage.put(chunk.frame());
+                    shared.monitor.countSent(chunk.plainBytes(), chunk.frame().length);
                 }
                 // Recorded per chunk, so that a job stopped mid-batch keeps what it has sent.
-                job.unsent.remove(chunk.id());
-                job.sent.accept(chunk.id());
+                shared.unsent.remove(chunk.id());
+                shared.sentListener.accept(chunk.id());
             }
             if (!missing.isEmpty()) {
-                job.storage.flush();
+                shared.storage.flush();
             }
         } catch (IOException e) {
             throw new Failed(e);

@@ -19,12 +19,12 @@ final class EncryptionHeuristic {
     /** The values below 32, without white space and the escape of terminal colours. */
     private static final int CONTROL_VALUES = 26;
 
-    private static final int MIN_DISTINCT = 8;
+    private static final int MIN_DISTINCT_CONTROLS = 8;
 
     /** Sensitive enough to detect a file of which one fortieth is random. */
     private static final int MAX_BYTES_PER_CONTROL = 400;
 
-    private static final List<byte[]> COMPRESSED_FORMATS =
+    private static final List<byte[]> COMPRESSED_SIGNATURES =
             Stream.of(
                             "504b 377abcaf 52617221 213c6172 edabeedb 4d534346", // zip 7z rar deb
                             // rpm cab
@@ -48,7 +48,7 @@ final class EncryptionHeuristic {
 
     /** @param bytes holds the file's first {@code length} bytes */
     static boolean looksEncrypted(byte[] bytes, int length) {
-        return COMPRESSED_FORMATS.stream()
+        return COMPRESSED_SIGNATURES.stream()
                         .noneMatch(signature ->
                                 Arrays.equals(
                                         signature,
@@ -94,7 +94,7 @@ final class EncryptionHeuristic {
         counts[0x1b] = 0;
         var controls = Arrays.stream(counts, 0, 32).filter(count -> count > 0).summaryStatistics();
         double mean = (double) controls.getSum() / CONTROL_VALUES;
-        return controls.getCount() >= MIN_DISTINCT
+        return controls.getCount() >= MIN_DISTINCT_CONTROLS
                 && controls.getSum() >= length / MAX_BYTES_PER_CONTROL
                 // Three standard deviations, and some room for a header.
                 && controls.getMax() <= 1.5 * mean + 3 * Math.sqrt(mean) + 2

@@ -14,15 +14,15 @@ public final class HeapGuard {
                     () -> Runtime.getRuntime().totalMemory() - Runtime.getRuntime().freeMemory(),
                     System::gc);
 
-    private final long most;
-    private final LongSupplier used;
-    private final Runnable collect;
+    private final long maxHeapBytes;
+    private final LongSupplier usedBytes;
+    private final Runnable garbageCollector;
 
     /** @param usedBytes the heap in use, including garbage */
-    HeapGuard(long most, LongSupplier used, Runnable collect) {
-        this.most = most;
-        this.used = used;
-        this.collect = collect;
+    HeapGuard(long maxHeapBytes, LongSupplier usedBytes, Runnable garbageCollector) {
+        this.maxHeapBytes = maxHeapBytes;
+        this.usedBytes = usedBytes;
+        this.garbageCollector = garbageCollector;
     }
 
     /**
@@ -39,13 +39,13 @@ public final class HeapGuard {
             if (fits(bytes, 8)) {
                 return;
             }
-            collect.run();
+            garbageCollector.run();
             if (!fits(bytes, 7)) {
                 throw new JobFailed(
                         ("This backup takes more memory than the agent can spare of its %d MiB; whatever was written stays."
                                         + " Name a part of it, or wait until the agent's other job has ended. Give the agent more memory"
                                         + " (-Xmx) only if you trust the backup: a compromised client can make one that fills any heap")
-                                .formatted(most >> 20));
+                                .formatted(maxHeapBytes >> 20));
             }
         }
     }
@@ -55,15 +55,15 @@ public final class HeapGuard {
      *
      * @param wantedBytes a garbage collection runs first if fewer bytes are left
      */
-    public synchronized long spare(long enough) {
-        long limit = most / 16 * 13;
-        if (limit - used.getAsLong() < enough) {
-            collect.run();
+    public synchronized long spare(long wantedBytes) {
+        long limit = maxHeapBytes / 16 * 13;
+        if (limit - usedBytes.getAsLong() < wantedBytes) {
+            garbageCollector.run();
         }
-        return limit - used.getAsLong();
+        return limit - usedBytes.getAsLong();
     }
 
     private boolean fits(long bytes, int tenths) {
-        return used.getAsLong() + bytes <= most / 10 * tenths;
+        return usedBytes.getAsLong() + bytes <= maxHeapBytes / 10 * tenths;
     }
 }

@@ -37,7 +37,7 @@ public final class JobMonitor {
     /** The target disk of a restore. */
     public interface Disk {
         /** Checks the free space now, and returns whether writing {@code pendingBytes} more would leave too little. */
-        boolean isFull(long coming) throws IOException;
+        boolean isFull(long pendingBytes) throws IOException;
     }
 
     /** The maximum length of a log line's path or message; above Linux's PATH_MAX. */
@@ -46,25 +46,25 @@ public final class JobMonitor {
     /** How far a restore may exceed the size that the backup reported. */
     public static final long MORE_BYTES = 64L << 20;
 
-    /** The {@link #silence} timeout that means no timeout. */
+    /** The {@link #outputTimeout} timeout that means no timeout. */
     public static final Duration NO_LIMIT = Duration.ofDays(36_500);
 
     private static final String FIRST_PHASE = "scan";
-    private static final long MORE_ENTRIES = 1_000_000;
+    private static final long ENTRY_ALLOWANCE = 1_000_000;
     private static final long BLOCK_BYTES = 4096;
-    private static final int ENTRIES_A_LOOK = 16;
-    private static final long BYTES_A_LOOK = 4L << 20;
+    private static final int ENTRIES_PER_DISK_CHECK = 16;
+    private static final long BYTES_PER_DISK_CHECK = 4L << 20;
 
     /** The maximum file system overhead of an extended attribute, beyond its name and value. */
-    private static final long XATTR_BYTES = 64;
+    private static final long XATTR_OVERHEAD_BYTES = 64;
 
     private final LongAdder files = new LongAdder();
-    private final LongAdder unchanged = new LongAdder();
+    private final LongAdder unchangedFiles = new LongAdder();
     private final LongAdder bytesRead = new LongAdder();
     private final LongAdder bytesNew = new LongAdder();
     private final LongAdder bytesStored = new LongAdder();
-    private final LongAdder leftOut = new LongAdder();
-    private final LongAdder blocks = new LongAdder();
+    private final LongAdder skippedCount = new LongAdder();
+    private final LongAdder sparseBlocks = new LongAdder();
     private final AtomicInteger warnings = new AtomicInteger();
     private final AtomicInteger errors = new AtomicInteger();
     private final Log log;
@@ -75,16 +75,16 @@ public final class JobMonitor {
     private volatile boolean cancelled;
     private volatile boolean finishing;
     private volatile Progress checkpoint = Progress.getDefaultInstance();
-    private volatile long mostBytes = Long.MAX_VALUE;
-    private volatile long mostEntries = Long.MAX_VALUE;
-    private volatile long room = Long.MAX_VALUE;
+    private volatile long maxBytes = Long.MAX_VALUE;
+    private volatile long maxEntries = Long.MAX_VALUE;
+    private volatile long maxDiskBytes = Long.MAX_VALUE;
     private volatile Disk disk = _ -> false;
-    private volatile Duration silence = NO_LIMIT;
-    private long entries;
-    private volatile long bytesAtLook;
-    private long blocksAtLook;
+    private volatile Duration outputTimeout = NO_LIMIT;
+    private long entryCount;
+    private volatile long bytesAtDiskCheck;
+    private long blocksAtDiskCheck;
     private volatile @Nullable JobStorage session;
-    private volatile @Nullable ChunkId part;
+    private volatile @Nullable ChunkId partPiece;
 
     public JobMonitor(Log log) {
         this.log = log;
@@ -104,7 +104,7 @@ public final class JobMonitor {
         return finishing;
     }
 
-    void checkpointed(ChunkId header) {
+    void recordCheckpoint(ChunkId header) {
         checkpoint = checkpoint.toBuilder().setCheckpoint(WireCodec.bytes(header)).build();
     }
 
@@ -138,14 +138,14 @@ public final class JobMonitor {
      * Limits a restore to slightly more than the backup reported, since a piece of few chunks can expand beyond any disk. Folders
      * are not reported; ten per file plus a million are allowed.
      */
-    public void allow(Told told) {
-        mostBytes = told.getBytes() + MORE_BYTES;
-        allowEntries(10 * told.getFiles() + MORE_ENTRIES);
+    public void allow(Told declaredSize) {
+        maxBytes = declaredSize.getBytes() + MORE_BYTES;
+        allowEntries(10 * declaredSize.getFiles() + ENTRY_ALLOWANCE);
     }
 
     /** Limits the disk space of a restore, counting one extra block per file. Never raises an existing limit. */
     public void allowRoom(long bytes) {
-        room = Math.min(room, bytes);
+        maxDiskBytes = Math.min(maxDiskBytes, bytes);
     }
 
     /** Like {@link #allowRoom(long)}, but also polls the disk, since folders, links and attributes use unpredictable space. */
@@ -156,22 +156,22 @@ public final class JobMonitor {
 
     /** Returns the disk space limit set by {@link #allowRoom}, in bytes. */
     public long room() {
-        return room;
+        return maxDiskBytes;
     }
 
     /** Sets how long programs started from now on may produce no output before they are killed, unless they set their own limit. */
-    public void allowSilence(Duration most) {
-        silence = most;
+    public void allowSilence(Duration limit) {
+        outputTimeout = limit;
     }
 
     /** Returns the output timeout set by {@link #allowSilence}. */
     public Duration silence() {
-        return silence;
+        return outputTimeout;
     }
 
     /** Limits the number of files and folders that a restore creates. Never raises an existing limit. */
-    public void allowEntries(long most) {
-        mostEntries = Math.min(mostEntries, most);
+    public void allowEntries(long limit) {
+        maxEntries = Math.min(maxEntries, limit);
     }
 
     /**
@@ -181,57 +181,57 @@ public final class JobMonitor {
     public void entry(ManifestEntry entry) throws IOException {
         long attributes = 0;
         for (Map.Entry<String, byte[]> xattr : entry.attributes().xattrs().entrySet()) {
-            attributes += XATTR_BYTES + xattr.getKey().length() + xattr.getValue().length;
+            attributes += XATTR_OVERHEAD_BYTES + xattr.getKey().length() + xattr.getValue().length;
         }
-        long looks = entries / ENTRIES_A_LOOK;
-        entries += 1 + attributes / BLOCK_BYTES;
-        if (entries > mostEntries) {
-            throw tooMuch(mostEntries + " files and folders, or blocks of attributes");
+        long diskChecks = entryCount / ENTRIES_PER_DISK_CHECK;
+        entryCount += 1 + attributes / BLOCK_BYTES;
+        if (entryCount > maxEntries) {
+            throw limitExceededError(maxEntries + " files and folders, or blocks of attributes");
         }
-        if (entries / ENTRIES_A_LOOK > looks && disk.isFull(0)) {
-            throw noRoom();
+        if (entryCount / ENTRIES_PER_DISK_CHECK > diskChecks && disk.isFull(0)) {
+            throw diskFullError();
         }
     }
 
-    private static JobFailed noRoom() {
+    private static JobFailed diskFullError() {
         return new JobFailed(
                 "There is no space left for this copy: it would fill its disk, of which a reserve is kept. Free up space, or restore less");
     }
 
-    private static JobFailed tooMuch(String most) {
+    private static JobFailed limitExceededError(String limit) {
         return new JobFailed(
                 "The backup holds more than "
-                        + most
+                        + limit
                         + ", which is more than its job reported: its client may be compromised."
                         + " What was restored stays. If you trust it, restore its folders one by one");
     }
 
     /** Counts one disk block per hole of a sparse file, since the data between two holes occupies at least a block. */
     public void holes(int count) {
-        blocks.add(count);
+        sparseBlocks.add(count);
     }
 
     /** Fails a restore that exceeds the limits of {@link #allow}, {@link #allowRoom} or the {@link HeapGuard}. */
     public void checkBytes() throws IOException {
         HeapGuard.HEAP.require(0);
-        long written = bytesRead.sum() + BLOCK_BYTES * blocks.sum();
-        if (written > mostBytes) {
-            throw tooMuch(mostBytes + " bytes");
+        long written = bytesRead.sum() + BLOCK_BYTES * sparseBlocks.sum();
+        if (written > maxBytes) {
+            throw limitExceededError(maxBytes + " bytes");
         }
-        if (written + BLOCK_BYTES * files.sum() > room
-                || (written - bytesAtLook >= BYTES_A_LOOK && isDiskFull(written))) {
-            throw noRoom();
+        if (written + BLOCK_BYTES * files.sum() > maxDiskBytes
+                || (written - bytesAtDiskCheck >= BYTES_PER_DISK_CHECK && isDiskFull(written))) {
+            throw diskFullError();
         }
     }
 
     /** Checks the disk, allowing for blocks between holes that are counted but not yet written. */
     private synchronized boolean isDiskFull(long written) throws IOException {
-        long coming = blocks.sum() - blocksAtLook;
+        long coming = sparseBlocks.sum() - blocksAtDiskCheck;
         if (disk.isFull(BLOCK_BYTES * coming)) {
             return true;
         }
-        blocksAtLook += coming;
-        bytesAtLook = written;
+        blocksAtDiskCheck += coming;
+        bytesAtDiskCheck = written;
         return false;
     }
 
@@ -242,7 +242,7 @@ public final class JobMonitor {
             case ERROR -> errors.incrementAndGet();
             default -> {}
         }
-        log.line(line.getLevel(), brief(line.getPath()), brief(line.getMessage()));
+        log.line(line.getLevel(), abbreviate(line.getPath()), abbreviate(line.getMessage()));
     }
 
     /** Adds the progress that a child process made between two reports. */
@@ -255,22 +255,22 @@ public final class JobMonitor {
     }
 
     /** Adds a line from another component to the job's log. */
-    public void say(String who, String what) {
-        log.line(LogLine.Level.INFO, brief(who), brief(what));
+    public void say(String origin, String message) {
+        log.line(LogLine.Level.INFO, abbreviate(origin), abbreviate(message));
     }
 
     /** Logs and counts a warning that has no path. */
-    public void warn(String what) {
-        warning(new byte[0], what);
+    public void warn(String message) {
+        warning(new byte[0], message);
     }
 
-    void kept(ChunkId pieceHeader) {
-        part = pieceHeader;
+    void recordPartPiece(ChunkId pieceHeader) {
+        partPiece = pieceHeader;
     }
 
     /** Returns the job's latest part piece: a checkpoint of the data uploaded so far. */
     public Optional<ChunkId> partPiece() {
-        return Optional.ofNullable(part);
+        return Optional.ofNullable(partPiece);
     }
 
     /** Sets the job's current phase. */
@@ -279,8 +279,8 @@ public final class JobMonitor {
     }
 
     /** Sets the storage session whose acknowledgements are reported as progress. */
-    public void session(JobStorage with) {
-        session = with;
+    public void session(JobStorage storage) {
+        session = storage;
     }
 
     /** Logs an informational message about a path. */
@@ -299,7 +299,7 @@ public final class JobMonitor {
      * last complete backup.
      */
     public void leaveOut(byte[] path, String message) {
-        leftOut.increment();
+        skippedCount.increment();
         lacks(path, message);
     }
 
@@ -309,7 +309,7 @@ public final class JobMonitor {
      * @param path relative to the piece's root or, while a named source is dumped, to its folder
      */
     public void lacks(byte[] path, String message) {
-        omissions.add(path, brief(message));
+        omissions.add(path, abbreviate(message));
         warning(path, message);
     }
 
@@ -325,7 +325,7 @@ public final class JobMonitor {
 
     /** How often {@link #leaveOut} was called. */
     public long leftOut() {
-        return leftOut.sum();
+        return skippedCount.sum();
     }
 
     /** Logs and counts an error about a path. */
@@ -335,13 +335,13 @@ public final class JobMonitor {
     }
 
     private void log(LogLine.Level level, byte[] path, String message) {
-        log.line(level, brief(path), brief(message));
+        log.line(level, abbreviate(path), abbreviate(message));
     }
 
     /** Truncates a path before escaping it, since escaping can take 16 bytes of memory per input byte. */
-    private static String brief(byte[] path) {
+    private static String abbreviate(byte[] path) {
         return path.length <= 8 * MAX_CHARS
-                ? brief(PathEscaper.of(path))
+                ? abbreviate(PathEscaper.of(path))
                 : PathEscaper.of(Arrays.copyOf(path, MAX_CHARS / 8))
                         + "... ("
                         + path.length
@@ -352,7 +352,7 @@ public final class JobMonitor {
     }
 
     /** Truncates text, since log lines are buffered in memory and a path can be a megabyte long. */
-    private static String brief(String text) {
+    private static String abbreviate(String text) {
         return text.length() <= MAX_CHARS
                 ? text
                 : text.substring(0, MAX_CHARS / 2)
@@ -379,7 +379,7 @@ public final class JobMonitor {
 
     /** Counts a file that the job did not have to read, or to write. */
     public void countUnchanged() {
-        unchanged.increment();
+        unchangedFiles.increment();
     }
 
     /** Counts plain bytes that were read from the source, or from the piece. */
@@ -395,7 +395,7 @@ public final class JobMonitor {
 
     /** Forgets all omissions, before a backup reads its sources again. */
     public void forgetLeftOut() {
-        leftOut.reset();
+        skippedCount.reset();
         omissions.clear();
     }
 
@@ -406,7 +406,7 @@ public final class JobMonitor {
 
     /** Returns the number of files skipped as unchanged. */
     public long unchanged() {
-        return unchanged.sum();
+        return unchangedFiles.sum();
     }
 
     /** Returns the number of plaintext bytes read so far. */
@@ -416,14 +416,14 @@ public final class JobMonitor {
 
     /** Returns a snapshot of the job's progress. */
     public Progress progress() {
-        JobStorage with = session;
+        JobStorage storage = session;
         return checkpoint.toBuilder()
                 .setFiles(files.sum())
                 .setBytesRead(bytesRead.sum())
                 .setBytesNew(bytesNew.sum())
                 .setBytesStored(bytesStored.sum())
-                .setBytesDurable(with == null ? 0 : with.durableBytes())
-                .setChunksDurable(with == null ? 0 : with.durableFrames())
+                .setBytesDurable(storage == null ? 0 : storage.durableBytes())
+                .setChunksDurable(storage == null ? 0 : storage.durableFrames())
                 .setPhase(phase)
                 .build();
     }
@@ -438,7 +438,7 @@ public final class JobMonitor {
         return committedPiece;
     }
 
-    void committed(PieceHeader piece) {
+    void recordCommit(PieceHeader piece) {
         committedPiece = Optional.of(piece);
     }
 }

@@ -19,28 +19,29 @@ import org.jspecify.annotations.Nullable;
  * level and not for each folder. Holds about 16 MB at most. Not thread-safe.
  */
 final class ManifestPrefetcher {
-    static final int NODES = 256;
+    static final int MAX_NODES_PER_READ = 256;
 
-    private static final int FETCH_BYTES = 4 << 20;
-    private static final int MOST_BYTES = 16 << 20;
+    private static final int MAX_BYTES_PER_FETCH = 4 << 20;
+    private static final int MAX_CACHED_BYTES = 16 << 20;
 
     /** The heap overhead of a node, and of each child reference. */
-    private static final int OBJECT_BYTES = 128;
+    private static final int OBJECT_OVERHEAD_BYTES = 128;
 
     /** Recently used small nodes are cached because they repeat; all empty folders share one. */
-    private static final int USED_NODES = 64;
+    private static final int MAX_RECENT_NODES = 64;
 
-    private static final int USED_BYTES = 4096;
+    private static final int MAX_RECENT_NODE_BYTES = 4096;
 
     private final FrameSource storage;
     private final FrameDecoder decoder;
-    private final Map<ChunkId, FrameDecoder.Opened> ahead = new HashMap<>();
-    private final SequencedMap<ChunkId, FrameDecoder.Opened> used =
+    private final Map<ChunkId, FrameDecoder.Opened> prefetched = new HashMap<>();
+    private final SequencedMap<ChunkId, FrameDecoder.Opened> recentlyUsed =
             new LinkedHashMap<>(16, 0.75f, true);
-    private final ManifestReader fetched =
+    private final ManifestReader prefetchedReader =
             new ManifestReader(
-                    node -> Objects.requireNonNull(ahead.get(node.id())), HeapGuard.HEAP::require);
-    private int bytes;
+                    node -> Objects.requireNonNull(prefetched.get(node.id())),
+                    HeapGuard.HEAP::require);
+    private int cachedBytes;
 
     ManifestPrefetcher(FrameSource storage, FrameDecoder decoder) {
         this.storage = storage;
@@ -49,20 +50,20 @@ final class ManifestPrefetcher {
 
     /** Whether {@link #take} has this node. */
     boolean has(Reference node) {
-        return ahead.containsKey(node.id()) || used.containsKey(node.id());
+        return prefetched.containsKey(node.id()) || recentlyUsed.containsKey(node.id());
     }
 
     /** Removes and returns a prefetched node, or returns null if it was not prefetched. */
     FrameDecoder.@Nullable Opened take(Reference node) {
-        FrameDecoder.Opened opened = ahead.remove(node.id());
+        FrameDecoder.Opened opened = prefetched.remove(node.id());
         if (opened == null) {
-            return used.get(node.id());
+            return recentlyUsed.get(node.id());
         }
-        bytes -= memory(opened);
-        if (memory(opened) <= USED_BYTES) {
-            used.put(node.id(), opened);
-            if (used.size() > USED_NODES) {
-                used.pollFirstEntry();
+        cachedBytes -= heapBytes(opened);
+        if (heapBytes(opened) <= MAX_RECENT_NODE_BYTES) {
+            recentlyUsed.put(node.id(), opened);
+            if (recentlyUsed.size() > MAX_RECENT_NODES) {
+                recentlyUsed.pollFirstEntry();
             }
         }
         return opened;
@@ -73,14 +74,14 @@ final class ManifestPrefetcher {
      *
      * @param recursive whether to prefetch their subfolders too
      */
-    void fetch(List<Reference> nodes, boolean deep) {
-        int limit = Math.min(MOST_BYTES, bytes + FETCH_BYTES);
+    void fetch(List<Reference> nodes, boolean recursive) {
+        int limit = Math.min(MAX_CACHED_BYTES, cachedBytes + MAX_BYTES_PER_FETCH);
         try {
             List<Reference> level = read(nodes, limit);
-            while (deep && !level.isEmpty()) {
+            while (recursive && !level.isEmpty()) {
                 List<Reference> below = new ArrayList<>();
-                for (int i = 0; i < level.size() && below.size() < NODES; i++) {
-                    below.addAll(fetched.folders(level.get(i)));
+                for (int i = 0; i < level.size() && below.size() < MAX_NODES_PER_READ; i++) {
+                    below.addAll(prefetchedReader.folders(level.get(i)));
                 }
                 level = read(below, limit);
             }
@@ -92,25 +93,28 @@ final class ManifestPrefetcher {
     /** Fetches one batch of the nodes that are not cached, and returns those fetched. */
     private List<Reference> read(List<Reference> nodes, int limit) throws IOException {
         Map<ChunkId, Reference> wanted = new LinkedHashMap<>();
-        nodes.stream().filter(node -> !has(node)).limit(NODES).forEach(n -> wanted.put(n.id(), n));
-        if (wanted.isEmpty() || bytes >= limit) {
+        nodes.stream()
+                .filter(node -> !has(node))
+                .limit(MAX_NODES_PER_READ)
+                .forEach(n -> wanted.put(n.id(), n));
+        if (wanted.isEmpty() || cachedBytes >= limit) {
             return List.of();
         }
         storage.read(
                 List.copyOf(wanted.keySet()),
                 (id, frame) -> {
-                    if (bytes >= limit) {
+                    if (cachedBytes >= limit) {
                         throw new IOException("enough nodes were read ahead");
                     }
                     FrameDecoder.Opened opened =
                             decoder.open(Objects.requireNonNull(wanted.get(id)), frame);
-                    ahead.put(id, opened);
-                    bytes += memory(opened);
+                    prefetched.put(id, opened);
+                    cachedBytes += heapBytes(opened);
                 });
         return List.copyOf(wanted.values());
     }
 
-    private static int memory(FrameDecoder.Opened node) {
-        return node.plain().length + OBJECT_BYTES * (1 + node.children().size());
+    private static int heapBytes(FrameDecoder.Opened node) {
+        return node.plain().length + OBJECT_OVERHEAD_BYTES * (1 + node.children().size());
     }
 }

@@ -20,10 +20,10 @@ public final class OmissionRecorder {
     private final List<Omission> listed = new ArrayList<>();
 
     /** Omissions beyond the limit, counted per {@link #folder} so that one source's do not appear to affect another. */
-    private final Map<String, Overflow> unlisted = new HashMap<>();
+    private final Map<String, Overflow> overflowByFolder = new HashMap<>();
 
     private String folder = "";
-    private int chars;
+    private int listedChars;
 
     /** @param path the deepest common ancestor of the counted omissions */
     private record Overflow(String path, long count) {
@@ -40,7 +40,7 @@ public final class OmissionRecorder {
     OmissionRecorder() {}
 
     /** Sets the folder of the piece to which later paths are relative; empty for the root. */
-    public synchronized void within(String path) {
+    public synchronized void setBaseFolder(String path) {
         folder = new String(path.getBytes(UTF_8), ISO_8859_1);
     }
 
@@ -53,23 +53,24 @@ public final class OmissionRecorder {
                                 ? whole.substring(0, whole.lastIndexOf('/', MAX_PATH_BYTES))
                                 : whole,
                         reason);
-        if (tooLong || listed.size() == MAX_LISTED || chars > MAX_CHARS) {
-            unlisted.merge(folder, new Overflow(omission.path(), 1), Overflow::plus);
+        if (tooLong || listed.size() == MAX_LISTED || listedChars > MAX_CHARS) {
+            overflowByFolder.merge(folder, new Overflow(omission.path(), 1), Overflow::plus);
         } else {
             listed.add(omission);
-            chars += whole.length() + reason.length();
+            listedChars += whole.length() + reason.length();
         }
     }
 
     synchronized void clear() {
         listed.clear();
-        unlisted.clear();
-        chars = 0;
+        overflowByFolder.clear();
+        listedChars = 0;
     }
 
     /** Returns the omissions sorted, so that the root of an unchanged backup does not depend on thread timing. */
     synchronized List<Omission> list() {
-        return Stream.concat(listed.stream(), unlisted.values().stream().map(Overflow::summary))
+        return Stream.concat(
+                        listed.stream(), overflowByFolder.values().stream().map(Overflow::summary))
                 .sorted(Comparator.comparing(Omission::path).thenComparing(Omission::reason))
                 .toList();
     }

@@ -11,12 +11,15 @@ import java.util.List;
  * @param root the path of the backup's root on its client
  * @param totalCount the number of omissions in the manifest, including those of other paths
  */
-public record OmissionReport(String root, List<Omission> omissions, int recorded) {
+public record OmissionReport(String root, List<Omission> omissions, int totalCount) {
     /** @param restoredPaths relative to the root, as the user typed them; empty for the whole backup */
-    public static OmissionReport of(PieceReader piece, List<String> restored) throws IOException {
+    public static OmissionReport of(PieceReader piece, List<String> restoredPaths)
+            throws IOException {
         List<Omission> all = piece.notes().omissions();
         List<byte[]> paths =
-                restored.stream().flatMap(path -> PathEscaper.readings(path).stream()).toList();
+                restoredPaths.stream()
+                        .flatMap(path -> PathEscaper.readings(path).stream())
+                        .toList();
         return new OmissionReport(
                 piece.header().record().root(),
                 all.stream()

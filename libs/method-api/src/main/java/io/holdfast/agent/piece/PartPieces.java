@@ -46,16 +46,16 @@ public final class PartPieces {
     private final Notes notes;
     private final Set<ChunkId> unsent;
 
-    private final Set<Unfinished> unfinished = ConcurrentHashMap.newKeySet();
+    private final Set<Unfinished> unfinishedFolders = ConcurrentHashMap.newKeySet();
 
     /** The entries of finished folders whose node is not sent yet, by node id. */
-    private final Map<ChunkId, List<ManifestEntry>> written = new ConcurrentHashMap<>();
+    private final Map<ChunkId, List<ManifestEntry>> unsentFolders = new ConcurrentHashMap<>();
 
     /** The growing chunk lists of large files that have no folder entry yet. */
-    private final Set<List<KnownChunk>> reading =
+    private final Set<List<KnownChunk>> filesInProgress =
             Collections.synchronizedSet(Collections.newSetFromMap(new IdentityHashMap<>()));
 
-    private @org.jspecify.annotations.Nullable Reference last;
+    private @org.jspecify.annotations.Nullable Reference previousRoot;
 
     /** A folder whose entries are still being collected. Thread-safe. */
     public interface Unfinished {
@@ -111,25 +111,25 @@ public final class PartPieces {
      * @param chunks a growing {@link ChunkList}, or another list that is synchronized on itself
      */
     public void reading(List<KnownChunk> chunks) {
-        reading.add(chunks);
+        filesInProgress.add(chunks);
     }
 
-    /** Stops tracking a file passed to {@link #reading}, once its folder has an entry for it. */
+    /** Stops tracking a file passed to {@link #filesInProgress}, once its folder has an entry for it. */
     public void entered(List<KnownChunk> chunks) {
-        reading.remove(chunks);
+        filesInProgress.remove(chunks);
     }
 
     /** Includes a folder in checkpoints while its entries are being collected. */
     public void begun(Unfinished folder) {
-        unfinished.add(folder);
+        unfinishedFolders.add(folder);
     }
 
     /** Records that a folder's node is written. Its entries stay tracked until the node is sent. */
     public void finished(Unfinished folder, Reference node, List<ManifestEntry> entries) {
         if (unsent.contains(node.id())) {
-            written.put(node.id(), entries);
+            unsentFolders.put(node.id(), entries);
         }
-        unfinished.remove(folder);
+        unfinishedFolders.remove(folder);
     }
 
     /** Whether a chunk or node is still waiting for upload. A node is sent only after all its descendants. */
@@ -137,16 +137,16 @@ public final class PartPieces {
         return unsent.contains(id);
     }
 
-    void sent(ChunkId id) {
-        written.remove(id);
+    void onSent(ChunkId id) {
+        unsentFolders.remove(id);
     }
 
     /** Commits the uploaded data as a part piece. Returns its header id, or empty if nothing was committed. */
     synchronized Optional<ChunkId> save() throws IOException {
         Note note = notes.take(unsent::contains);
         List<List<KnownChunk>> files;
-        synchronized (reading) {
-            files = List.copyOf(reading);
+        synchronized (filesInProgress) {
+            files = List.copyOf(filesInProgress);
         }
         try (ChunkSealer sealer = new ChunkSealer(keys)) {
             Part sent = new Part(sealer);
@@ -155,20 +155,20 @@ public final class PartPieces {
             }
             // Read before and after the unfinished folders, since workers finish folders and send
             // nodes meanwhile.
-            written.keySet().removeIf(node -> !unsent.contains(node));
-            Map<ChunkId, List<ManifestEntry>> waiting = new HashMap<>(written);
-            for (Unfinished folder : unfinished) {
+            unsentFolders.keySet().removeIf(node -> !unsent.contains(node));
+            Map<ChunkId, List<ManifestEntry>> waiting = new HashMap<>(unsentFolders);
+            for (Unfinished folder : unfinishedFolders) {
                 sent.addEntries(folder.entriesSoFar());
             }
-            waiting.putAll(written);
+            waiting.putAll(unsentFolders);
             for (List<ManifestEntry> entries : waiting.values()) {
                 sent.addEntries(entries);
             }
             if (sent.isEmpty) {
                 return Optional.empty();
             }
-            if (last != null) {
-                sent.list.add(last);
+            if (previousRoot != null) {
+                sent.list.add(previousRoot);
             }
             Reference root = sent.list.finish();
             storage.flush();
@@ -183,9 +183,9 @@ public final class PartPieces {
                 return Optional.empty();
             }
             note.keep(header.id());
-            last = root;
-            sent.kept.forEach((chunks, count) -> chunks.kept = count);
-            monitor.kept(header.id());
+            previousRoot = root;
+            sent.checkpointedCounts.forEach((chunks, count) -> chunks.checkpointedCount = count);
+            monitor.recordPartPiece(header.id());
             log.info("job {}: part piece {} keeps what was sent", job, header.id());
             return Optional.of(header.id());
         }
@@ -207,14 +207,14 @@ public final class PartPieces {
     }
 
     /** Starts saving part pieces in the background, with a fixed delay between them. */
-    public Saving every(Duration pause) {
+    public Saving every(Duration delay) {
         CountDownLatch ended = new CountDownLatch(1);
         Thread thread =
                 Thread.ofVirtual()
                         .name("parts-" + job)
                         .start(() -> {
                             try {
-                                while (!ended.await(pause.toMillis(), TimeUnit.MILLISECONDS)) {
+                                while (!ended.await(delay.toMillis(), TimeUnit.MILLISECONDS)) {
                                     trySave();
                                 }
                             } catch (InterruptedException e) {
@@ -234,7 +234,8 @@ public final class PartPieces {
      */
     private final class Part {
         private final ManifestWriter.SentList list;
-        private final IdentityHashMap<ChunkList, Integer> kept = new IdentityHashMap<>();
+        private final IdentityHashMap<ChunkList, Integer> checkpointedCounts =
+                new IdentityHashMap<>();
         private boolean isEmpty = true;
 
         Part(ChunkSealer sealer) {
@@ -245,7 +246,7 @@ public final class PartPieces {
                                         storage.put(node.frame());
                                         return node.reference();
                                     })
-                            .sentList();
+                            .newSentList();
         }
 
         /** Adds a reference. Returns false, adding nothing, if its frame is not sent yet. */
@@ -265,14 +266,14 @@ public final class PartPieces {
                 }
                 return;
             }
-            int count = kept.getOrDefault(growing, growing.kept);
+            int count = checkpointedCounts.getOrDefault(growing, growing.checkpointedCount);
             isEmpty &= count == 0;
             boolean unbroken = true;
             for (Iterator<KnownChunk> rest = growing.from(count); rest.hasNext(); ) {
                 unbroken &= add(rest.next().reference());
                 count += unbroken ? 1 : 0;
             }
-            kept.put(growing, count);
+            checkpointedCounts.put(growing, count);
         }
 
         void addEntries(List<ManifestEntry> entries) throws IOException {

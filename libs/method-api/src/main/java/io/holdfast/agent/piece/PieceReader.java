@@ -34,16 +34,16 @@ public final class PieceReader implements AutoCloseable {
     private final Runnable checkCancelled;
     private final PieceHeader header;
     private final ManifestReader manifest;
-    private final ManifestPrefetcher ahead;
+    private final ManifestPrefetcher prefetcher;
 
     private PieceReader(
             FrameSource storage, PieceHeader header, Reference root, Runnable checkCancelled) {
         this.checkCancelled = checkCancelled;
         this.storage = storage;
         this.root = root;
-        this.ahead = new ManifestPrefetcher(storage, decoder);
+        this.prefetcher = new ManifestPrefetcher(storage, decoder);
         this.header = header;
-        this.manifest = new ManifestReader(this::node, HeapGuard.HEAP::require);
+        this.manifest = new ManifestReader(this::readNode, HeapGuard.HEAP::require);
     }
 
     /**
@@ -66,7 +66,7 @@ public final class PieceReader implements AutoCloseable {
     public static PieceReader open(
             FrameSource storage, PieceKey key, ChunkId id, Runnable checkCancelled)
             throws IOException {
-        byte[] frame = one(storage, id);
+        byte[] frame = readFrame(storage, id);
         if (!Frame.id(frame).equals(id)) {
             throw new StoreException.Corrupt(
                     "The storage answered piece header "
@@ -115,12 +115,12 @@ public final class PieceReader implements AutoCloseable {
 
     /** Returns a folder's entries in name order. Iteration may throw {@code UncheckedIOException}. */
     public Iterable<ManifestEntry> entries(ManifestEntry folder) throws IOException {
-        return manifest.entries(node(folder));
+        return manifest.entries(subtreeOf(folder));
     }
 
     /** Like {@link #entries}, but the iterator reports its memory use. */
     public ManifestReader.EntryIterator iterator(ManifestEntry folder) throws IOException {
-        return manifest.iterator(node(folder));
+        return manifest.iterator(subtreeOf(folder));
     }
 
     /**
@@ -164,11 +164,11 @@ public final class PieceReader implements AutoCloseable {
     /** Returns the entry with this name in a folder; empty if it is absent or {@code folder} is not a folder. */
     public Optional<ManifestEntry> find(ManifestEntry folder, byte[] name) throws IOException {
         return folder.type() == ManifestEntry.Type.DIRECTORY
-                ? manifest.find(node(folder), name)
+                ? manifest.find(subtreeOf(folder), name)
                 : Optional.empty();
     }
 
-    private static Reference node(ManifestEntry folder) throws StoreException.Corrupt {
+    private static Reference subtreeOf(ManifestEntry folder) throws StoreException.Corrupt {
         return folder.subtree()
                 .orElseThrow(
                         () -> new StoreException.Corrupt("a folder of the manifest has no node"));
@@ -179,21 +179,21 @@ public final class PieceReader implements AutoCloseable {
      *
      * @param recursive whether to prefetch their subfolders too
      */
-    public synchronized void fetchAhead(Stream<ManifestEntry> folders, boolean deep) {
+    public synchronized void fetchAhead(Stream<ManifestEntry> folders, boolean recursive) {
         Iterator<ManifestEntry> each = folders.iterator();
         List<Reference> nodes = new ArrayList<>();
-        while (each.hasNext() && nodes.size() < ManifestPrefetcher.NODES) {
+        while (each.hasNext() && nodes.size() < ManifestPrefetcher.MAX_NODES_PER_READ) {
             each.next().subtree().ifPresent(nodes::add);
-            if (nodes.size() == 1 && ahead.has(nodes.getFirst())) {
+            if (nodes.size() == 1 && prefetcher.has(nodes.getFirst())) {
                 return;
             }
         }
-        ahead.fetch(nodes, deep);
+        prefetcher.fetch(nodes, recursive);
     }
 
     /** The plain bytes of a chunk of a file. */
     public synchronized byte[] chunk(Reference id) throws IOException {
-        return decoder.data(id, one(storage, id.id()));
+        return decoder.data(id, readFrame(storage, id.id()));
     }
 
     /** Verifies and decrypts a frame returned by {@link #frames}. */
@@ -212,14 +212,14 @@ public final class PieceReader implements AutoCloseable {
         return frames;
     }
 
-    private synchronized FrameDecoder.Opened node(Reference id) throws IOException {
+    private synchronized FrameDecoder.Opened readNode(Reference id) throws IOException {
         checkCancelled.run();
         HeapGuard.HEAP.require(2L * Frame.MAX_PLAIN_BYTES);
-        FrameDecoder.Opened fetched = ahead.take(id);
-        return fetched != null ? fetched : decoder.open(id, one(storage, id.id()));
+        FrameDecoder.Opened fetched = prefetcher.take(id);
+        return fetched != null ? fetched : decoder.open(id, readFrame(storage, id.id()));
     }
 
-    private static byte[] one(FrameSource storage, ChunkId id) throws IOException {
+    private static byte[] readFrame(FrameSource storage, ChunkId id) throws IOException {
         List<byte[]> found = new ArrayList<>(1);
         storage.read(List.of(id), (asked, frame) -> found.add(frame));
         if (found.size() != 1) {

@@ -44,20 +44,20 @@ import org.jspecify.annotations.Nullable;
  */
 public final class PieceWriter {
     /** Counted in chunks of average size. Bounds memory use, since every 2,500 chunks need a manifest node. */
-    private static final long MOST_CHUNKS = 1 << 27;
+    private static final long MAX_CHUNKS_PER_FILE = 1 << 27;
 
     /** The limit per folder. The next backup seals and offers any further nodes again. */
-    private static final int MOST_REMEMBERED_NODES = 1 << 14;
+    private static final int MAX_REMEMBERED_NODES = 1 << 14;
 
     private final Spec spec;
     private final ClientKeys keys;
     private final JobStorage storage;
     private final JobMonitor monitor;
-    private final ChunkUploader.Shared shared;
+    private final ChunkUploader.Shared uploadState;
     private final PartPieces parts;
-    private volatile List<Contents> beside = List.of();
-    private volatile boolean hasTop;
-    private volatile Map<String, String> fields = Map.of();
+    private volatile List<Contents> extraContents = List.of();
+    private volatile boolean topFolderWritten;
+    private volatile Map<String, String> extraCatalogFields = Map.of();
     private final Set<String> treeMethods = new ConcurrentSkipListSet<>();
     private final List<Lane> lanes = new CopyOnWriteArrayList<>();
 
@@ -161,9 +161,9 @@ public final class PieceWriter {
         this.keys = keys;
         this.storage = storage;
         this.monitor = monitor;
-        this.shared = new ChunkUploader.Shared(storage, monitor);
-        this.parts = new PartPieces(spec, keys, storage, monitor, notes, shared.unsent);
-        shared.onSent(parts::sent);
+        this.uploadState = new ChunkUploader.Shared(storage, monitor);
+        this.parts = new PartPieces(spec, keys, storage, monitor, notes, uploadState.unsent);
+        uploadState.onSent(parts::onSent);
     }
 
     /**
@@ -178,14 +178,14 @@ public final class PieceWriter {
         monitor.phase("send");
         monitor.forgetLeftOut();
         try {
-            beside = spec.beside().readInto(this, storage);
-            Contents contents = withBeside(source.readInto(this));
+            extraContents = spec.beside().readInto(this, storage);
+            Contents contents = addExtraTotals(source.readInto(this));
             // Track the top entry, which is in no folder, in case the job is stopped now.
             parts.begun(() -> List.of(contents.top()));
             lanes.forEach(Lane::flush);
             Lane last = lanes.isEmpty() ? newLane() : lanes.getFirst();
             Reference root = last.manifest.root(contents.top(), rootNotes());
-            last.sink.finish();
+            last.uploader.finish();
             monitor.phase("commit");
             storage.awaitDurable();
             monitor.checkCancelled();
@@ -201,19 +201,19 @@ public final class PieceWriter {
         }
     }
 
-    private Contents withBeside(Contents own) throws JobFailed {
-        if (!hasTop) {
+    private Contents addExtraTotals(Contents own) throws JobFailed {
+        if (!topFolderWritten) {
             requireNothingBeside();
         }
         return new Contents(
                 own.top(),
-                own.bytes() + beside.stream().mapToLong(Contents::bytes).sum(),
-                own.files() + beside.stream().mapToLong(Contents::files).sum());
+                own.bytes() + extraContents.stream().mapToLong(Contents::bytes).sum(),
+                own.files() + extraContents.stream().mapToLong(Contents::files).sum());
     }
 
     /** Fails if the piece has additional sources. A source calls this as soon as it knows that it cannot use {@link Lane#top}. */
     public void requireNothingBeside() throws JobFailed {
-        if (!beside.isEmpty()) {
+        if (!extraContents.isEmpty()) {
             throw new JobFailed(
                     "The top folder of this backup has too many names to take the client's named"
                             + " sources, too; nothing was backed up");
@@ -235,21 +235,21 @@ public final class PieceWriter {
 
     /** Sets the points in time to which the piece, or the next checkpoint, can restore. */
     public void covers(WalSource.Coverage moments) {
-        fields = Map.of(WalSource.COVERS, moments.text());
+        extraCatalogFields = Map.of(WalSource.COVERS, moments.text());
     }
 
     /** Commits the data so far as a complete piece, while the source continues. For single-lane sources; see {@link WalSource}. */
     public void checkpoint(Lane lane, Contents contents) throws IOException {
         lane.flush();
         Reference root = lane.manifest.root(contents.top(), rootNotes());
-        lane.sink.finish();
+        lane.uploader.finish();
         storage.flush();
         storage.awaitDurable();
         UUID id = WalSource.checkpointId(spec.record().piece(), root.id().toString());
         if (!(commit(spec.record().withPiece(id), root, contents) instanceof Committed done)) {
             throw new JobFailed("The storage lacks chunks that it was sent; check its store");
         }
-        monitor.checkpointed(done.header());
+        monitor.recordCheckpoint(done.header());
     }
 
     /** Unwraps a source's unchecked I/O error. A storage failure is rethrown instead, since it must propagate. */
@@ -263,7 +263,7 @@ public final class PieceWriter {
     private Result commit(CatalogRecord record, Reference root, Contents contents)
             throws IOException {
         SortedMap<String, String> optional = new TreeMap<>(record.optional());
-        optional.putAll(fields);
+        optional.putAll(extraCatalogFields);
         optional.putIfAbsent("job", spec.job().toString());
         optional.putIfAbsent("files", Long.toString(contents.files()));
         optional.putIfAbsent("root", root.id().toString());
@@ -279,7 +279,7 @@ public final class PieceWriter {
         if (!answer.missing().isEmpty()) {
             return new Lacking(answer.missing());
         }
-        monitor.committed(header);
+        monitor.recordCommit(header);
         return new Committed(header.id(), root.id(), contents.bytes(), contents.files());
     }
 
@@ -300,8 +300,9 @@ public final class PieceWriter {
      * mistake them for read errors. The source must let them propagate to {@link PieceWriter#write}.
      */
     public final class Lane {
-        private final ChunkUploader sink = new ChunkUploader(shared, new ChunkSealer(keys));
-        private final ManifestWriter manifest = new ManifestWriter(sink::node);
+        private final ChunkUploader uploader =
+                new ChunkUploader(uploadState, new ChunkSealer(keys));
+        private final ManifestWriter manifest = new ManifestWriter(uploader::addNode);
         private final ScratchFile scratch = new ScratchFile(spec.scratchFolder());
         private @Nullable Chunker chunker;
 
@@ -314,18 +315,18 @@ public final class PieceWriter {
 
         /** @throws JobFailed if the size exceeds the limit for one file or stream: 128 TiB with the default chunking */
         public void requireSize(long bytes) throws JobFailed {
-            long most = MOST_CHUNKS * spec.chunking().averageBytes();
-            if (bytes > most) {
+            long maxBytes = MAX_CHUNKS_PER_FILE * spec.chunking().averageBytes();
+            if (bytes > maxBytes) {
                 throw new JobFailed(
                         String.format(
                                 Locale.ROOT,
                                 "it has more than %,d GiB of data, the limit for one file or dump. Split it",
-                                most >> 30));
+                                maxBytes >> 30));
             }
         }
 
         private void close() {
-            sink.close();
+            uploader.close();
             scratch.close();
         }
 
@@ -336,7 +337,7 @@ public final class PieceWriter {
          */
         public KnownChunk small(byte[] plain, int length, Earlier before) {
             monitor.countRead(length);
-            return sink.data(plain, 0, length, before);
+            return uploader.addData(plain, 0, length, before);
         }
 
         /** Stores small content as one chunk, reusing an earlier chunk with the same fingerprint. */
@@ -368,7 +369,9 @@ public final class PieceWriter {
             }
             long bytes = 0;
             while (cutter.next()) {
-                chunks.add(sink.data(cutter.buffer(), cutter.offset(), cutter.length(), before));
+                chunks.add(
+                        uploader.addData(
+                                cutter.buffer(), cutter.offset(), cutter.length(), before));
                 bytes += cutter.length();
                 requireSize(bytes);
             }
@@ -398,7 +401,7 @@ public final class PieceWriter {
                 Map<ByteBuffer, Reference> before,
                 List<KnownChunk> nodes)
                 throws IOException {
-            Optional<ByteBuffer> whole = sink.fingerprint(entries);
+            Optional<ByteBuffer> whole = uploader.fingerprint(entries);
             Optional<Reference> same = whole.map(before::get);
             if (same.isPresent()) {
                 before.forEach((fingerprint, node) -> nodes.add(new KnownChunk(node, fingerprint)));
@@ -407,8 +410,8 @@ public final class PieceWriter {
             Reference top =
                     new ManifestWriter(
                                     (plain, children) -> {
-                                        KnownChunk node = sink.node(plain, children, before);
-                                        if (nodes.size() < MOST_REMEMBERED_NODES) {
+                                        KnownChunk node = uploader.addNode(plain, children, before);
+                                        if (nodes.size() < MAX_REMEMBERED_NODES) {
                                             nodes.add(node);
                                         }
                                         return node.reference();
@@ -420,13 +423,13 @@ public final class PieceWriter {
 
         /** Writes the node of the piece's top folder, adding the entries of the {@link Beside} sources. */
         public Reference top(List<ManifestEntry> entries) throws IOException {
-            hasTop = true;
-            if (beside.isEmpty()) {
+            topFolderWritten = true;
+            if (extraContents.isEmpty()) {
                 return folder(entries);
             }
             SortedMap<byte[], ManifestEntry> all = new TreeMap<>(Arrays::compareUnsigned);
             entries.forEach(entry -> all.put(entry.name(), entry));
-            for (Contents other : beside) {
+            for (Contents other : extraContents) {
                 if (all.put(other.top().name(), other.top()) != null) {
                     monitor.leaveOut(
                             other.top().name(),
@@ -443,7 +446,7 @@ public final class PieceWriter {
 
         /** Uploads the lane's pending chunks. Must be called before the thread idles, since manifest nodes wait for every lane. */
         public void flush() {
-            sink.flush();
+            uploader.flush();
         }
     }
 

@@ -13,15 +13,15 @@ import org.jspecify.annotations.Nullable;
  */
 final class RecentChunkCache {
     private static final int SLOTS = 1 << 16;
-    private static final int KEY_AT = ChunkSealer.FINGERPRINT_BYTES + ChunkId.BYTES;
-    private static final int SLOT_BYTES = KEY_AT + Reference.KEY_BYTES;
+    private static final int KEY_OFFSET = ChunkSealer.FINGERPRINT_BYTES + ChunkId.BYTES;
+    private static final int SLOT_BYTES = KEY_OFFSET + Reference.KEY_BYTES;
 
     /** Fingerprint, id, content key; a free slot is all zeros. */
     private final byte[] slots = new byte[SLOTS * SLOT_BYTES];
 
     /** Returns the cached reference for a fingerprint, or null. */
     synchronized @Nullable Reference get(ByteBuffer fingerprint) {
-        int at = slot(fingerprint);
+        int at = slotOffset(fingerprint);
         if (!ByteBuffer.wrap(slots, at, ChunkSealer.FINGERPRINT_BYTES).equals(fingerprint)) {
             return null;
         }
@@ -29,12 +29,12 @@ final class RecentChunkCache {
         return Reference.of(
                 ChunkId.of(Arrays.copyOfRange(slots, id, id + ChunkId.BYTES)),
                 slots,
-                at + KEY_AT,
+                at + KEY_OFFSET,
                 Reference.KEY_BYTES);
     }
 
     synchronized void put(ByteBuffer fingerprint, Reference reference) {
-        int at = slot(fingerprint);
+        int at = slotOffset(fingerprint);
         fingerprint.get(fingerprint.position(), slots, at, ChunkSealer.FINGERPRINT_BYTES);
         System.arraycopy(
                 reference.id().bytes(),
@@ -42,11 +42,11 @@ final class RecentChunkCache {
                 slots,
                 at + ChunkSealer.FINGERPRINT_BYTES,
                 ChunkId.BYTES);
-        reference.copyKeyTo(slots, at + KEY_AT);
+        reference.copyKeyTo(slots, at + KEY_OFFSET);
     }
 
     /** A fingerprint is a keyed hash, so its leading bits are uniformly distributed. */
-    private static int slot(ByteBuffer fingerprint) {
+    private static int slotOffset(ByteBuffer fingerprint) {
         return (fingerprint.getInt(fingerprint.position()) & SLOTS - 1) * SLOT_BYTES;
     }
 }

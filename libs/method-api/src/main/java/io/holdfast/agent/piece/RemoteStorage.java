@@ -27,23 +27,23 @@ public final class RemoteStorage implements JobStorage {
     private static final Logger log = LoggerFactory.getLogger(RemoteStorage.class);
 
     /** Shorter than the smallest session idle timeout of a storage. */
-    private static final Duration KEEP_ALIVE = Duration.ofSeconds(3);
+    private static final Duration MIN_KEEP_ALIVE_INTERVAL = Duration.ofSeconds(3);
 
     /** Long, since thousands of jobs may share a storage, but shorter than a channel's idle timeout. */
-    private static final Duration RARE_KEEP_ALIVE = Duration.ofSeconds(30);
+    private static final Duration MAX_KEEP_ALIVE_INTERVAL = Duration.ofSeconds(30);
 
     private final StorageTarget client;
     private final StorageSession session;
-    private final Object opening = new Object();
+    private final Object streamLock = new Object();
     private StorageClient.@org.jspecify.annotations.Nullable PutStream stream;
     private final AtomicLong lastSequence = new AtomicLong();
-    private final Map<Long, Integer> unacknowledged = new TreeMap<>();
+    private final Map<Long, Integer> unackedSizesBySequence = new TreeMap<>();
     private final AtomicInteger openReads = new AtomicInteger();
-    private final Thread keepAlive =
+    private final Thread keepAliveThread =
             Thread.ofVirtual().name("session-keep-alive").unstarted(this::keepAlive);
     private long durableBytes;
     private long durableFrames;
-    private long acknowledged;
+    private long ackedSequence;
 
     private RemoteStorage(StorageTarget client, StorageSession session) {
         this.client = client;
@@ -60,7 +60,7 @@ public final class RemoteStorage implements JobStorage {
             throws RemoteException {
         RemoteStorage storage =
                 new RemoteStorage(client, client.openSession(job, identifier, purpose, ticket));
-        storage.keepAlive.start();
+        storage.keepAliveThread.start();
         return storage;
     }
 
@@ -70,9 +70,9 @@ public final class RemoteStorage implements JobStorage {
             try {
                 Thread.sleep(
                         Math.clamp(
-                                session.idle().toMillis() / 3,
-                                KEEP_ALIVE.toMillis(),
-                                RARE_KEEP_ALIVE.toMillis()));
+                                session.idleTimeout().toMillis() / 3,
+                                MIN_KEEP_ALIVE_INTERVAL.toMillis(),
+                                MAX_KEEP_ALIVE_INTERVAL.toMillis()));
                 if (openReads.get() == 0) {
                     client.keepAlive(session);
                 }
@@ -91,9 +91,9 @@ public final class RemoteStorage implements JobStorage {
 
     @Override
     public Set<ChunkId> knows(List<ChunkId> pieces) throws IOException {
-        BitSet known = client.know(session, pieces);
+        BitSet known = client.declareBasePieces(session, pieces);
         if (!known.isEmpty()) {
-            Thread.ofVirtual().name("first-question").start(() -> askEarly(pieces.getFirst()));
+            Thread.ofVirtual().name("first-question").start(() -> warmUpLookups(pieces.getFirst()));
         }
         return known.stream().mapToObj(pieces::get).collect(Collectors.toSet());
     }
@@ -102,14 +102,11 @@ public final class RemoteStorage implements JobStorage {
      * Triggers the storage's walk of the known pieces, which happens on a session's first lookup, so that it overlaps with
      * reading the source. A backup with few changes would otherwise make its first lookup at the end.
      */
-    private void askEarly(ChunkId any) {
+    private void warmUpLookups(ChunkId any) {
         try {
             var _ = client.missing(session, List.of(any));
         } catch (IOException | RuntimeException e) {
-            log.debug(
-                    "the warm-up lookup of session {} failed: {}",
-                    session.id(),
-                    e.toString());
+            log.debug("the warm-up lookup of session {} failed: {}", session.id(), e.toString());
         }
     }
 
@@ -119,7 +116,7 @@ public final class RemoteStorage implements JobStorage {
     }
 
     private StorageClient.PutStream stream() {
-        synchronized (opening) {
+        synchronized (streamLock) {
             StorageClient.PutStream open = stream;
             if (open == null) {
                 open = client.put(session);
@@ -134,11 +131,11 @@ public final class RemoteStorage implements JobStorage {
     public void put(byte[] frame) throws IOException {
         long sequence = stream().put(frame);
         lastSequence.accumulateAndGet(sequence, Math::max);
-        synchronized (unacknowledged) {
-            if (sequence <= acknowledged) {
-                count(frame.length);
+        synchronized (unackedSizesBySequence) {
+            if (sequence <= ackedSequence) {
+                countDurable(frame.length);
             } else {
-                unacknowledged.put(sequence, frame.length);
+                unackedSizesBySequence.put(sequence, frame.length);
             }
         }
     }
@@ -149,21 +146,21 @@ public final class RemoteStorage implements JobStorage {
     }
 
     private void acknowledge(long sequence) {
-        synchronized (unacknowledged) {
-            acknowledged = Math.max(acknowledged, sequence);
-            var done = unacknowledged.entrySet().iterator();
+        synchronized (unackedSizesBySequence) {
+            ackedSequence = Math.max(ackedSequence, sequence);
+            var done = unackedSizesBySequence.entrySet().iterator();
             while (done.hasNext()) {
                 Map.Entry<Long, Integer> frame = done.next();
                 if (frame.getKey() > sequence) {
                     break;
                 }
-                count(frame.getValue());
+                countDurable(frame.getValue());
                 done.remove();
             }
         }
     }
 
-    private void count(int frameBytes) {
+    private void countDurable(int frameBytes) {
         durableBytes += frameBytes;
         durableFrames++;
     }
@@ -178,14 +175,14 @@ public final class RemoteStorage implements JobStorage {
 
     @Override
     public long durableBytes() {
-        synchronized (unacknowledged) {
+        synchronized (unackedSizesBySequence) {
             return durableBytes;
         }
     }
 
     @Override
     public long durableFrames() {
-        synchronized (unacknowledged) {
+        synchronized (unackedSizesBySequence) {
             return durableFrames;
         }
     }
@@ -207,13 +204,13 @@ public final class RemoteStorage implements JobStorage {
 
     @Override
     public int readsToFillLink() {
-        return client.readsToFillLink();
+        return client.readConcurrency();
     }
 
     @Override
     public void close() {
-        keepAlive.interrupt();
-        synchronized (opening) {
+        keepAliveThread.interrupt();
+        synchronized (streamLock) {
             if (stream != null) {
                 stream.close();
             }

@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Failures are unchecked, like those of the storage: see {@link PieceWriter.Lane}. Thread-safe.
  */
 public final class ScratchFile implements ChunkList.Records, AutoCloseable {
-    private static final int MEMORY_BYTES = 1 << 20;
+    private static final int MAX_TAIL_BYTES = 1 << 20;
 
     private final TempFileFolder folder;
     private byte[] tail = {};
@@ -35,12 +35,12 @@ public final class ScratchFile implements ChunkList.Records, AutoCloseable {
     /** Allocates zeroed memory: on the heap if small, otherwise in a mapped file that lives until the segment is collected. */
     public static MemorySegment allocate(TempFileFolder folder, long longs) {
         long bytes = Long.BYTES * longs;
-        if (bytes <= 4 * MEMORY_BYTES) {
+        if (bytes <= 4 * MAX_TAIL_BYTES) {
             return MemorySegment.ofArray(new long[(int) longs]);
         }
         try (ScratchFile scratch = new ScratchFile(folder)) {
             // Write the zeros, so that a full disk fails here rather than on a memory access.
-            byte[] zeros = new byte[MEMORY_BYTES];
+            byte[] zeros = new byte[MAX_TAIL_BYTES];
             while (scratch.size() < bytes) {
                 scratch.append(zeros);
             }
@@ -55,7 +55,7 @@ public final class ScratchFile implements ChunkList.Records, AutoCloseable {
                     .getChannel()
                     .map(FileChannel.MapMode.READ_WRITE, 0, bytes, Arena.ofAuto());
         } catch (IOException e) {
-            throw failed(e);
+            throw toJobFailure(e);
         }
     }
 
@@ -71,11 +71,11 @@ public final class ScratchFile implements ChunkList.Records, AutoCloseable {
 
     public synchronized void append(byte[] bytes) {
         requireOpen();
-        if (tailBytes + bytes.length > MEMORY_BYTES) {
+        if (tailBytes + bytes.length > MAX_TAIL_BYTES) {
             writeTail();
         }
         if (tailBytes + bytes.length > tail.length) {
-            int doubled = Math.min(MEMORY_BYTES, 2 * tail.length);
+            int doubled = Math.min(MAX_TAIL_BYTES, 2 * tail.length);
             tail = Arrays.copyOf(tail, Math.max(doubled, tailBytes + bytes.length));
         }
         System.arraycopy(bytes, 0, tail, tailBytes, bytes.length);
@@ -90,7 +90,7 @@ public final class ScratchFile implements ChunkList.Records, AutoCloseable {
             file.seek(fileBytes);
             file.write(tail, 0, tailBytes);
         } catch (IOException e) {
-            throw failed(e);
+            throw toJobFailure(e);
         }
         fileBytes += tailBytes;
         tailBytes = 0;
@@ -106,7 +106,7 @@ public final class ScratchFile implements ChunkList.Records, AutoCloseable {
                 Objects.requireNonNull(file).seek(position);
                 file.readFully(into, 0, fromFile);
             } catch (IOException e) {
-                throw failed(e);
+                throw toJobFailure(e);
             }
         }
         if (fromFile < length) {
@@ -121,7 +121,7 @@ public final class ScratchFile implements ChunkList.Records, AutoCloseable {
         }
     }
 
-    private ChunkUploader.Failed failed(IOException e) {
+    private ChunkUploader.Failed toJobFailure(IOException e) {
         return new ChunkUploader.Failed(
                 new JobFailed(
                         "A temporary file in %s cannot be used (%s); nothing was backed up. Large files and folders need space there: free some, then run the job again"

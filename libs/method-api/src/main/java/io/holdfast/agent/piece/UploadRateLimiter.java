@@ -18,17 +18,18 @@ public final class UploadRateLimiter {
     /** The longest idle time that can be made up for with a burst. */
     private static final long BURST_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
 
-    private static final long SLEEP_MILLIS = 100;
+    private static final long MAX_SLEEP_MILLIS = 100;
 
     private final LongSupplier nanoClock;
 
     /** A token is a nanosecond of sending, since each call has its own rate. */
-    private final Bucket time;
+    private final Bucket tokenBucket;
 
     public UploadRateLimiter(LongSupplier nanoClock) {
         this.nanoClock = nanoClock;
-        this.time = TokenBucketFactory.full(BURST_NANOS, Duration.ofNanos(1), nanoClock);
-        time.tryConsumeAsMuchAsPossible();
+        this.tokenBucket =
+                TokenBucketFactory.newFullBucket(BURST_NANOS, Duration.ofNanos(1), nanoClock);
+        tokenBucket.tryConsumeAsMuchAsPossible();
     }
 
     /**
@@ -36,9 +37,9 @@ public final class UploadRateLimiter {
      *
      * @param bytesPerSecond must be positive
      */
-    public long take(long bytes, long bytesPerSecond) {
+    public long reserve(long bytes, long bytesPerSecond) {
         long nanos = Math.max(1, (long) (bytes * 1e9 / bytesPerSecond));
-        return Math.max(0, time.consumeIgnoringRateLimits(nanos) - nanos);
+        return Math.max(0, tokenBucket.consumeIgnoringRateLimits(nanos) - nanos);
     }
 
     /** Returns a view of the storage whose uploads are limited to the given rate. */
@@ -59,12 +60,13 @@ public final class UploadRateLimiter {
 
         @Override
         public void put(byte[] frame) throws IOException {
-            long until = nanoClock.getAsLong() + take(frame.length, bytesPerSecond);
+            long until = nanoClock.getAsLong() + reserve(frame.length, bytesPerSecond);
             // After a cancellation, the frames of the final checkpoint are not throttled.
             for (long left;
                     (left = until - nanoClock.getAsLong()) > 0 && !monitor.isCancelled(); ) {
                 try {
-                    Thread.sleep(Math.clamp(TimeUnit.NANOSECONDS.toMillis(left), 1, SLEEP_MILLIS));
+                    Thread.sleep(
+                            Math.clamp(TimeUnit.NANOSECONDS.toMillis(left), 1, MAX_SLEEP_MILLIS));
                 } catch (InterruptedException e) {
                     Thread.currentThread().interrupt();
                     throw new java.util.concurrent.CancellationException("interrupted");

@@ -15,7 +15,7 @@ public final class AgentAllowListFiles {
     private AgentAllowListFiles() {}
 
     /** Whether nobody but root and this process' user may change a file or folder. */
-    public static boolean isOwn(Path path) throws IOException {
+    public static boolean isWriteProtected(Path path) throws IOException {
         PosixFileAttributes file = Files.readAttributes(path, PosixFileAttributes.class);
         return List.of("root", System.getProperty("user.name")).contains(file.owner().getName())
                 && !file.permissions().contains(PosixFilePermission.GROUP_WRITE)
@@ -23,9 +23,9 @@ public final class AgentAllowListFiles {
     }
 
     /** Fails if other users can write the file or any of its parent folders up to {@code top}. */
-    public static void require(Path file, Path top) throws IOException {
+    public static void requireWriteProtected(Path file, Path top) throws IOException {
         for (Path at = file; at != null && at.startsWith(top); at = at.getParent()) {
-            if (!isOwn(at)) {
+            if (!isWriteProtected(at)) {
                 throw new JobFailed(
                         "Users other than root and the agent's own user may change %s, so it is not used. Correct its owner, and: chmod go-w %s"
                                 .formatted(at, at));
@@ -45,7 +45,7 @@ public final class AgentAllowListFiles {
         if (!Files.exists(file)) {
             return List.of();
         }
-        require(file, top);
+        requireWriteProtected(file, top);
         return TextFiles.decode(InputFiles.read(file))
                 .lines()
                 .map(String::strip)
@@ -72,7 +72,7 @@ public final class AgentAllowListFiles {
                             .formatted(file));
         }
         requireExecutable(file);
-        require(file, top);
+        requireWriteProtected(file, top);
         return ExternalProgram.of(name + "/" + role, List.of(file.toString())).in(folder);
     }
 }

@@ -9,18 +9,18 @@ public abstract class BlockInputStream extends InputStream {
     protected static final byte[] END = {};
 
     private byte[] block = END;
-    private int at;
+    private int position;
     private boolean ended;
 
     protected BlockInputStream() {}
 
     /** Returns the next block, or an empty array at the end, after which it is not called again. */
-    protected abstract byte[] next() throws IOException;
+    protected abstract byte[] nextBlock() throws IOException;
 
     private boolean hasMore() throws IOException {
-        if (at == block.length && !ended) {
-            block = next();
-            at = 0;
+        if (position == block.length && !ended) {
+            block = nextBlock();
+            position = 0;
             ended = block.length == 0;
         }
         return !ended;
@@ -28,7 +28,7 @@ public abstract class BlockInputStream extends InputStream {
 
     @Override
     public int read() throws IOException {
-        return hasMore() ? block[at++] & 0xff : -1;
+        return hasMore() ? block[position++] & 0xff : -1;
     }
 
     @Override
@@ -39,9 +39,9 @@ public abstract class BlockInputStream extends InputStream {
         if (!hasMore()) {
             return -1;
         }
-        int count = Math.min(length, block.length - at);
-        System.arraycopy(block, at, into, offset, count);
-        at += count;
+        int count = Math.min(length, block.length - position);
+        System.arraycopy(block, position, into, offset, count);
+        position += count;
         return count;
     }
 }

@@ -33,9 +33,9 @@ public final class DumpWriter {
     private final Map<String, DumpWriter> folders = new HashMap<>();
 
     /** Folders whose node is written already. */
-    private final Map<String, PieceWriter.Contents> closed = new HashMap<>();
+    private final Map<String, PieceWriter.Contents> closedFolders = new HashMap<>();
 
-    private List<PieceWriter.Contents> tree = List.of();
+    private List<PieceWriter.Contents> treeContents = List.of();
 
     /** State shared by all folders of the source being dumped. */
     record Context(
@@ -44,7 +44,7 @@ public final class DumpWriter {
             Method.Backup backup,
             String source,
             Earlier earlier) {
-        long micros() {
+        long backupTimeMicros() {
             return backup.piece().record().backupTimeMicros();
         }
     }
@@ -124,7 +124,7 @@ public final class DumpWriter {
                 name,
                 ManifestEntry.file(
                         utf8(name),
-                        attributes(0600, context.micros()),
+                        attributes(0600, context.backupTimeMicros()),
                         disk.size(),
                         0,
                         image.holes(),
@@ -135,7 +135,7 @@ public final class DumpWriter {
 
     /** Stores a remote tree as this folder's files and folders. Nothing else may be added. */
     public void addTree(TreeListing listing, TreeSource source) throws IOException {
-        addTree(listing, source, incremental() ? before() : Optional.empty());
+        addTree(listing, source, incremental() ? previousDump() : Optional.empty());
     }
 
     /**
@@ -145,7 +145,7 @@ public final class DumpWriter {
      */
     public void addTree(TreeListing listing, TreeSource source, String method) throws IOException {
         context.writer().addTreeMethod(method);
-        Optional<StoredDump> base = incremental() ? before() : Optional.empty();
+        Optional<StoredDump> base = incremental() ? previousDump() : Optional.empty();
         if (base.isPresent() && !base.get().rootNotes().treeMethods().contains(method)) {
             monitor()
                     .say(
@@ -158,7 +158,7 @@ public final class DumpWriter {
 
     private void addTree(TreeListing listing, TreeSource source, Optional<StoredDump> base)
             throws IOException {
-        tree = new TreeWriter(context.lane(), monitor(), source, base).write(listing);
+        treeContents = new TreeWriter(context.lane(), monitor(), source, base).write(listing);
     }
 
     /** Starts a program and returns its output, for callers that process it before {@link #add}. Closing it kills the program. */
@@ -170,7 +170,7 @@ public final class DumpWriter {
      * Stores a short value as an empty file named {@code key=value}. It shows in listings, and is available to the next backup,
      * which cannot read file contents.
      */
-    public void note(String key, String value) {
+    public void addNote(String key, String value) {
         streams.keySet().removeIf(name -> name.startsWith(key + "="));
         put(key + "=" + value, 0, List.of());
     }
@@ -187,40 +187,40 @@ public final class DumpWriter {
     }
 
     /** Returns this source's previous dump, if stored. Its streams cannot be read, only passed to {@link #reuseStreams}. */
-    public Optional<StoredDump> before() throws IOException {
-        return newest(context.source());
+    public Optional<StoredDump> previousDump() throws IOException {
+        return latestDump(context.source());
     }
 
     /** Like {@link #previousDump}, for another source whose piece the order names. */
-    public Optional<StoredDump> newest(String source) throws IOException {
+    public Optional<StoredDump> latestDump(String source) throws IOException {
         return context.earlier().find(source);
     }
 
     /** Adds a stored folder with all that is in it, by reference. */
-    public void keepFolder(String name, StoredDump folder) throws IOException {
-        closed.put(name, folder.contentsAs(utf8(name)));
+    public void reuseFolder(String name, StoredDump folder) throws IOException {
+        closedFolders.put(name, folder.contentsAs(utf8(name)));
     }
 
     /** Finalizes a {@link #folder}, so that checkpoints do not write it again. Does nothing if it does not exist. */
     public void closeFolder(String name) throws IOException {
         DumpWriter folder = folders.remove(name);
         if (folder != null) {
-            closed.put(name, folder.written(name));
+            closedFolders.put(name, folder.writeNode(name));
         }
     }
 
     /** See {@link PieceWriter#covers}. */
-    public void covers(WalSource.Coverage moments) {
-        context.writer().covers(moments);
+    public void setCoverage(WalSource.Coverage coverage) {
+        context.writer().covers(coverage);
     }
 
     /** Commits the dump as it is now, as a piece of its own. Only for the top folder of a job's only source. */
     public void checkpoint() throws IOException {
-        context.writer().checkpoint(context.lane(), written(""));
+        context.writer().checkpoint(context.lane(), writeNode(""));
     }
 
     /** Adds the streams and notes of an earlier dump by reference, without its folders. No data is read or sent. */
-    public void keep(StoredDump before) {
+    public void reuseStreams(StoredDump before) {
         ByteBuffer noFingerprint = ByteBuffer.allocate(ChunkSealer.FINGERPRINT_BYTES);
         before.files()
                 .forEach((name, file) -> {
@@ -236,49 +236,58 @@ public final class DumpWriter {
         streams.put(
                 name,
                 ManifestEntry.file(
-                        utf8(name), attributes(0600, context.micros()), size, 0, content));
+                        utf8(name),
+                        attributes(0600, context.backupTimeMicros()),
+                        size,
+                        0,
+                        content));
     }
 
     /** Returns the total size of this folder's streams or remote tree, excluding subfolders created by {@link #folder}. */
     long ownBytes() {
         return streams.values().stream().mapToLong(ManifestEntry::size).sum()
-                + tree.stream().mapToLong(PieceWriter.Contents::bytes).sum();
+                + treeContents.stream().mapToLong(PieceWriter.Contents::bytes).sum();
     }
 
-    PieceWriter.Contents written(String name) throws IOException {
-        List<PieceWriter.Contents> all = new ArrayList<>(tree);
-        all.addAll(closed.values());
-        streams.values().forEach(file -> all.add(new PieceWriter.Contents(file, file.size(), 1)));
+    PieceWriter.Contents writeNode(String name) throws IOException {
+        List<PieceWriter.Contents> children = new ArrayList<>(treeContents);
+        children.addAll(closedFolders.values());
+        streams.values()
+                .forEach(file -> children.add(new PieceWriter.Contents(file, file.size(), 1)));
         for (Map.Entry<String, DumpWriter> folder : folders.entrySet()) {
-            all.add(folder.getValue().written(folder.getKey()));
+            children.add(folder.getValue().writeNode(folder.getKey()));
         }
-        return folder(context.lane(), name, context.micros(), all);
+        return writeFolder(context.lane(), name, context.backupTimeMicros(), children);
     }
 
     /** Writes the node of a folder whose children are already written. */
-    static PieceWriter.Contents folder(
-            PieceWriter.Lane lane, String name, long micros, List<PieceWriter.Contents> all)
+    static PieceWriter.Contents writeFolder(
+            PieceWriter.Lane lane,
+            String name,
+            long mtimeMicros,
+            List<PieceWriter.Contents> children)
             throws IOException {
         Reference node =
                 lane.folder(
-                        all.stream()
+                        children.stream()
                                 .map(PieceWriter.Contents::top)
                                 .sorted(
                                         Comparator.comparing(
                                                 ManifestEntry::name, Arrays::compareUnsigned))
                                 .toList());
         return new PieceWriter.Contents(
-                ManifestEntry.directory(utf8(name), attributes(0700, micros), node),
-                all.stream().mapToLong(PieceWriter.Contents::bytes).sum(),
-                all.stream().mapToLong(PieceWriter.Contents::files).sum());
+                ManifestEntry.directory(utf8(name), attributes(0700, mtimeMicros), node),
+                children.stream().mapToLong(PieceWriter.Contents::bytes).sum(),
+                children.stream().mapToLong(PieceWriter.Contents::files).sum());
     }
 
     /** Returns attributes with root as owner, so that only root can read a dump restored as files. */
-    static FileAttributes attributes(int mode, long micros) {
+    static FileAttributes attributes(int mode, long mtimeMicros) {
         return attributes(
                 mode,
                 new Timestamp(
-                        Math.floorDiv(micros, 1_000_000), Math.floorMod(micros, 1_000_000) * 1000));
+                        Math.floorDiv(mtimeMicros, 1_000_000),
+                        Math.floorMod(mtimeMicros, 1_000_000) * 1000));
     }
 
     static FileAttributes attributes(int mode, Timestamp modified) {

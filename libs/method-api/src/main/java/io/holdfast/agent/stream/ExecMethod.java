@@ -27,10 +27,10 @@ import java.util.regex.Pattern;
  * @param home the agent's folder
  */
 public record ExecMethod(String name, String version, Path home) implements StreamMethod {
-    private static final String STREAM = "stream";
+    private static final String STREAM_NAME = "stream";
 
     /** Excludes shell metacharacters, and a leading dash that would look like an option. */
-    private static final Pattern LOCATION =
+    private static final Pattern LOCATION_PATTERN =
             Pattern.compile("(\\w[\\w.-]{0,99})(?:/(\\w[\\w.-]{0,127}))?");
 
     @Override
@@ -45,11 +45,11 @@ public record ExecMethod(String name, String version, Path home) implements Stre
 
     @Override
     public Dumper dump(Identifier input) {
-        Matcher location = location(input);
+        Matcher location = parseLocation(input);
         return dump -> {
             ExternalProgram program =
                     program(input, location, "backup").with("HOLDFAST_JOB", dump.job().toString());
-            if (dump.add(STREAM, program) == 0) {
+            if (dump.add(STREAM_NAME, program) == 0) {
                 throw new JobFailed(location.group(1) + "/backup has written nothing");
             }
         };
@@ -57,20 +57,20 @@ public record ExecMethod(String name, String version, Path home) implements Stre
 
     @Override
     public Loader load(Identifier output) {
-        Matcher location = location(output);
+        Matcher location = parseLocation(output);
         return stored -> {
-            String role = stored.foreign() ? "restore-foreign" : "restore";
-            if (stored.foreign()) {
+            String role = stored.isUntrusted() ? "restore-foreign" : "restore";
+            if (stored.isUntrusted()) {
                 requireProgram(stored, location.group(1), role);
             }
-            long bytes = stored.size(STREAM);
+            long bytes = stored.size(STREAM_NAME);
             ExternalProgram program =
                     program(output, location, role)
                             .with("HOLDFAST_JOB", stored.job().toString())
                             .with("HOLDFAST_BYTES", Long.toString(bytes))
                             .with("HOLDFAST_OVERWRITE", Boolean.toString(stored.overwrite()));
             if (!stored.dryRun()) {
-                stored.feed(STREAM, program);
+                stored.pipeTo(STREAM_NAME, program);
             }
             return "%s/%s %s %d bytes"
                     .formatted(
@@ -85,13 +85,14 @@ public record ExecMethod(String name, String version, Path home) implements Stre
         try {
             var _ = AgentAllowListFiles.program(home, folder, role);
         } catch (JobFailed e) {
-            throw stored.forLackOfTrust(String.valueOf(e.getMessage()));
+            throw stored.untrustedRefusal(String.valueOf(e.getMessage()));
         }
     }
 
-    private Matcher location(Identifier identifier) {
+    private Matcher parseLocation(Identifier identifier) {
         Matcher location =
-                LOCATION.matcher((name.equals("exec") ? "" : name + "/") + identifier.location());
+                LOCATION_PATTERN.matcher(
+                        (name.equals("exec") ? "" : name + "/") + identifier.location());
         if (!location.matches()) {
             throw RpcErrors.refused(
                     "Refused " + identifier + ": its location is not a plain name",
@@ -105,13 +106,13 @@ public record ExecMethod(String name, String version, Path home) implements Stre
         ExternalProgram program = AgentAllowListFiles.program(home, location.group(1), role);
         Path list = home.resolve("exec").resolve(location.group(1)).resolve("parameters");
         List<String> allowed = AgentAllowListFiles.lines(list, list);
-        Parameters ofNode = StreamMethod.restoring(List.of(), List.of());
+        Parameters genericParameters = StreamMethod.restoreParameters(List.of(), List.of());
         for (Identifier.Param param : identifier.params().subList(1, identifier.params().size())) {
             String word =
                     param instanceof KeyValue(String key, String value)
                             ? key + ":" + value
                             : param.value();
-            if (identifier.method().equals("WRITE") && ofNode.takes(param)) {
+            if (identifier.method().equals("WRITE") && genericParameters.takes(param)) {
                 continue;
             }
             if (!allowed.contains(word)) {

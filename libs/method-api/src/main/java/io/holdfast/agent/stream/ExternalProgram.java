@@ -24,15 +24,15 @@ public final class ExternalProgram {
     public static final String PATH =
             "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin";
 
-    private static final int MOST_TEXT_BYTES = 16 << 20;
+    private static final int MAX_OUTPUT_BYTES = 16 << 20;
 
     private final String name;
     private final List<String> command;
     private Map<String, String> environment = Map.of("PATH", PATH, "LANG", "C.UTF-8", "TZ", "UTC");
-    private Path folder = Path.of("/");
+    private Path workingDir = Path.of("/");
     private String user = "";
-    private Optional<Duration> silence = Optional.empty();
-    private boolean readsAll = true;
+    private Optional<Duration> outputTimeout = Optional.empty();
+    private boolean mustReadAllInput = true;
     private boolean mergesErrors;
     private List<String> wrapper = List.of();
 
@@ -54,10 +54,10 @@ public final class ExternalProgram {
     private ExternalProgram copy(List<String> newCommand) {
         ExternalProgram copy = new ExternalProgram(name, newCommand);
         copy.environment = environment;
-        copy.folder = folder;
+        copy.workingDir = workingDir;
         copy.user = user;
-        copy.silence = silence;
-        copy.readsAll = readsAll;
+        copy.outputTimeout = outputTimeout;
+        copy.mustReadAllInput = mustReadAllInput;
         copy.mergesErrors = mergesErrors;
         copy.wrapper = wrapper;
         return copy;
@@ -83,28 +83,28 @@ public final class ExternalProgram {
     /** Returns a copy that runs in this folder instead of {@code /}. */
     public ExternalProgram in(Path workingFolder) {
         ExternalProgram copy = copy(command);
-        copy.folder = workingFolder;
+        copy.workingDir = workingFolder;
         return copy;
     }
 
     /** Returns a copy that runs as a user, given by name or uid; empty for the agent's user. Switching users requires root. */
-    public ExternalProgram as(String otherUser) {
+    public ExternalProgram runAs(String otherUser) {
         ExternalProgram copy = copy(command);
         copy.user = otherUser;
         return copy;
     }
 
-    /** Kills the program when a read has waited this long for a byte. The default is {@link JobMonitor#silence}. */
-    public ExternalProgram silentFor(Duration most) {
+    /** Kills the program when a read has waited this long for a byte. The default is {@link JobMonitor#outputTimeout}. */
+    public ExternalProgram silentFor(Duration timeout) {
         ExternalProgram copy = copy(command);
-        copy.silence = Optional.of(most);
+        copy.outputTimeout = Optional.of(timeout);
         return copy;
     }
 
     /** Returns a copy that may exit successfully without reading all its input. */
     public ExternalProgram mayStopReading() {
         ExternalProgram copy = copy(command);
-        copy.readsAll = false;
+        copy.mustReadAllInput = false;
         return copy;
     }
 
@@ -116,9 +116,9 @@ public final class ExternalProgram {
     }
 
     /** Returns a copy started through a sandbox command. That command chooses the user, so {@link #runAs} is ignored. */
-    public ExternalProgram wrappedIn(List<String> confining) {
+    public ExternalProgram wrappedIn(List<String> sandboxCommand) {
         ExternalProgram copy = copy(command);
-        copy.wrapper = List.copyOf(confining);
+        copy.wrapper = List.copyOf(sandboxCommand);
         return copy;
     }
 
@@ -128,26 +128,27 @@ public final class ExternalProgram {
      * @throws JobFailed if it is not installed
      */
     public Path file() throws JobFailed {
-        return Path.of(located(command.getFirst()));
+        return Path.of(findExecutable(command.getFirst()));
     }
 
     /** Starts the program. The caller must close the result. */
     public RunningProgram start(JobMonitor monitor) throws IOException {
         monitor.checkCancelled();
-        List<String> line = new ArrayList<>(wrapper.isEmpty() ? asUser(monitor) : wrapper);
-        line.add(located(command.getFirst()));
+        List<String> line =
+                new ArrayList<>(wrapper.isEmpty() ? switchUserCommand(monitor) : wrapper);
+        line.add(findExecutable(command.getFirst()));
         line.addAll(command.subList(1, command.size()));
         ProcessBuilder builder =
                 new ProcessBuilder(line)
-                        .directory(folder.toFile())
+                        .directory(workingDir.toFile())
                         .redirectErrorStream(mergesErrors);
         builder.environment().clear();
         builder.environment().putAll(environment);
         return new RunningProgram(
-                name, builder.start(), monitor, silence.orElse(monitor.silence()));
+                name, builder.start(), monitor, outputTimeout.orElse(monitor.silence()));
     }
 
-    private List<String> asUser(JobMonitor monitor) throws IOException {
+    private List<String> switchUserCommand(JobMonitor monitor) throws IOException {
         if (user.isEmpty() || user.equals(System.getProperty("user.name"))) {
             return List.of();
         }
@@ -163,15 +164,21 @@ public final class ExternalProgram {
                 throw new JobFailed(
                         "There is no user '" + user + "' here, as whom " + name + " is to run");
             }
-            groups = List.of("--regid=" + user, "--clear-groups"); // a uid without an account, as in containers
+            groups =
+                    List.of(
+                            "--regid=" + user,
+                            "--clear-groups"); // a uid without an account, as in containers
         }
         monitor.checkCancelled();
-        return Stream.of(List.of(located("setpriv"), "--reuid=" + user), groups, List.of("--"))
+        return Stream.of(
+                        List.of(findExecutable("setpriv"), "--reuid=" + user),
+                        groups,
+                        List.of("--"))
                 .flatMap(List::stream)
                 .toList();
     }
 
-    private String located(String program) throws JobFailed {
+    private String findExecutable(String program) throws JobFailed {
         return Stream.of(environment.getOrDefault("PATH", PATH).split(":"))
                 .map(place -> Path.of(place).resolve(program).toFile())
                 .filter(file -> file.isFile() && file.canExecute())
@@ -190,14 +197,14 @@ public final class ExternalProgram {
      */
     public InputStream output(JobMonitor monitor, InputStream input) throws IOException {
         RunningProgram running = start(monitor);
-        running.feed(input, readsAll);
+        running.feed(input, mustReadAllInput);
         return running.stdout();
     }
 
     /** Runs the program to completion, sending its output to the job's log. Input is fed as in {@link #openOutput}. */
     public void run(JobMonitor monitor, InputStream input) throws IOException {
-        try (InputStream said = output(monitor, input)) {
-            new ProgramOutput(line -> monitor.say(name, line)).read(said);
+        try (InputStream stdout = output(monitor, input)) {
+            new ProgramOutput(line -> monitor.say(name, line)).read(stdout);
         }
     }
 
@@ -209,14 +216,15 @@ public final class ExternalProgram {
 
     /** Like {@link #runForText}, but returns the raw output. */
     public byte[] bytes(JobMonitor monitor, String input) throws IOException {
-        try (InputStream said =
+        try (InputStream stdout =
                 mayStopReading()
                         .output(
                                 monitor,
                                 new ByteArrayInputStream(input.getBytes(StandardCharsets.UTF_8)))) {
-            byte[] all = said.readNBytes(MOST_TEXT_BYTES + 1);
-            if (all.length > MOST_TEXT_BYTES) {
-                throw new JobFailed(name + " has answered more than " + MOST_TEXT_BYTES + " bytes");
+            byte[] all = stdout.readNBytes(MAX_OUTPUT_BYTES + 1);
+            if (all.length > MAX_OUTPUT_BYTES) {
+                throw new JobFailed(
+                        name + " has answered more than " + MAX_OUTPUT_BYTES + " bytes");
             }
             return all;
         }

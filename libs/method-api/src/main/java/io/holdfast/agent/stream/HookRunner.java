@@ -27,13 +27,13 @@ public final class HookRunner {
      * Passes a program's output on, and discards it once the agent is gone. A service that the program starts inherits its
      * stdout, and would die of SIGPIPE without a reader. The relay ends with the last writer.
      */
-    private static final List<String> RELAY =
+    private static final List<String> RELAY_COMMAND =
             List.of("/bin/sh", "-c", "cat 2>/dev/null; exec cat >/dev/null");
 
     private final Path folder;
 
-    private final String runner;
-    private final String namer;
+    private final String processKind;
+    private final String resourceKind;
 
     /** @param folder holds the agent's hooks; need not exist */
     public HookRunner(Path folder) {
@@ -45,15 +45,15 @@ public final class HookRunner {
      * @param processKind the process that runs them, for error messages, such as {@code node}
      * @param resourceKind the resource that names them, for error messages, such as {@code alert}
      */
-    public HookRunner(Path folder, String runner, String namer) {
+    public HookRunner(Path folder, String processKind, String resourceKind) {
         this.folder = folder;
-        this.runner = runner;
-        this.namer = namer;
+        this.processKind = processKind;
+        this.resourceKind = resourceKind;
     }
 
     /** Polled while a hook runs; an exception kills the hook. */
     private interface Watch {
-        void look() throws IOException;
+        void check() throws IOException;
     }
 
     /**
@@ -65,18 +65,18 @@ public final class HookRunner {
      */
     public void run(
             String name,
-            Duration limit,
-            Map<String, String> tells,
+            Duration timeout,
+            Map<String, String> environment,
             JobMonitor monitor,
-            boolean stops)
+            boolean cancellable)
             throws IOException {
         run(
                 name,
-                limit,
-                tells,
+                timeout,
+                environment,
                 new byte[0],
                 line -> monitor.say(name, line),
-                stops ? monitor::checkCancelled : () -> {});
+                cancellable ? monitor::checkCancelled : () -> {});
     }
 
     /**
@@ -84,36 +84,36 @@ public final class HookRunner {
      *
      * @throws IOException if the hook is not allowed, times out or fails; a failure quotes its last output line
      */
-    public void run(String name, Duration limit, Map<String, String> tells, byte[] input)
+    public void run(String name, Duration timeout, Map<String, String> environment, byte[] input)
             throws IOException {
-        run(name, limit, tells, input, _ -> {}, () -> {});
+        run(name, timeout, environment, input, _ -> {}, () -> {});
     }
 
     private void run(
             String name,
-            Duration limit,
-            Map<String, String> tells,
+            Duration timeout,
+            Map<String, String> environment,
             byte[] input,
-            Consumer<String> says,
+            Consumer<String> lineSink,
             Watch watch)
             throws IOException {
-        requireOwn(name);
+        requireAllowed(name);
         Path program = folder.resolve(name);
         ProcessBuilder builder =
                 new ProcessBuilder(program.toString())
                         .directory(folder.toFile())
                         .redirectErrorStream(true);
-        builder.environment().putAll(tells);
+        builder.environment().putAll(environment);
         requireUnixLineEnds(program);
         List<Process> pipeline =
-                ProcessBuilder.startPipeline(List.of(builder, new ProcessBuilder(RELAY)));
+                ProcessBuilder.startPipeline(List.of(builder, new ProcessBuilder(RELAY_COMMAND)));
         Process process = pipeline.getFirst();
-        Thread.ofVirtual().start(() -> feed(process, input));
+        Thread.ofVirtual().start(() -> writeInput(process, input));
         AtomicBoolean over = new AtomicBoolean();
-        ProgramOutput said =
+        ProgramOutput hookOutput =
                 new ProgramOutput(line -> {
                     if (!over.get()) {
-                        says.accept(line);
+                        lineSink.accept(line);
                     }
                 });
         // Not virtual: reading a pipe would hold a carrier thread for as long as a service lives.
@@ -121,17 +121,17 @@ public final class HookRunner {
                 Thread.ofPlatform()
                         .name("hook-" + name)
                         .daemon()
-                        .start(() -> read(pipeline.getLast(), said));
-        long end = System.nanoTime() + limit.toNanos();
+                        .start(() -> readOutput(pipeline.getLast(), hookOutput));
+        long end = System.nanoTime() + timeout.toNanos();
         try {
             while (!process.waitFor(POLL_MILLIS, TimeUnit.MILLISECONDS)) {
-                watch.look();
+                watch.check();
                 if (System.nanoTime() - end > 0) {
                     throw new IOException(
                             "Program "
                                     + name
                                     + " was killed: it took more than "
-                                    + limit.toSeconds()
+                                    + timeout.toSeconds()
                                     + " s");
                 }
             }
@@ -139,7 +139,7 @@ public final class HookRunner {
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             throw new IOException(
-                    "Program " + name + " was killed: the " + runner + " is stopping", e);
+                    "Program " + name + " was killed: the " + processKind + " is stopping", e);
         } finally {
             over.set(true);
             if (process.isAlive()) {
@@ -153,7 +153,9 @@ public final class HookRunner {
                             + name
                             + " failed with exit code "
                             + process.exitValue()
-                            + (said.lastLine().isEmpty() ? "" : ": " + said.lastLine()));
+                            + (hookOutput.lastLine().isEmpty()
+                                    ? ""
+                                    : ": " + hookOutput.lastLine()));
         }
     }
 
@@ -172,7 +174,7 @@ public final class HookRunner {
         }
     }
 
-    private static void feed(Process process, byte[] input) {
+    private static void writeInput(Process process, byte[] input) {
         try (OutputStream in = process.getOutputStream()) {
             in.write(input);
         } catch (IOException e) {
@@ -180,16 +182,16 @@ public final class HookRunner {
         }
     }
 
-    private static void read(Process process, ProgramOutput said) {
+    private static void readOutput(Process process, ProgramOutput hookOutput) {
         try (InputStream output = process.getInputStream()) {
-            said.read(output);
+            hookOutput.read(output);
         } catch (IOException e) {
             // The hook was killed, so there is no more output.
         }
     }
 
     /** @throws IOException if the hook is missing, not executable, or writable by other users */
-    public void requireOwn(String name) throws IOException {
+    public void requireAllowed(String name) throws IOException {
         BackupRules.requireProgram(name);
         Path program = folder.resolve(name);
         if (!Files.isRegularFile(program)) {
@@ -199,16 +201,16 @@ public final class HookRunner {
                             + " in "
                             + folder
                             + " that this "
-                            + runner
+                            + processKind
                             + " may run. Put it there, or correct the "
-                            + namer);
+                            + resourceKind);
         }
         AgentAllowListFiles.requireExecutable(program);
         for (Path path : new Path[] {folder, program.toRealPath()}) {
-            if (!AgentAllowListFiles.isOwn(path)) {
+            if (!AgentAllowListFiles.isWriteProtected(path)) {
                 throw new IOException(
                         "Users other than root and the "
-                                + runner
+                                + processKind
                                 + "'s own user may change "
                                 + path
                                 + ", so it was not run. Correct its owner, and: chmod go-w "

@@ -54,18 +54,19 @@ final class ImageWriter {
         writer.parts().reading(chunks);
         try {
             Optional<StoredBlocks> stored =
-                    before.filter(entry -> hasBlocks(entry, disk.size())).map(StoredBlocks::new);
-            for (long at = 0; at < disk.size(); at += BLOCK_BYTES) {
+                    before.filter(entry -> isBlockAligned(entry, disk.size()))
+                            .map(StoredBlocks::new);
+            for (long offset = 0; offset < disk.size(); offset += BLOCK_BYTES) {
                 writer.monitor().checkCancelled();
-                int length = (int) Math.min(BLOCK_BYTES, disk.size() - at);
+                int length = (int) Math.min(BLOCK_BYTES, disk.size() - offset);
                 Optional<Reference> old =
-                        stored.isEmpty() ? Optional.empty() : stored.get().next(at, length);
-                if (stored.isEmpty() || disk.mayHaveChanged(at, length)) {
-                    read(disk, at, length);
+                        stored.isEmpty() ? Optional.empty() : stored.get().next(offset, length);
+                if (stored.isEmpty() || disk.mayHaveChanged(offset, length)) {
+                    storeBlock(disk, offset, length);
                 } else if (old.isPresent()) {
                     chunks.add(new KnownChunk(old.get(), NO_FINGERPRINT));
                 } else {
-                    addZeros(at, length);
+                    addZeros(offset, length);
                 }
                 lane.requireSize((long) BLOCK_BYTES * chunks.size());
             }
@@ -74,31 +75,31 @@ final class ImageWriter {
         }
     }
 
-    private void read(BlockSource disk, long at, int length) throws IOException {
-        if (disk.mayHaveData(at, length)) {
-            disk.read(at, block, length);
+    private void storeBlock(BlockSource disk, long offset, int length) throws IOException {
+        if (disk.mayHaveData(offset, length)) {
+            disk.read(offset, block, length);
             if (!Arrays.equals(block, 0, length, ZEROS, 0, length)) {
                 chunks.add(lane.block(block, length));
                 return;
             }
             writer.monitor().countRead(length);
         }
-        addZeros(at, length);
+        addZeros(offset, length);
     }
 
-    private void addZeros(long at, int length) {
-        if (!holes.isEmpty() && holes.getLast().offset() + holes.getLast().length() == at) {
+    private void addZeros(long offset, int length) {
+        if (!holes.isEmpty() && holes.getLast().offset() + holes.getLast().length() == offset) {
             Hole last = holes.removeLast();
             holes.add(new Hole(last.offset(), last.length() + length));
         } else if (holes.size() < ManifestEntry.MAX_HOLES) {
-            holes.add(new Hole(at, length));
+            holes.add(new Hole(offset, length));
         } else {
             chunks.add(lane.block(ZEROS, length)); // deduplicated
         }
     }
 
     /** Whether the entry is an image of this size, with one chunk for each block outside its holes. */
-    private static boolean hasBlocks(ManifestEntry entry, long size) {
+    private static boolean isBlockAligned(ManifestEntry entry, long size) {
         return entry.size() == size
                 && entry.offset() == 0
                 && entry.content().size() == Math.ceilDiv(entry.dataBytes(), BLOCK_BYTES)
@@ -113,7 +114,7 @@ final class ImageWriter {
     private static final class StoredBlocks {
         private final List<Hole> holes;
         private final Iterator<Reference> chunks;
-        private int hole;
+        private int holeIndex;
 
         StoredBlocks(ManifestEntry entry) {
             this.holes = entry.holes();
@@ -121,10 +122,11 @@ final class ImageWriter {
         }
 
         /** The chunk of the next block; empty in a hole. */
-        Optional<Reference> next(long at, int length) throws JobFailed {
-            if (hole < holes.size() && at >= holes.get(hole).offset()) {
-                if (at + length == holes.get(hole).offset() + holes.get(hole).length()) {
-                    hole++;
+        Optional<Reference> next(long offset, int length) throws JobFailed {
+            if (holeIndex < holes.size() && offset >= holes.get(holeIndex).offset()) {
+                if (offset + length
+                        == holes.get(holeIndex).offset() + holes.get(holeIndex).length()) {
+                    holeIndex++;
                 }
                 return Optional.empty();
             }

@@ -12,13 +12,13 @@ import java.util.function.Consumer;
 
 /** A program's messages, truncated to fit a job's log. One thread reads the stream; any thread may get the last lines. */
 public final class ProgramOutput {
-    private static final int MOST_LINES = 100;
-    private static final int MOST_CHARS = 500;
-    private static final int KEPT_LINES = 3;
+    private static final int MAX_LOGGED_LINES = 100;
+    private static final int MAX_LINE_CHARS = 500;
+    private static final int TAIL_LINES = 3;
 
     private final Consumer<String> log;
-    private final Deque<String> last = new ArrayDeque<>();
-    private long lines;
+    private final Deque<String> tail = new ArrayDeque<>();
+    private long lineCount;
 
     /** @param log gets the first hundred lines */
     public ProgramOutput(Consumer<String> log) {
@@ -31,7 +31,7 @@ public final class ProgramOutput {
 
     /** Receives each line; throws to stop the reading. */
     public interface Listener {
-        void line(String line) throws IOException;
+        void onLine(String line) throws IOException;
     }
 
     /** Reads the stream to its end, and also passes each non-empty line to the listener. */
@@ -42,34 +42,34 @@ public final class ProgramOutput {
         do {
             c = in.read();
             if (c >= 0 && c != '\n') {
-                if (line.length() < MOST_CHARS) {
+                if (line.length() < MAX_LINE_CHARS) {
                     line.append((char) c);
                 }
             } else if (!line.isEmpty()) {
-                heard(line.toString());
-                listener.line(line.toString());
+                recordLine(line.toString());
+                listener.onLine(line.toString());
                 line.setLength(0);
             }
         } while (c >= 0);
     }
 
-    private synchronized void heard(String line) {
-        if (last.size() == KEPT_LINES) {
-            last.removeFirst();
+    private synchronized void recordLine(String line) {
+        if (tail.size() == TAIL_LINES) {
+            tail.removeFirst();
         }
-        last.add(line);
-        if (lines++ < MOST_LINES) {
+        tail.add(line);
+        if (lineCount++ < MAX_LOGGED_LINES) {
             log.accept(line);
         }
     }
 
     /** The last line; empty when there was none. */
     public synchronized String lastLine() {
-        return last.isEmpty() ? "" : last.getLast();
+        return tail.isEmpty() ? "" : tail.getLast();
     }
 
     /** Returns the last few lines joined, since an error is often followed by a detail and a hint. */
     public synchronized String lastLines() {
-        return String.join(" ", last.stream().map(String::strip).toList());
+        return String.join(" ", tail.stream().map(String::strip).toList());
     }
 }

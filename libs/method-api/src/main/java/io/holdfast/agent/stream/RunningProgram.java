@@ -29,39 +29,39 @@ public final class RunningProgram implements AutoCloseable {
     private static final int BLOCK_BYTES = 1 << 16;
 
     /** Adds 4 MiB to the pipe's 64 KiB, so that the program does not block while a chunk is sealed. */
-    private static final int BLOCKS = 64;
+    private static final int MAX_QUEUED_BLOCKS = 64;
 
     private static final long POLL_MILLIS = 100;
-    private static final Duration LAST_WORDS = Duration.ofSeconds(2);
+    private static final Duration EXIT_TIMEOUT = Duration.ofSeconds(2);
     private static final int SIGSTOP = 19;
-    private static final MethodHandle KILL = kill();
+    private static final MethodHandle KILL_FUNCTION = linkKillFunction();
 
     private final String name;
     private final Process process;
     private final JobMonitor monitor;
-    private final Duration silence;
-    private final ProgramOutput output;
-    private final Thread errors;
-    private final BlockingQueue<byte[]> written = new ArrayBlockingQueue<>(BLOCKS);
+    private final Duration outputTimeout;
+    private final ProgramOutput stderr;
+    private final Thread stderrReader;
+    private final BlockingQueue<byte[]> stdoutBlocks = new ArrayBlockingQueue<>(MAX_QUEUED_BLOCKS);
     private final InputStream stdout = new Output();
-    private volatile @Nullable Thread feeder;
-    private volatile @Nullable Throwable broken;
-    private volatile boolean unread;
+    private volatile @Nullable Thread stdinWriter;
+    private volatile @Nullable Throwable failure;
+    private volatile boolean inputLeftUnread;
     private volatile boolean closed;
 
-    RunningProgram(String name, Process process, JobMonitor monitor, Duration silence) {
+    RunningProgram(String name, Process process, JobMonitor monitor, Duration outputTimeout) {
         this.name = name;
         this.process = process;
         this.monitor = monitor;
-        this.silence = silence;
-        this.output = new ProgramOutput(line -> monitor.say(name, line));
-        this.errors = thread("stderr", this::readErrors);
-        var _ = thread("stdout", this::readOutput);
-        var _ = thread("watch", this::watch);
+        this.outputTimeout = outputTimeout;
+        this.stderr = new ProgramOutput(line -> monitor.say(name, line));
+        this.stderrReader = startThread("stderr", this::readErrors);
+        var _ = startThread("stdout", this::readOutput);
+        var _ = startThread("watch", this::killOnCancel);
     }
 
     /** Starts a platform thread, since reading a pipe would pin a virtual thread. */
-    private Thread thread(String role, Runnable work) {
+    private Thread startThread(String role, Runnable work) {
         return Thread.ofPlatform().daemon().name(name + "-" + role).start(work);
     }
 
@@ -76,7 +76,7 @@ public final class RunningProgram implements AutoCloseable {
     }
 
     /** Writes text to standard input and flushes it. Use {@link #readLine} for the response. */
-    public void tell(String text) throws IOException {
+    public void send(String text) throws IOException {
         try {
             stdin().write(text.getBytes(StandardCharsets.UTF_8));
             stdin().flush();
@@ -87,7 +87,7 @@ public final class RunningProgram implements AutoCloseable {
     }
 
     /** Waits for the next output line, of at most 64 KiB, and returns it without the line break. */
-    public String line() throws IOException {
+    public String readLine() throws IOException {
         ByteArrayOutputStream line = new ByteArrayOutputStream();
         for (int b = stdout.read(); b != '\n'; b = stdout.read()) {
             if (b < 0 || line.size() == BLOCK_BYTES) {
@@ -116,25 +116,25 @@ public final class RunningProgram implements AutoCloseable {
         stdout.transferTo(OutputStream.nullOutputStream());
     }
 
-    void feed(InputStream input, boolean readsAll) {
-        feeder = thread("stdin", () -> copy(input, readsAll));
+    void feed(InputStream input, boolean mustReadAll) {
+        stdinWriter = startThread("stdin", () -> copyToStdin(input, mustReadAll));
     }
 
-    private void copy(InputStream input, boolean readsAll) {
+    private void copyToStdin(InputStream input, boolean mustReadAll) {
         byte[] block = new byte[BLOCK_BYTES];
         try {
             int count;
             do {
                 count = closed ? -1 : input.read(block);
-            } while (!closed && offer(block, count, readsAll) && count >= 0);
+            } while (!closed && writeToStdin(block, count, mustReadAll) && count >= 0);
         } catch (Throwable e) {
-            broken = e;
+            failure = e;
             close();
         }
     }
 
     /** Writes a block to stdin, or closes stdin if {@code count} is negative. Returns false if the program has stopped reading. */
-    private boolean offer(byte[] block, int count, boolean readsAll) {
+    private boolean writeToStdin(byte[] block, int count, boolean mustReadAll) {
         try {
             if (count < 0) {
                 stdin().close();
@@ -144,14 +144,14 @@ public final class RunningProgram implements AutoCloseable {
             }
             return true;
         } catch (IOException e) {
-            unread = readsAll && count >= 0;
+            inputLeftUnread = mustReadAll && count >= 0;
             return false;
         }
     }
 
     private void readErrors() {
         try {
-            output.read(process.getErrorStream());
+            stderr.read(process.getErrorStream());
         } catch (IOException e) {
             // The program was killed, so there is no more output.
         }
@@ -166,18 +166,18 @@ public final class RunningProgram implements AutoCloseable {
                 byte[] next = Arrays.copyOf(block, Math.max(0, count));
                 boolean taken = false;
                 while (!taken && !closed) {
-                    taken = written.offer(next, POLL_MILLIS, TimeUnit.MILLISECONDS);
+                    taken = stdoutBlocks.offer(next, POLL_MILLIS, TimeUnit.MILLISECONDS);
                 }
             } while (count > 0 && !closed);
         } catch (IOException | InterruptedException e) {
             if (!closed) {
-                broken = new IOException("What " + name + " writes cannot be read", e);
+                failure = new IOException("What " + name + " writes cannot be read", e);
                 close();
             }
         }
     }
 
-    private void watch() {
+    private void killOnCancel() {
         try {
             while (!process.waitFor(POLL_MILLIS, TimeUnit.MILLISECONDS)) {
                 if (monitor.isCancelled()) {
@@ -191,15 +191,15 @@ public final class RunningProgram implements AutoCloseable {
 
     private final class Output extends BlockInputStream {
         @Override
-        protected byte[] next() throws IOException {
-            long since = System.nanoTime();
+        protected byte[] nextBlock() throws IOException {
+            long waitStartNanos = System.nanoTime();
             try {
                 byte[] block;
-                while ((block = written.poll(POLL_MILLIS, TimeUnit.MILLISECONDS)) == null) {
-                    check(since);
+                while ((block = stdoutBlocks.poll(POLL_MILLIS, TimeUnit.MILLISECONDS)) == null) {
+                    checkHealthy(waitStartNanos);
                 }
                 if (block.length == 0) {
-                    awaitEnd(since);
+                    awaitExit(waitStartNanos);
                 }
                 return block;
             } catch (InterruptedException e) {
@@ -215,41 +215,41 @@ public final class RunningProgram implements AutoCloseable {
         }
     }
 
-    private void check(long since) throws IOException {
+    private void checkHealthy(long waitStartNanos) throws IOException {
         monitor.checkCancelled();
-        JobThreadJoiner.rethrow(broken);
+        JobThreadJoiner.rethrow(failure);
         if (closed) {
             throw new JobFailed(name + " was killed");
         }
-        if (Duration.ofNanos(System.nanoTime() - since).compareTo(silence) > 0) {
+        if (Duration.ofNanos(System.nanoTime() - waitStartNanos).compareTo(outputTimeout) > 0) {
             close();
             throw new JobFailed(
                     "%s was killed: it wrote nothing for %d s. If it needs longer: holdfast client set NAME --run-limit 6h"
-                            .formatted(name, silence.toSeconds()));
+                            .formatted(name, outputTimeout.toSeconds()));
         }
     }
 
-    private void awaitEnd(long since) throws IOException, InterruptedException {
+    private void awaitExit(long waitStartNanos) throws IOException, InterruptedException {
         while (!process.waitFor(POLL_MILLIS, TimeUnit.MILLISECONDS)) {
-            check(since);
+            checkHealthy(waitStartNanos);
         }
-        var _ = errors.join(LAST_WORDS);
-        Thread feeding = feeder;
+        var _ = stderrReader.join(EXIT_TIMEOUT);
+        Thread feeding = stdinWriter;
         while (process.exitValue() == 0
                 && feeding != null
                 && !feeding.join(Duration.ofMillis(POLL_MILLIS))) {
-            check(since);
+            checkHealthy(waitStartNanos);
         }
-        check(System.nanoTime());
+        checkHealthy(System.nanoTime());
         if (process.exitValue() != 0) {
-            String words = output.lastLines();
+            String words = stderr.lastLines();
             throw new JobFailed(
                     name
                             + " failed with exit code "
                             + process.exitValue()
                             + (words.isEmpty() ? "" : ": " + words));
         }
-        if (unread) {
+        if (inputLeftUnread) {
             throw new JobFailed(name + " exited before reading all its input");
         }
     }
@@ -264,29 +264,29 @@ public final class RunningProgram implements AutoCloseable {
         if (!process.isAlive()) {
             return;
         }
-        stop(process.toHandle());
-        process.descendants().forEach(RunningProgram::stop);
+        suspend(process.toHandle());
+        process.descendants().forEach(RunningProgram::suspend);
         List<ProcessHandle> all = process.descendants().toList();
-        all.forEach(RunningProgram::stop);
+        all.forEach(RunningProgram::suspend);
         all.forEach(ProcessHandle::destroyForcibly);
         var _ = process.toHandle().destroyForcibly();
         try {
-            var _ = process.waitFor(LAST_WORDS);
+            var _ = process.waitFor(EXIT_TIMEOUT);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }
     }
 
-    private static void stop(ProcessHandle process) {
+    private static void suspend(ProcessHandle process) {
         try {
-            var _ = (int) KILL.invokeExact((int) process.pid(), SIGSTOP);
+            var _ = (int) KILL_FUNCTION.invokeExact((int) process.pid(), SIGSTOP);
         } catch (Throwable e) {
             throw new IllegalStateException("kill(2) cannot be called", e);
         }
     }
 
     @SuppressWarnings("restricted") // the JDK sends no signal but TERM and KILL
-    private static MethodHandle kill() {
+    private static MethodHandle linkKillFunction() {
         Linker linker = Linker.nativeLinker();
         return linker.downcallHandle(
                 linker.defaultLookup().findOrThrow("kill"),

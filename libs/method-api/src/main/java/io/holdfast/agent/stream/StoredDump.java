@@ -39,31 +39,31 @@ import java.util.concurrent.ConcurrentHashMap;
  * its length differs from the declared one. The method must validate the content.
  */
 public final class StoredDump {
-    static final int MOST_NAMES = 50_000;
-    private static final long MOST_MEMORY = 64L << 20;
-    private static final int MOST_NAME_BYTES = 255;
+    static final int MAX_NAMES = 50_000;
+    private static final long MAX_HEAP_BYTES = 64L << 20;
+    private static final int MAX_NAME_BYTES = 255;
 
     /**
      * Saves round trips. The chunks are buffered sealed, which bounds memory: only compressible data yields maximum-size
      * chunks.
      */
-    private static final int CHUNKS = 16;
+    private static final int CHUNKS_PER_READ = 16;
 
     /** A hole is zeroed in steps of this size, with a cancellation check between them. */
-    private static final long ZEROS_AT_ONCE = 64L << 20;
+    private static final long ZERO_STEP_BYTES = 64L << 20;
 
     /** Marks a database that a release before ADR 39 loaded from an untrusted dump. */
-    private static final String GUEST = "guest";
+    private static final String GUEST_NOTE_KEY = "guest";
 
     private final PieceReader piece;
-    private final ManifestEntry top;
+    private final ManifestEntry rootEntry;
     private final JobMonitor monitor;
     private final UUID job;
     private final RestoreOrder order;
     private final SortedMap<String, ManifestEntry> files = new TreeMap<>();
     private final Map<String, ManifestEntry> folders = new HashMap<>();
-    private final Set<String> opened = ConcurrentHashMap.newKeySet();
-    private boolean wantsTrust;
+    private final Set<String> openedNames = ConcurrentHashMap.newKeySet();
+    private boolean refusedAsUntrusted;
 
     private StoredDump(
             PieceReader piece,
@@ -73,7 +73,7 @@ public final class StoredDump {
             RestoreOrder order)
             throws IOException {
         this.piece = piece;
-        this.top = folder;
+        this.rootEntry = folder;
         this.monitor = monitor;
         this.job = job;
         this.order = order;
@@ -81,9 +81,9 @@ public final class StoredDump {
         try {
             for (ManifestEntry entry : piece.entries(folder)) {
                 memory += entry.memory();
-                if (files.size() + folders.size() == MOST_NAMES
-                        || memory > MOST_MEMORY
-                        || entry.name().length > MOST_NAME_BYTES) {
+                if (files.size() + folders.size() == MAX_NAMES
+                        || memory > MAX_HEAP_BYTES
+                        || entry.name().length > MAX_NAME_BYTES) {
                     throw new JobFailed(
                             "This is not a dump: it has too many names, or too long ones");
                 }
@@ -96,7 +96,7 @@ public final class StoredDump {
     }
 
     /** The dump at a path below the root of a piece; empty when there is no such folder. */
-    static Optional<StoredDump> at(
+    static Optional<StoredDump> find(
             PieceReader piece, String path, JobMonitor monitor, UUID job, RestoreOrder order)
             throws IOException {
         ManifestEntry root = piece.root();
@@ -117,12 +117,12 @@ public final class StoredDump {
             throws IOException {
         RestoreOrder order =
                 RestoreOrder.newBuilder().setOverwrite(RestoreOrder.Overwrite.ALWAYS).build();
-        return at(piece, path, monitor, UUID.randomUUID(), order)
+        return find(piece, path, monitor, UUID.randomUUID(), order)
                 .orElseThrow(() -> new JobFailed("This backup has no dump at '" + path + "'"));
     }
 
     /** Returns a restore that opens the ordered dump and passes it to the loader. */
-    static Method.Transfer transfer(Method.Restore restore, StreamMethod.Loader loading) {
+    static Method.Transfer transfer(Method.Restore restore, StreamMethod.Loader loader) {
         RestoreOrder order = restore.order();
         if (order.getIncludeCount() > 0
                 || !Set.of(RestoreOrder.Overwrite.REFUSE, RestoreOrder.Overwrite.ALWAYS)
@@ -137,22 +137,23 @@ public final class StoredDump {
                     PieceReader.open(
                             storage, restore.key(), restore.header(), monitor::checkCancelled)) {
                 StoredDump dump =
-                        at(piece, order.getFrom(), monitor, restore.job(), order)
+                        find(piece, order.getFrom(), monitor, restore.job(), order)
                                 .orElseThrow(() ->
                                         JobFailed.refusal(
                                                 "This backup has no dump at '"
                                                         + order.getFrom()
                                                         + "'; nothing was restored. Choose another one"));
-                Optional<String> doubt = dump.doubt(restore.output());
+                Optional<String> trustHint = dump.trustHint(restore.output());
                 String done;
                 try {
-                    done = loading.from(dump);
+                    done = loader.loadFrom(dump);
                 } catch (JobFailed e) {
-                    throw doubt.filter(_ -> dump.wantsTrust)
+                    throw trustHint
+                            .filter(_ -> dump.refusedAsUntrusted)
                             .map(why -> new JobFailed(e.reason(), e.getMessage() + ". " + why))
                             .orElse(e);
                 }
-                doubt.filter(_ -> !order.hasGrant()).ifPresent(monitor::warn);
+                trustHint.filter(_ -> !order.hasGrant()).ifPresent(monitor::warn);
                 return Outcome.newBuilder()
                         .setState(
                                 monitor.warnings() > 0
@@ -167,8 +168,8 @@ public final class StoredDump {
     }
 
     /** Explains why the dump is untrusted and how to override that; empty if it is trusted. */
-    private Optional<String> doubt(Identifier output) {
-        if (!foreign()) {
+    private Optional<String> trustHint(Identifier output) {
+        if (!isUntrusted()) {
             return Optional.empty();
         }
         String why =
@@ -201,16 +202,16 @@ public final class StoredDump {
     }
 
     /** Whether the dump must be treated as hostile: it has a {@link #hasForeignOrigin foreign origin} and is not marked trusted. */
-    public boolean foreign() {
-        return isStrangers() && !order.getTrusted();
+    public boolean isUntrusted() {
+        return hasForeignOrigin() && !order.getTrusted();
     }
 
     /** Whether the dump comes from another client or machine, a since-revoked client, or a database loaded from such a dump. */
-    public boolean isStrangers() {
+    public boolean hasForeignOrigin() {
         return order.hasGrant()
                 || order.getRevoked()
                 || order.getElsewhere()
-                || note(GUEST).isPresent();
+                || note(GUEST_NOTE_KEY).isPresent();
     }
 
     /** Whether the dump's own client is restoring it, and has this database of the target server as a configured source. */
@@ -224,8 +225,8 @@ public final class StoredDump {
      * @param danger what the dump could do, as a sentence without its full stop
      */
     public void requireTrusted(String danger) throws JobFailed {
-        if (foreign()) {
-            throw forLackOfTrust(
+        if (isUntrusted()) {
+            throw untrustedRefusal(
                     "Nothing was restored. "
                             + danger
                             + ". To read it first, restore it as files: --target /FOLDER");
@@ -233,8 +234,8 @@ public final class StoredDump {
     }
 
     /** Returns a refusal that marking the dump as trusted would avoid. The job appends instructions for doing so. */
-    JobFailed forLackOfTrust(String message) {
-        wantsTrust = true;
+    JobFailed untrustedRefusal(String message) {
+        refusedAsUntrusted = true;
         return JobFailed.refusal(message);
     }
 
@@ -283,13 +284,14 @@ public final class StoredDump {
             count += below.files();
         }
         return new PieceWriter.Contents(
-                ManifestEntry.directory(name, top.attributes(), top.subtree().orElseThrow()),
+                ManifestEntry.directory(
+                        name, rootEntry.attributes(), rootEntry.subtree().orElseThrow()),
                 bytes,
                 count);
     }
 
-    ManifestEntry top() {
-        return top;
+    ManifestEntry rootEntry() {
+        return rootEntry;
     }
 
     /** Returns the lazily fetched entries of a folder in this dump. */
@@ -301,7 +303,7 @@ public final class StoredDump {
         return piece.notes();
     }
 
-    long micros() {
+    long backupTimeMicros() {
         return piece.header().record().backupTimeMicros();
     }
 
@@ -315,14 +317,15 @@ public final class StoredDump {
     }
 
     private ManifestEntry file(String name) throws JobFailed {
-        return plain(name, sparseFile(name));
+        return requirePlainFile(name, sparseFile(name));
     }
 
-    private static ManifestEntry plain(String name, ManifestEntry file) throws JobFailed {
+    private static ManifestEntry requirePlainFile(String name, ManifestEntry file)
+            throws JobFailed {
         if (file.type() != ManifestEntry.Type.FILE
                 || file.offset() != 0
                 || !file.holes().isEmpty()) {
-            throw noStream(name);
+            throw noSuchStream(name);
         }
         return file;
     }
@@ -330,12 +333,12 @@ public final class StoredDump {
     private ManifestEntry sparseFile(String name) throws JobFailed {
         ManifestEntry file = files.get(name);
         if (file == null || file.type() != ManifestEntry.Type.FILE || file.offset() != 0) {
-            throw noStream(name);
+            throw noSuchStream(name);
         }
         return file;
     }
 
-    private static JobFailed noStream(String name) {
+    private static JobFailed noSuchStream(String name) {
         return new JobFailed(
                 "This backup has no stream '" + name + "': it is not a dump of this method");
     }
@@ -363,7 +366,7 @@ public final class StoredDump {
             }
             while (at < hole.offset() + hole.length()) {
                 monitor.checkCancelled();
-                long length = Math.min(ZEROS_AT_ONCE, hole.offset() + hole.length() - at);
+                long length = Math.min(ZERO_STEP_BYTES, hole.offset() + hole.length() - at);
                 target.zero(at, length);
                 at += length;
             }
@@ -374,7 +377,7 @@ public final class StoredDump {
     /** Opens a stream that is fetched and verified as it is read, and reaches EOF only if complete. Not thread-safe. */
     public InputStream open(String name) throws JobFailed {
         ManifestEntry file = file(name);
-        boolean first = opened.add(name);
+        boolean first = openedNames.add(name);
         if (first) {
             monitor.countFile();
         }
@@ -384,7 +387,7 @@ public final class StoredDump {
     /** Opens a file returned by {@link #entries}. */
     InputStream open(String path, ManifestEntry file) throws JobFailed {
         monitor.countFile();
-        return new Content(path, plain(path, file), true);
+        return new Content(path, requirePlainFile(path, file), true);
     }
 
     /** As {@link #open(String)}, for a check before the restore: it does not count as progress. */
@@ -397,53 +400,55 @@ public final class StoredDump {
      *
      * @throws JobFailed if it is larger than {@code maxBytes}
      */
-    public byte[] bytes(String name, int most) throws IOException {
-        if (size(name) > most) {
-            throw new JobFailed("Stream '" + name + "' has more than " + most + " bytes");
+    public byte[] readBytes(String name, int maxBytes) throws IOException {
+        if (size(name) > maxBytes) {
+            throw new JobFailed("Stream '" + name + "' has more than " + maxBytes + " bytes");
         }
         return open(name).readAllBytes();
     }
 
     /** Gives a stream to a program, which must read all of it and end with exit code 0; see {@link ExternalProgram#run}. */
-    public void feed(String name, ExternalProgram program) throws IOException {
+    public void pipeTo(String name, ExternalProgram program) throws IOException {
         program.run(monitor, open(name));
     }
 
     private final class Content extends BlockInputStream {
         private final String name;
         private final ManifestEntry file;
-        private final boolean counts;
-        private final long expected;
+        private final boolean countsProgress;
+        private final long expectedBytes;
         private final Deque<byte[]> fetched = new ArrayDeque<>();
         private final Deque<Reference> chunks = new ArrayDeque<>();
-        private int next;
+        private int nextChunkIndex;
         private long bytes;
 
-        Content(String name, ManifestEntry file, boolean counts) {
+        Content(String name, ManifestEntry file, boolean countsProgress) {
             this.name = name;
             this.file = file;
-            this.counts = counts;
-            this.expected = file.dataBytes();
+            this.countsProgress = countsProgress;
+            this.expectedBytes = file.dataBytes();
         }
 
         @Override
-        protected byte[] next() throws IOException {
+        protected byte[] nextBlock() throws IOException {
             monitor.checkCancelled();
-            if (fetched.isEmpty() && next < file.content().size()) {
+            if (fetched.isEmpty() && nextChunkIndex < file.content().size()) {
                 fetch();
             }
             byte[] chunk =
                     fetched.isEmpty() ? null : piece.chunk(chunks.remove(), fetched.remove());
             bytes += chunk == null ? 0 : chunk.length;
-            if (chunk == null ? bytes != expected : chunk.length == 0 || bytes > expected) {
+            if (chunk == null
+                    ? bytes != expectedBytes
+                    : chunk.length == 0 || bytes > expectedBytes) {
                 throw new StoreException.Corrupt(
                         "Stream '"
                                 + name
                                 + "' does not have the "
-                                + expected
+                                + expectedBytes
                                 + " bytes that it says");
             }
-            if (chunk != null && counts) {
+            if (chunk != null && countsProgress) {
                 monitor.countRead(chunk.length);
                 monitor.checkBytes();
             }
@@ -451,15 +456,15 @@ public final class StoredDump {
         }
 
         private void fetch() throws IOException {
-            int end = Math.min(next + CHUNKS, file.content().size());
+            int end = Math.min(nextChunkIndex + CHUNKS_PER_READ, file.content().size());
             try {
-                List<Reference> some = List.copyOf(file.content().subList(next, end));
+                List<Reference> some = List.copyOf(file.content().subList(nextChunkIndex, end));
                 fetched.addAll(piece.frames(some));
                 chunks.addAll(some);
             } catch (UncheckedIOException e) {
                 throw Objects.requireNonNull(e.getCause());
             }
-            next = end;
+            nextChunkIndex = end;
         }
     }
 }

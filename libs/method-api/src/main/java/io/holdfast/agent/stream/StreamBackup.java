@@ -46,30 +46,30 @@ import java.util.TreeMap;
  * </table>
  */
 public final class StreamBackup {
-    private static final Duration PART_EVERY = Duration.ofMinutes(10);
-    private static final long FAILED = -1;
+    private static final Duration CHECKPOINT_INTERVAL = Duration.ofMinutes(10);
+    private static final long FAILED_SIZE = -1;
 
     private final Method.Backup backup;
 
-    private final Map<String, StreamMethod.Dumper> dumpings;
+    private final Map<String, StreamMethod.Dumper> dumpersBySource;
 
     /** Each source's {@link DumpWriter#ownBytes}, or {@link #FAILED_SIZE}. */
-    private final Map<String, Long> sizes = new HashMap<>();
+    private final Map<String, Long> sizesBySource = new HashMap<>();
 
-    private final List<PieceReader> earlier = new ArrayList<>();
+    private final List<PieceReader> earlierPieces = new ArrayList<>();
     private final List<String> failures = new ArrayList<>();
     private long dumpedFiles;
     private int passes;
 
-    private StreamBackup(Method.Backup backup, Map<String, StreamMethod.Dumper> dumpings) {
+    private StreamBackup(Method.Backup backup, Map<String, StreamMethod.Dumper> dumpersBySource) {
         this.backup = backup;
-        this.dumpings = dumpings;
+        this.dumpersBySource = dumpersBySource;
     }
 
     /** The backup of one named source. */
-    static Method.Transfer ofOne(Method.Backup backup, StreamMethod.Dumper dumping) {
+    static Method.Transfer ofOne(Method.Backup backup, StreamMethod.Dumper dumper) {
         String source = backup.piece().record().dataPiece();
-        StreamBackup one = new StreamBackup(backup, Map.of(source, dumping));
+        StreamBackup one = new StreamBackup(backup, Map.of(source, dumper));
         return (storage, monitor) -> {
             PieceWriter.Source reading =
                     writer -> {
@@ -77,50 +77,52 @@ public final class StreamBackup {
                         return one.dump(source, "", writer, writer.newLane(), storage);
                     };
             return commit(backup.piece(), backup, reading, storage, monitor)
-                    .addSourceFiles(one.sizes.getOrDefault(source, 0L));
+                    .addSourceFiles(one.sizesBySource.getOrDefault(source, 0L));
         };
     }
 
     /** Returns the backup of several sources, some of them dumps. A source without a method fails without affecting the others. */
     public static Method.Transfer ofSeveral(Method.Backup backup, MethodRegistry methods) {
-        Map<String, StreamMethod.Dumper> dumpings = new LinkedHashMap<>();
+        Map<String, StreamMethod.Dumper> dumpersBySource = new LinkedHashMap<>();
         for (NamedSource named : backup.order().getNamedList()) {
-            dumpings.put(
+            dumpersBySource.put(
                     Source.parse(named.getSource()).toString(),
-                    dumping(Identifier.parse(named.getInput()), methods));
+                    dumperFor(Identifier.parse(named.getInput()), methods));
         }
         List<String> sources = Source.several(backup.input());
         if (!sources.stream()
                         .filter(Source::isNamed)
                         .toList()
-                        .equals(List.copyOf(dumpings.keySet()))
+                        .equals(List.copyOf(dumpersBySource.keySet()))
                 || !backup.input().location().equals("/")) {
             throw RpcErrors.refused(
                     "Refused input " + backup.input() + ": its order names other sources",
                     "Correct the job request");
         }
-        StreamBackup several = new StreamBackup(backup, dumpings);
-        return sources.size() == dumpings.size() ? several.alone() : several.withFiles(methods);
+        StreamBackup several = new StreamBackup(backup, dumpersBySource);
+        return sources.size() == dumpersBySource.size()
+                ? several.dumpsOnlyTransfer()
+                : several.dumpsAndFilesTransfer(methods);
     }
 
-    private static StreamMethod.Dumper dumping(Identifier input, MethodRegistry methods) {
+    private static StreamMethod.Dumper dumperFor(Identifier input, MethodRegistry methods) {
         try {
             return methods.forSource(input) instanceof StreamMethod method
                     ? method.dump(input)
-                    : failing(
+                    : failingDumper(
                             "Its method makes a backup of its own. Let it be the only source of its client");
         } catch (StatusRuntimeException refusal) {
-            return failing(String.valueOf(RpcErrors.of(refusal).getMessage()));
+            return failingDumper(String.valueOf(RpcErrors.of(refusal).getMessage()));
         }
     }
 
-    private static StreamMethod.Dumper failing(String why) {
+    private static StreamMethod.Dumper failingDumper(String reason) {
         return _ -> {
-            throw new JobFailed(why);
+            throw new JobFailed(reason);
         };
     }
 
-    private PieceWriter.Spec withDumps() {
+    private PieceWriter.Spec specWithDumps() {
         PieceWriter.Spec piece = backup.piece();
         return new PieceWriter.Spec(
                 piece.job(),
@@ -130,25 +132,26 @@ public final class StreamBackup {
                 piece.scratchFolder());
     }
 
-    private Method.Transfer alone() {
+    private Method.Transfer dumpsOnlyTransfer() {
         PieceWriter.Source top =
                 writer -> {
-                    if (failures.size() == dumpings.size()) {
+                    if (failures.size() == dumpersBySource.size()) {
                         throw new JobFailed(
                                 "Nothing was backed up. " + String.join(". ", failures));
                     }
                     return new PieceWriter.Contents(
                             ManifestEntry.directory(
                                     new byte[0],
-                                    DumpWriter.attributes(0755, micros()),
+                                    DumpWriter.attributes(0755, backupTimeMicros()),
                                     writer.newLane().top(List.of())),
                             0,
                             0);
                 };
-        return (storage, monitor) -> told(commit(withDumps(), backup, top, storage, monitor));
+        return (storage, monitor) ->
+                addSourceResults(commit(specWithDumps(), backup, top, storage, monitor));
     }
 
-    private Method.Transfer withFiles(MethodRegistry methods) {
+    private Method.Transfer dumpsAndFilesTransfer(MethodRegistry methods) {
         Identifier all = backup.input();
         Identifier input =
                 new Identifier(
@@ -163,13 +166,13 @@ public final class StreamBackup {
                         .source(
                                 new Method.Backup(
                                         input,
-                                        withDumps(),
+                                        specWithDumps(),
                                         backup.keys(),
                                         backup.incremental(),
                                         backup.epoch(),
                                         backup.order()));
         if (!(files instanceof Method.FromSnapshot snapshot)) {
-            return (storage, monitor) -> told(files.run(storage, monitor));
+            return (storage, monitor) -> addSourceResults(files.run(storage, monitor));
         }
         return new Method.FromSnapshot() {
             @Override
@@ -179,7 +182,7 @@ public final class StreamBackup {
 
             @Override
             public Outcome.Builder run(JobStorage storage, JobMonitor monitor) throws IOException {
-                return told(snapshot.run(storage, monitor));
+                return addSourceResults(snapshot.run(storage, monitor));
             }
 
             @Override
@@ -221,14 +224,14 @@ public final class StreamBackup {
     }
 
     /** Adds each source's file count or dump size to the outcome, in input order, and any failure messages. */
-    private Outcome.Builder told(Outcome.Builder outcome) {
+    private Outcome.Builder addSourceResults(Outcome.Builder outcome) {
         Iterator<Long> ofPaths = List.copyOf(outcome.getSourceFilesList()).iterator();
         long ofRoot = outcome.getFilesTotal() - dumpedFiles;
         outcome.clearSourceFiles();
         for (String source : Source.several(backup.input())) {
             outcome.addSourceFiles(
                     Source.isNamed(source)
-                            ? sizes.getOrDefault(source, FAILED)
+                            ? sizesBySource.getOrDefault(source, FAILED_SIZE)
                             : ofPaths.hasNext() ? ofPaths.next() : ofRoot);
         }
         return failures.isEmpty() ? outcome : outcome.setMessage(String.join(". ", failures));
@@ -241,14 +244,14 @@ public final class StreamBackup {
         failures.clear();
         PieceWriter.Lane lane = writer.newLane();
         Map<String, List<PieceWriter.Contents>> byMethod = new TreeMap<>();
-        for (String source : dumpings.keySet()) {
+        for (String source : dumpersBySource.keySet()) {
             String[] names = Source.path(source).split("/", -1);
             try {
                 PieceWriter.Contents dump = dump(source, names[2], writer, lane, storage);
                 byMethod.computeIfAbsent(names[1], _ -> new ArrayList<>()).add(dump);
             } catch (IOException e) {
                 writer.monitor().checkCancelled();
-                sizes.put(source, FAILED);
+                sizesBySource.put(source, FAILED_SIZE);
                 failures.add(source + " has failed: " + e.getMessage());
                 writer.monitor()
                         .lacks(
@@ -258,7 +261,9 @@ public final class StreamBackup {
         }
         List<PieceWriter.Contents> folders = new ArrayList<>();
         for (Map.Entry<String, List<PieceWriter.Contents>> method : byMethod.entrySet()) {
-            folders.add(DumpWriter.folder(lane, method.getKey(), micros(), method.getValue()));
+            folders.add(
+                    DumpWriter.writeFolder(
+                            lane, method.getKey(), backupTimeMicros(), method.getValue()));
         }
         lane.flush();
         dumpedFiles = folders.stream().mapToLong(PieceWriter.Contents::files).sum();
@@ -280,25 +285,25 @@ public final class StreamBackup {
                                 lane,
                                 backup,
                                 source,
-                                wanted -> before(wanted, storage, writer.monitor())));
+                                wanted -> findPreviousDump(wanted, storage, writer.monitor())));
         writer.monitor()
                 .allowSilence(seconds > 0 ? Duration.ofSeconds(seconds) : BackupRules.RUN_LIMIT);
-        writer.monitor().omissions().within(name.isEmpty() ? "" : Source.path(source));
+        writer.monitor().omissions().setBaseFolder(name.isEmpty() ? "" : Source.path(source));
         try (PartPieces.Saving _ =
-                WalSource.isWal(source) ? () -> {} : writer.parts().every(PART_EVERY)) {
-            Objects.requireNonNull(dumpings.get(source)).into(dump);
-            sizes.put(source, dump.ownBytes());
-            return dump.written(name);
+                WalSource.isWal(source) ? () -> {} : writer.parts().every(CHECKPOINT_INTERVAL)) {
+            Objects.requireNonNull(dumpersBySource.get(source)).dumpTo(dump);
+            sizesBySource.put(source, dump.ownBytes());
+            return dump.writeNode(name);
         } finally {
-            writer.monitor().omissions().within("");
+            writer.monitor().omissions().setBaseFolder("");
             writer.monitor().allowSilence(JobMonitor.NO_LIMIT);
-            earlier.forEach(PieceReader::close);
-            earlier.clear();
+            earlierPieces.forEach(PieceReader::close);
+            earlierPieces.clear();
         }
     }
 
-    private Optional<StoredDump> before(String source, JobStorage storage, JobMonitor monitor)
-            throws IOException {
+    private Optional<StoredDump> findPreviousDump(
+            String source, JobStorage storage, JobMonitor monitor) throws IOException {
         if (passes > 1) {
             monitor.warn("The storage lacks chunks, so " + source + " builds on no earlier backup");
             return Optional.empty();
@@ -310,7 +315,7 @@ public final class StreamBackup {
             try {
                 PieceReader piece =
                         PieceReader.open(storage, header -> header.open(backup.keys()), id);
-                earlier.add(piece);
+                earlierPieces.add(piece);
                 if (!piece.header().domain().equals(backup.keys().domain())) {
                     continue; // building on it would keep the client in the dedup domain that it
                     // has left
@@ -318,7 +323,7 @@ public final class StreamBackup {
                 String root = piece.header().record().dataPiece();
                 if (root.equals(source) || root.equals("/")) {
                     Optional<StoredDump> found =
-                            StoredDump.at(
+                            StoredDump.find(
                                     piece,
                                     root.equals("/") ? Source.path(source) : "",
                                     monitor,
@@ -335,7 +340,7 @@ public final class StreamBackup {
         return Optional.empty();
     }
 
-    private long micros() {
+    private long backupTimeMicros() {
         return backup.piece().record().backupTimeMicros();
     }
 }

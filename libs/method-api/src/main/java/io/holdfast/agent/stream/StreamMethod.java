@@ -23,7 +23,7 @@ public interface StreamMethod extends Method {
     /** Dumps one source. */
     interface Dumper {
         /** Adds all streams. After an exception, none of them is kept. */
-        void into(DumpWriter dump) throws IOException;
+        void dumpTo(DumpWriter dump) throws IOException;
     }
 
     /** Loads a dump into one target. */
@@ -33,11 +33,11 @@ public interface StreamMethod extends Method {
          *
          * @return a summary of what was or would be done, for display
          */
-        String from(StoredDump stored) throws IOException;
+        String loadFrom(StoredDump stored) throws IOException;
     }
 
     /** Returns a method's own restore parameters plus the generic ones that a node may add. */
-    static Parameters restoring(List<String> words, List<String> keys) {
+    static Parameters restoreParameters(List<String> words, List<String> keys) {
         return new Parameters(words, keys)
                 .and(
                         List.of("overwrite", "dry-run", "trusted", Source.THOUGH_REVOKED),

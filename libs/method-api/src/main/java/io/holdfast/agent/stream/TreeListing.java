@@ -15,15 +15,15 @@ public final class TreeListing {
     /** The size of a file whose real size is known only once it is fetched. */
     public static final long UNKNOWN_SIZE = -1;
 
-    private static final long FOLDER = -2;
-    private static final long MOST_MEMORY = 100_000_000;
-    private static final int ITEM_BYTES = 140;
+    private static final long FOLDER_SIZE_MARKER = -2;
+    private static final long MAX_HEAP_BYTES = 100_000_000;
+    private static final int ITEM_OVERHEAD_BYTES = 140;
 
     /** @param key the path in UTF-8, with NUL for each slash, which sorts a folder's contents before the next name */
     @SuppressWarnings("ArrayRecordComponent")
     record Item(byte[] key, long size, Timestamp modified) {
         boolean isFolder() {
-            return size == FOLDER;
+            return size == FOLDER_SIZE_MARKER;
         }
 
         String path() {
@@ -42,7 +42,7 @@ public final class TreeListing {
 
     private final SortedMap<byte[], Item> items = new TreeMap<>(Arrays::compareUnsigned);
     private final JobMonitor monitor;
-    private long memory;
+    private long heapBytes;
 
     /** @param monitor receives a warning for each name that cannot be backed up */
     public TreeListing(JobMonitor monitor) {
@@ -56,18 +56,18 @@ public final class TreeListing {
 
     /** Adds a folder, and any missing one above it. */
     public void addFolder(String path, Instant modified) throws JobFailed {
-        add(path, FOLDER, modified);
+        add(path, FOLDER_SIZE_MARKER, modified);
     }
 
     private void add(String path, long size, Instant modified) throws JobFailed {
         if (path.chars().anyMatch(c -> c == 0 || c == '\n')
                 || Arrays.stream(path.split("/", -1)).anyMatch(name -> name.matches("\\.{0,2}"))) {
-            leaveOut(path, "no file can have this name");
+            skip(path, "no file can have this name");
             return;
         }
         Timestamp time = new Timestamp(modified.getEpochSecond(), modified.getNano());
         for (int slash = path.indexOf('/'); slash >= 0; slash = path.indexOf('/', slash + 1)) {
-            put(path.substring(0, slash), FOLDER, time);
+            put(path.substring(0, slash), FOLDER_SIZE_MARKER, time);
         }
         put(path, size, time);
     }
@@ -77,9 +77,9 @@ public final class TreeListing {
         Item item = new Item(key, size, time);
         Item first = items.putIfAbsent(key, item);
         if (first == null) {
-            memory += ITEM_BYTES + key.length;
+            heapBytes += ITEM_OVERHEAD_BYTES + key.length;
         } else if (!first.isFolder() || !item.isFolder()) {
-            leaveOut(
+            skip(
                     path,
                     "another file or folder has the same name, and only one is backed up. Rename one of them");
             // A fetch may return either duplicate, so drop size and time: it must never count as
@@ -88,15 +88,15 @@ public final class TreeListing {
                     new Item(key, UNKNOWN_SIZE, new Timestamp(Instant.now().getEpochSecond(), 0));
             items.put(key, item.isFolder() ? item : first.isFolder() ? first : either);
         }
-        if (memory > MOST_MEMORY) {
+        if (heapBytes > MAX_HEAP_BYTES) {
             throw new JobFailed(
                     "It has more than %d files and folders, which is the limit for paths of this length. Name its subfolders as separate sources"
                             .formatted(items.size()));
         }
     }
 
-    private void leaveOut(String path, String why) {
-        monitor.leaveOut(path.getBytes(StandardCharsets.UTF_8), "skipped: " + why);
+    private void skip(String path, String reason) {
+        monitor.leaveOut(path.getBytes(StandardCharsets.UTF_8), "skipped: " + reason);
     }
 
     Collection<Item> items() {

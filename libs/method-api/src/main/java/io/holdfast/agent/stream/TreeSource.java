@@ -13,6 +13,6 @@ public interface TreeSource {
     /** Takes fetched files. */
     interface Receiver {
         /** Consumes the next file. {@code content} is empty if the file could not be fetched. */
-        void next(Optional<InputStream> content) throws IOException;
+        void accept(Optional<InputStream> content) throws IOException;
     }
 }

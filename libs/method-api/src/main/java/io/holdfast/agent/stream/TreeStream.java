@@ -16,7 +16,7 @@ import java.util.Objects;
 /** A stored tree as one stream: for each entry a line {@code SIZE TIME PATH}, and a file's bytes. A folder's size is {@code -}. */
 public final class TreeStream extends BlockInputStream {
     private static final int BLOCK_BYTES = 1 << 16;
-    private static final int MOST_PATH_CHARS = 4096;
+    private static final int MAX_PATH_CHARS = 4096;
 
     private record Level(String prefix, Iterator<ManifestEntry> entries) {}
 
@@ -26,11 +26,11 @@ public final class TreeStream extends BlockInputStream {
 
     public TreeStream(StoredDump stored) throws IOException {
         this.stored = stored;
-        levels.push(new Level("", stored.entries(stored.top())));
+        levels.push(new Level("", stored.entries(stored.rootEntry())));
     }
 
     @Override
-    protected byte[] next() throws IOException {
+    protected byte[] nextBlock() throws IOException {
         byte[] block = content.readNBytes(BLOCK_BYTES);
         if (block.length > 0) {
             return block;
@@ -39,16 +39,16 @@ public final class TreeStream extends BlockInputStream {
             while (!levels.isEmpty() && !levels.element().entries().hasNext()) {
                 levels.pop();
             }
-            return levels.isEmpty() ? END : begin(levels.element().entries().next());
+            return levels.isEmpty() ? END : startEntry(levels.element().entries().next());
         } catch (UncheckedIOException e) {
             throw Objects.requireNonNull(e.getCause());
         }
     }
 
-    private byte[] begin(ManifestEntry entry) throws IOException {
+    private byte[] startEntry(ManifestEntry entry) throws IOException {
         stored.monitor().entry(entry);
         String path = levels.element().prefix() + new String(entry.name(), StandardCharsets.UTF_8);
-        if (path.contains("\n") || path.length() > MOST_PATH_CHARS) {
+        if (path.contains("\n") || path.length() > MAX_PATH_CHARS) {
             throw new JobFailed("This backup has a path that its method cannot have stored");
         }
         boolean isFolder = entry.type() == ManifestEntry.Type.DIRECTORY;

@@ -33,11 +33,11 @@ final class TreeWriter {
     private static final long BATCH_BYTES = 256L << 20;
 
     /** Servers round times, so a file from just before a backup may have changed since without a new time. */
-    private static final long ROUNDING_MICROS = 2_000_000;
+    private static final long MTIME_ROUNDING_MICROS = 2_000_000;
 
     /** @param unchanged the item's entry in the previous backup, if it is unchanged */
     private record Planned(Item item, Optional<ManifestEntry> unchanged) {
-        boolean isFetched() {
+        boolean needsFetch() {
             return !item.isFolder() && unchanged.isEmpty();
         }
     }
@@ -47,46 +47,47 @@ final class TreeWriter {
     private final PieceWriter.Lane lane;
     private final JobMonitor monitor;
     private final TreeSource source;
-    private final Optional<StoredDump> before;
+    private final Optional<StoredDump> previousDump;
 
     /** The remaining entries in the previous backup of each ancestor folder of the last planned item. */
-    private final Deque<PeekingIterator<ManifestEntry>> earlier = new ArrayDeque<>();
+    private final Deque<PeekingIterator<ManifestEntry>> previousEntries = new ArrayDeque<>();
 
     private final Deque<Planned> batch = new ArrayDeque<>();
-    private final Deque<OpenFolder> open = new ArrayDeque<>();
-    private final List<Contents> top = new ArrayList<>();
+    private final Deque<OpenFolder> openFolders = new ArrayDeque<>();
+    private final List<Contents> topEntries = new ArrayList<>();
 
     /** The smallest file known to be readable: this backup or the previous one has it. */
-    private @Nullable Item readable;
+    private @Nullable Item smallestReadable;
 
-    private long failed;
+    private long failedFiles;
 
     TreeWriter(
             PieceWriter.Lane lane,
             JobMonitor monitor,
             TreeSource source,
-            Optional<StoredDump> before) {
+            Optional<StoredDump> previousDump) {
         this.lane = lane;
         this.monitor = monitor;
         this.source = source;
-        this.before = before;
+        this.previousDump = previousDump;
     }
 
     /** Stores the tree, and returns the entries of its top folder. */
     List<Contents> write(TreeListing listing) throws IOException {
         try {
-            enter(before.map(StoredDump::top));
+            enterPreviousFolder(previousDump.map(StoredDump::rootEntry));
             int files = 0;
             long bytes = 0;
             for (Item item : listing.items()) {
                 Planned planned =
-                        new Planned(item, earlierEntry(item).filter(old -> isSame(item, old)));
+                        new Planned(
+                                item, previousEntry(item).filter(old -> isUnchanged(item, old)));
                 batch.add(planned);
-                if (!item.isFolder() && !planned.isFetched()) {
-                    noteReadable(item);
+                if (!item.isFolder() && !planned.needsFetch()) {
+                    recordReadable(item);
                 }
-                files += planned.isFetched() ? 1 : 0;
-                bytes += planned.isFetched() ? item.size() : 0;
+                files += planned.needsFetch() ? 1 : 0;
+                bytes += planned.needsFetch() ? item.size() : 0;
                 if (batch.size() == BATCH_ITEMS || files == BATCH_FILES || bytes >= BATCH_BYTES) {
                     writeBatch();
                     files = 0;
@@ -94,30 +95,30 @@ final class TreeWriter {
                 }
             }
             writeBatch();
-            if (failed > 0 && readable == null) {
-                throw unreadable();
+            if (failedFiles > 0 && smallestReadable == null) {
+                throw unreadableSourceError();
             }
             closeFolders(0);
-            return top;
+            return topEntries;
         } catch (UncheckedIOException e) {
             throw PieceWriter.ofSource(e);
         }
     }
 
-    private void enter(Optional<ManifestEntry> folder) throws IOException {
-        earlier.push(
+    private void enterPreviousFolder(Optional<ManifestEntry> folder) throws IOException {
+        previousEntries.push(
                 Iterators.peekingIterator(
                         folder.filter(entry -> entry.type() == ManifestEntry.Type.DIRECTORY)
                                         .isPresent()
-                                ? before.orElseThrow().entries(folder.get())
+                                ? previousDump.orElseThrow().entries(folder.get())
                                 : Collections.<ManifestEntry>emptyIterator()));
     }
 
-    private Optional<ManifestEntry> earlierEntry(Item item) throws IOException {
-        while (earlier.size() > item.depth() + 1) {
-            earlier.pop();
+    private Optional<ManifestEntry> previousEntry(Item item) throws IOException {
+        while (previousEntries.size() > item.depth() + 1) {
+            previousEntries.pop();
         }
-        PeekingIterator<ManifestEntry> entries = earlier.element();
+        PeekingIterator<ManifestEntry> entries = previousEntries.element();
         byte[] name = item.name();
         while (entries.hasNext() && Arrays.compareUnsigned(entries.peek().name(), name) < 0) {
             entries.next();
@@ -127,26 +128,27 @@ final class TreeWriter {
                         ? Optional.of(entries.next())
                         : Optional.empty();
         if (item.isFolder()) {
-            enter(found);
+            enterPreviousFolder(found);
         }
         return found;
     }
 
-    private boolean isSame(Item item, ManifestEntry old) {
+    private boolean isUnchanged(Item item, ManifestEntry old) {
         return old.type() == ManifestEntry.Type.FILE
                 && (item.size() == old.size() || item.size() == TreeListing.UNKNOWN_SIZE)
                 && item.modified().equals(old.attributes().modified())
-                && item.modified().micros() < before.orElseThrow().micros() - ROUNDING_MICROS;
+                && item.modified().micros()
+                        < previousDump.orElseThrow().backupTimeMicros() - MTIME_ROUNDING_MICROS;
     }
 
     private void writeBatch() throws IOException {
         monitor.checkCancelled();
         List<String> paths =
-                batch.stream().filter(Planned::isFetched).map(one -> one.item().path()).toList();
+                batch.stream().filter(Planned::needsFetch).map(one -> one.item().path()).toList();
         if (!paths.isEmpty()) {
-            long failedBefore = failed;
-            source.fetch(paths, this::fetched);
-            if (failed - failedBefore == paths.size()) {
+            long failedBefore = failedFiles;
+            source.fetch(paths, this::storeFetched);
+            if (failedFiles - failedBefore == paths.size()) {
                 requireAccess();
             }
         }
@@ -155,28 +157,31 @@ final class TreeWriter {
 
     /** After a whole batch has failed, fetches a known readable file to tell per-file errors from a loss of all access. */
     private void requireAccess() throws IOException {
-        if (readable != null) {
+        if (smallestReadable != null) {
             source.fetch(
-                    List.of(readable.path()),
-                    content -> ByteStreams.exhaust(content.orElseThrow(TreeWriter::unreadable)));
+                    List.of(smallestReadable.path()),
+                    content ->
+                            ByteStreams.exhaust(
+                                    content.orElseThrow(TreeWriter::unreadableSourceError)));
         }
     }
 
-    private static JobFailed unreadable() {
+    private static JobFailed unreadableSourceError() {
         return new JobFailed(
                 "The source lists its files, but none can be fetched; the job's log says why. Check its credentials and quota");
     }
 
-    private void noteReadable(Item file) {
+    private void recordReadable(Item file) {
         // Unsigned, so that an unknown size is the largest.
-        if (readable == null || Long.compareUnsigned(file.size(), readable.size()) < 0) {
-            readable = file;
+        if (smallestReadable == null
+                || Long.compareUnsigned(file.size(), smallestReadable.size()) < 0) {
+            smallestReadable = file;
         }
     }
 
     /** Writes the folders and unchanged files up to the next fetched one. */
     private void writeUnfetched() throws IOException {
-        while (!batch.isEmpty() && !batch.element().isFetched()) {
+        while (!batch.isEmpty() && !batch.element().needsFetch()) {
             Planned next = batch.remove();
             closeFolders(next.item().depth());
             if (next.unchanged().isPresent()) {
@@ -184,17 +189,17 @@ final class TreeWriter {
                 monitor.countUnchanged();
                 addFile(next.unchanged().get());
             } else {
-                open.push(new OpenFolder(next.item(), new ArrayList<>()));
+                openFolders.push(new OpenFolder(next.item(), new ArrayList<>()));
             }
         }
     }
 
-    private void fetched(Optional<InputStream> content) throws IOException {
+    private void storeFetched(Optional<InputStream> content) throws IOException {
         writeUnfetched();
         Item item = batch.remove().item();
         closeFolders(item.depth());
         if (content.isEmpty()) {
-            failed++;
+            failedFiles++;
             monitor.leaveOut(
                     item.path().getBytes(StandardCharsets.UTF_8),
                     "skipped: it could not be fetched");
@@ -208,7 +213,7 @@ final class TreeWriter {
                     "was listed with %d bytes and fetched with %d, so it has changed or is incomplete; kept as it was fetched"
                             .formatted(item.size(), size));
         }
-        noteReadable(item);
+        recordReadable(item);
         monitor.countFile();
         addFile(
                 ManifestEntry.file(
@@ -224,22 +229,25 @@ final class TreeWriter {
     }
 
     private void add(Contents child) throws JobFailed {
-        List<Contents> siblings = open.isEmpty() ? top : open.element().children();
-        if (siblings.size() == StoredDump.MOST_NAMES) {
+        List<Contents> siblings =
+                openFolders.isEmpty() ? topEntries : openFolders.element().children();
+        if (siblings.size() == StoredDump.MAX_NAMES) {
             throw new JobFailed(
                     "The folder '%s' has more than %d names, which is the limit. Move some into subfolders"
                             .formatted(
-                                    open.isEmpty() ? "/" : open.element().item().path(),
+                                    openFolders.isEmpty()
+                                            ? "/"
+                                            : openFolders.element().item().path(),
                                     siblings.size()));
         }
         siblings.add(child);
     }
 
     private void closeFolders(int depth) throws IOException {
-        while (open.size() > depth) {
-            OpenFolder folder = open.pop();
+        while (openFolders.size() > depth) {
+            OpenFolder folder = openFolders.pop();
             add(
-                    DumpWriter.folder(
+                    DumpWriter.writeFolder(
                             lane,
                             new String(folder.item().name(), StandardCharsets.UTF_8),
                             folder.item().modified().micros(),

@@ -25,10 +25,10 @@ class UploadRateLimiterTest {
                     idle += pause;
                     now += pause;
                 }
-                now += pace.take(1 + random.nextInt(1 << 20), rate) + random.nextInt(1_000);
+                now += pace.reserve(1 + random.nextInt(1 << 20), rate) + random.nextInt(1_000);
                 sent = now - began;
             }
-            long bytes = pace.take(1, rate);
+            long bytes = pace.reserve(1, rate);
             assertThat(bytes).as("seed %d", seed).isNotNegative();
             assertThat(sent).isGreaterThanOrEqualTo(idle);
         }
@@ -39,16 +39,16 @@ class UploadRateLimiterTest {
         UploadRateLimiter pace = new UploadRateLimiter(() -> now);
         long waited = 0;
         for (int i = 0; i <= 100; i++) {
-            long wait = pace.take(10_000, 1_000_000);
+            long wait = pace.reserve(10_000, 1_000_000);
             now += wait;
             waited += wait;
         }
         assertThat(waited).isEqualTo(1_000_000_000L);
         now += 60_000_000_000L;
         for (int i = 0; i < 20; i++) {
-            assertThat(pace.take(10_000, 1_000_000)).as("a little is made up for").isZero();
+            assertThat(pace.reserve(10_000, 1_000_000)).as("a little is made up for").isZero();
         }
-        assertThat(pace.take(10_000, 1_000_000)).isZero();
-        assertThat(pace.take(10_000, 1_000_000)).isPositive();
+        assertThat(pace.reserve(10_000, 1_000_000)).isZero();
+        assertThat(pace.reserve(10_000, 1_000_000)).isPositive();
     }
 }

@@ -54,7 +54,7 @@ class ExternalProgramTest {
                         new ByteArrayInputStream(new byte[1 << 20]),
                         new BlockInputStream() {
                             @Override
-                            protected byte[] next() throws IOException {
+                            protected byte[] nextBlock() throws IOException {
                                 throw new IOException("storage lost");
                             }
                         });

@@ -9,23 +9,23 @@ import java.util.Optional;
 
 /** Checks that a server's binary log covers all changes to a database. Replaying an incomplete one would restore stale data. */
 final class BinlogCoverageCheck {
-    private static final String NOTE = "unlogged-replication";
+    private static final String POSITION_NOTE_KEY = "unlogged-replication";
 
     /** Returns a checksum of the server's replication position; {@link #NEVER_REPLICATED} if it has none. */
-    private static final String REPLICATED = "SELECT CRC32(@@gtid_slave_pos)";
+    private static final String REPLICA_POSITION_QUERY = "SELECT CRC32(@@gtid_slave_pos)";
 
-    private static final String NEVER = "0";
+    private static final String NEVER_REPLICATED = "0";
 
     /** Prints something on a running replica or a Galera node, and needs no privilege. */
-    private static final String APPLYING =
+    private static final String IS_REPLICATING_QUERY =
             "SHOW GLOBAL STATUS WHERE Variable_name = 'Slaves_running' AND Value <> '0'; SHOW GLOBAL VARIABLES WHERE Variable_name = 'wsrep_on' AND Value = 'ON'";
 
     private BinlogCoverageCheck() {}
 
     /** Returns why the binary log cannot restore the database; empty if it can. */
-    static Optional<String> problem(MariaDbClientRunner server, String database, JobMonitor monitor)
-            throws IOException {
-        Optional<String> status = server.ifPermitted("SHOW MASTER STATUS");
+    static Optional<String> findProblem(
+            MariaDbClientRunner server, String database, JobMonitor monitor) throws IOException {
+        Optional<String> status = server.sqlIfPermitted("SHOW MASTER STATUS");
         if (status.isEmpty()) {
             return Optional.of("the backup user needs GRANT BINLOG MONITOR ON *.*");
         }
@@ -35,8 +35,8 @@ final class BinlogCoverageCheck {
                     "binlog_do_db or binlog_ignore_db leaves this database out of the binary log");
         }
         if (!logsReplication(server, monitor)
-                && (!server.sql(monitor, "", APPLYING).isEmpty()
-                        || !server.ifPermitted("SHOW ALL SLAVES STATUS").orElse("").isEmpty())) {
+                && (!server.sql(monitor, "", IS_REPLICATING_QUERY).isEmpty()
+                        || !server.sqlIfPermitted("SHOW ALL SLAVES STATUS").orElse("").isEmpty())) {
             return Optional.of(
                     "this replica or Galera node does not log the changes that it applies. Start it with log_slave_updates");
         }
@@ -57,17 +57,20 @@ final class BinlogCoverageCheck {
     }
 
     /** Must be called before the dump begins. The next backup compares the position in {@link #requireNoGap}. */
-    static void note(MariaDbClientRunner server, DumpWriter dump) throws IOException {
+    static void recordReplicaPosition(MariaDbClientRunner server, DumpWriter dump)
+            throws IOException {
         if (!logsReplication(server, dump.monitor())) {
-            dump.note(NOTE, server.sql(dump.monitor(), "", REPLICATED));
+            dump.addNote(POSITION_NOTE_KEY, server.sql(dump.monitor(), "", REPLICA_POSITION_QUERY));
         }
     }
 
     /** Finds replication that ran only between two backups, as on a replica that is stopped for each. */
     static void requireNoGap(MariaDbClientRunner server, DumpWriter dump) throws IOException {
-        Optional<String> then = dump.before().flatMap(before -> before.note(NOTE));
-        if ((then.isPresent() || !logsReplication(server, dump.monitor()))
-                && !then.orElse(NEVER).equals(server.sql(dump.monitor(), "", REPLICATED))) {
+        Optional<String> previous =
+                dump.previousDump().flatMap(before -> before.note(POSITION_NOTE_KEY));
+        if ((previous.isPresent() || !logsReplication(server, dump.monitor()))
+                && !previous.orElse(NEVER_REPLICATED)
+                        .equals(server.sql(dump.monitor(), "", REPLICA_POSITION_QUERY))) {
             throw new JobFailed(
                     "the server has applied changes as a replica without log_slave_updates");
         }

@@ -15,62 +15,62 @@ import java.util.BitSet;
  * BinlogDatabaseMatcher#redact redacted form} of statements that name a table of the database.
  */
 final class BinlogDatabaseFilter {
-    private final BinlogDatabaseMatcher database;
+    private final BinlogDatabaseMatcher matcher;
 
     /** Indexed by transaction number, from 1. Bit 0 stands for the log's header events. */
-    private final BitSet own = new BitSet();
+    private final BitSet ownTransactions = new BitSet();
 
-    private final long end;
+    private final long endOffset;
 
     /**
      * Scans the log in a first pass, because a transaction's statement precedes the name of its table.
      *
      * @throws EOFException if the log ends within an event, unless the server crashed there
      */
-    BinlogDatabaseFilter(BinlogDatabaseMatcher database, InputStream in) throws IOException {
-        this.database = database;
-        own.set(0);
-        BinlogEventReader walk = new BinlogEventReader(in);
-        int number = 0;
-        for (var next = walk.next(); next.isPresent(); next = walk.next()) {
-            if (next.get().begins()) {
-                number++;
-            } else if (database.owns(next.get())) {
-                own.set(number);
+    BinlogDatabaseFilter(BinlogDatabaseMatcher matcher, InputStream in) throws IOException {
+        this.matcher = matcher;
+        ownTransactions.set(0);
+        BinlogEventReader reader = new BinlogEventReader(in);
+        int transaction = 0;
+        for (var next = reader.next(); next.isPresent(); next = reader.next()) {
+            if (next.get().beginsTransaction()) {
+                transaction++;
+            } else if (matcher.matches(next.get())) {
+                ownTransactions.set(transaction);
             }
         }
-        this.end = walk.end();
+        this.endOffset = reader.endOffset();
     }
 
     /** Returns the filtered log's size in bytes, up to the end of the last complete event. */
     long size() {
-        return end;
+        return endOffset;
     }
 
     /** Returns the filtered log; {@code in} must supply the same bytes as in the first pass. */
-    InputStream kept(InputStream in) {
+    InputStream filter(InputStream in) {
         return new Kept(in);
     }
 
     private final class Kept extends BinlogEditingStream {
-        private int number;
+        private int transaction;
 
         Kept(InputStream in) {
-            super(in, end);
+            super(in, endOffset);
         }
 
         @Override
         byte[] edit(BinlogEventHead event) throws JobFailed {
-            if (event.begins()) {
-                number++;
+            if (event.beginsTransaction()) {
+                transaction++;
             }
-            return own.get(number) || isAskedOfOthers(event)
+            return ownTransactions.get(transaction) || isAlwaysKept(event)
                     ? keep(event)
-                    : blank(event, database.gist(event.statement()));
+                    : blank(event, matcher.redact(event.statement()));
         }
 
-        private static boolean isAskedOfOthers(BinlogEventHead event) throws JobFailed {
-            return event.begins()
+        private static boolean isAlwaysKept(BinlogEventHead event) throws JobFailed {
+            return event.beginsTransaction()
                     || event.isIncident()
                     || event.isXaPrepare()
                     || event.statement().startsWith("XA ");

@@ -10,28 +10,30 @@ import java.util.regex.Pattern;
 /** Decides which parts of a binary log concern one database. Backup and restore use the same rule. */
 final class BinlogDatabaseMatcher {
     /** These statements are logged with their session's database but change nothing in it. */
-    private static final Pattern CONTROL = Pattern.compile("XA |SAVEPOINT |ROLLBACK|COMMIT");
+    private static final Pattern TRANSACTION_CONTROL =
+            Pattern.compile("XA |SAVEPOINT |ROLLBACK|COMMIT");
 
-    private static final Pattern CHANGES =
+    private static final Pattern DDL_VERB =
             Pattern.compile("(?im)^[ \\t]*+(ALTER|CREATE|DROP|RENAME|TRUNCATE)\\b");
 
     /** The words between a DDL verb and the object's name. */
-    private static final Pattern KIND =
+    private static final Pattern DDL_KEYWORDS =
             Pattern.compile("(?i)(?:\\s{1,9}(?:OR|REPLACE|TABLE|VIEW|IF|NOT|EXISTS)){0,6}\\s{1,9}");
 
-    private static final Pattern TABLE = Pattern.compile("`[^`]{1,64}`|\\w{1,64}");
+    private static final Pattern TABLE_NAME = Pattern.compile("`[^`]{1,64}`|\\w{1,64}");
 
-    private final String inLog;
-    private final Pattern named;
+    private final String rawName;
+    private final Pattern qualifierPattern;
 
     BinlogDatabaseMatcher(String name) {
-        this.inLog = new String(name.getBytes(UTF_8), ISO_8859_1);
-        this.named = MariaDbDumpRewriter.qualifier(name);
+        this.rawName = new String(name.getBytes(UTF_8), ISO_8859_1);
+        this.qualifierPattern = MariaDbDumpRewriter.qualifierPattern(name);
     }
 
     /** Whether the event shows that its transaction belongs to this database. */
-    boolean owns(BinlogEventHead event) throws JobFailed {
-        return event.database().equals(inLog) && !CONTROL.matcher(event.statement()).lookingAt();
+    boolean matches(BinlogEventHead event) throws JobFailed {
+        return event.database().equals(rawName)
+                && !TRANSACTION_CONTROL.matcher(event.statement()).lookingAt();
     }
 
     /**
@@ -40,17 +42,20 @@ final class BinlogDatabaseMatcher {
      *
      * @return empty unless the statement may change a table of this database
      */
-    String gist(String statement) {
-        Matcher verb = CHANGES.matcher(statement);
-        Matcher name = named.matcher(statement);
+    String redact(String statement) {
+        Matcher verb = DDL_VERB.matcher(statement);
+        Matcher name = qualifierPattern.matcher(statement);
         if (!verb.find() || !name.find()) {
             return "";
         }
-        Matcher table = TABLE.matcher(statement).region(name.end(), statement.length());
+        Matcher table = TABLE_NAME.matcher(statement).region(name.end(), statement.length());
         boolean direct =
                 verb.start() == 0
                         && verb.end() < name.start()
-                        && KIND.matcher(statement).region(verb.end(), name.start()).matches()
+                        && DDL_KEYWORDS
+                                .matcher(statement)
+                                .region(verb.end(), name.start())
+                                .matches()
                         && table.lookingAt();
         return direct ? statement.substring(verb.start(1), table.end()) : verb.group(1) + " ...";
     }

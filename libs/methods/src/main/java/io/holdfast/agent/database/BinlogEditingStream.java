@@ -9,8 +9,8 @@ import java.util.Optional;
 /** A binary log in which each event is kept, blanked or replaced. Holds one block at a time, however long an event is. */
 abstract class BinlogEditingStream extends BlockInputStream {
     private final InputStream in;
-    private long unread = BinlogEventHead.FIRST;
-    private boolean blanks;
+    private long unreadBytes = BinlogEventHead.FIRST_EVENT_OFFSET;
+    private boolean blanking;
 
     /** @param end the end offset of the last complete event, from a {@link BinlogEventReader} over the same bytes */
     BinlogEditingStream(InputStream in, long end) {
@@ -20,36 +20,37 @@ abstract class BinlogEditingStream extends BlockInputStream {
     /** Must call exactly one of {@link #keep}, {@link #blank} or {@link #replace}, and return its result. */
     abstract byte[] edit(BinlogEventHead event) throws IOException;
 
-    boolean isOver() {
+    boolean isFinished() {
         return false;
     }
 
     final byte[] keep(BinlogEventHead event) {
-        unread = event.unread();
-        blanks = false;
+        unreadBytes = event.unreadBytes();
+        blanking = false;
         return event.head();
     }
 
     final byte[] blank(BinlogEventHead event, String note) {
-        unread = event.unread();
-        blanks = true;
+        unreadBytes = event.unreadBytes();
+        blanking = true;
         return event.blankHead(note);
     }
 
     /** @param replacement a complete event, or empty to drop the event */
-    final byte[] replace(BinlogEventHead event, byte[] instead) throws IOException {
-        ByteStreams.skipFully(in, event.unread());
-        return instead;
+    final byte[] replace(BinlogEventHead event, byte[] replacement) throws IOException {
+        ByteStreams.skipFully(in, event.unreadBytes());
+        return replacement;
     }
 
     @Override
-    protected final byte[] next() throws IOException {
-        if (unread > 0) {
-            byte[] part = in.readNBytes((int) Math.min(unread, BinlogEventHead.MOST_BYTES));
-            unread -= part.length;
-            return blanks ? new byte[part.length] : part;
+    protected final byte[] nextBlock() throws IOException {
+        if (unreadBytes > 0) {
+            byte[] part =
+                    in.readNBytes((int) Math.min(unreadBytes, BinlogEventHead.MAX_HEAD_BYTES));
+            unreadBytes -= part.length;
+            return blanking ? new byte[part.length] : part;
         }
-        while (!isOver()) {
+        while (!isFinished()) {
             Optional<BinlogEventHead> event = BinlogEventHead.read(in);
             if (event.isEmpty()) {
                 break;

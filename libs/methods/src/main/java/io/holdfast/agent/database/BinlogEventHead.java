@@ -16,31 +16,31 @@ import java.util.zip.Inflater;
 
 /** The start of a MariaDB binary log event, enough to tell what it belongs to. The rest stays in the stream. */
 final class BinlogEventHead {
-    static final int MOST_BYTES = 1 << 17;
+    static final int MAX_HEAD_BYTES = 1 << 17;
 
     /** The first event follows the magic number. */
-    static final int FIRST = 4;
+    static final int FIRST_EVENT_OFFSET = 4;
 
     /** Time (4), type (1), server (4), size (4), next position (4), flags (2). */
-    private static final int HEADER = 19;
+    private static final int HEADER_BYTES = 19;
 
-    private static final int QUERY = 2;
-    private static final int COMMIT = 16;
-    private static final int LOAD_QUERY = 18;
-    private static final int TABLE_MAP = 19;
-    private static final int INCIDENT = 26;
-    private static final int IGNORABLE = 28;
-    private static final int XA_PREPARE = 38;
-    private static final int BEGIN = 162;
-    private static final int PACKED_QUERY = 165;
+    private static final int QUERY_EVENT = 2;
+    private static final int COMMIT_EVENT = 16;
+    private static final int LOAD_QUERY_EVENT = 18;
+    private static final int TABLE_MAP_EVENT = 19;
+    private static final int INCIDENT_EVENT = 26;
+    private static final int IGNORABLE_EVENT = 28;
+    private static final int XA_PREPARE_EVENT = 38;
+    private static final int BEGIN_EVENT = 162;
+    private static final int COMPRESSED_QUERY_EVENT = 165;
 
     /** A transaction's first event has a number (8), a domain (4), and then these flags. */
-    private static final int FLAGS = HEADER + 12;
+    private static final int FLAGS_OFFSET = HEADER_BYTES + 12;
 
-    private static final int MAY_BE_IGNORED = 0x80;
-    private static final int HAS_GROUP = 2;
-    private static final int PREPARES_XA = 64;
-    private static final int ENDS_XA = 128;
+    private static final int FLAG_IGNORABLE = 0x80;
+    private static final int FLAG_GROUP_COMMIT = 2;
+    private static final int FLAG_PREPARED_XA = 64;
+    private static final int FLAG_COMPLETED_XA = 128;
 
     private final byte[] head;
     private final long size;
@@ -56,27 +56,27 @@ final class BinlogEventHead {
      * @throws EOFException if the event is truncated
      */
     static Optional<BinlogEventHead> read(InputStream in) throws IOException {
-        byte[] header = in.readNBytes(HEADER);
+        byte[] header = in.readNBytes(HEADER_BYTES);
         if (header.length == 0) {
             return Optional.empty();
         }
-        if (header.length < HEADER) {
+        if (header.length < HEADER_BYTES) {
             throw new EOFException();
         }
         long size = Integer.toUnsignedLong(ByteBuffer.wrap(header).order(LITTLE_ENDIAN).getInt(9));
-        if (size < HEADER) {
-            throw damaged();
+        if (size < HEADER_BYTES) {
+            throw damagedLogError();
         }
-        int wanted = (int) Math.min(size, MOST_BYTES) - HEADER;
+        int wanted = (int) Math.min(size, MAX_HEAD_BYTES) - HEADER_BYTES;
         byte[] body = in.readNBytes(wanted);
         if (body.length < wanted) {
             throw new EOFException();
         }
-        byte[] head = ByteBuffer.allocate(HEADER + wanted).put(header).put(body).array();
+        byte[] head = ByteBuffer.allocate(HEADER_BYTES + wanted).put(header).put(body).array();
         return Optional.of(new BinlogEventHead(head, size));
     }
 
-    static JobFailed damaged() {
+    static JobFailed damagedLogError() {
         return new JobFailed(
                 "A binary log of this backup is damaged; nothing was restored. Omit --until");
     }
@@ -90,37 +90,37 @@ final class BinlogEventHead {
      * and zeros.
      */
     byte[] blankHead(String note) {
-        byte[] blank = Arrays.copyOf(Arrays.copyOf(head, HEADER), head.length);
-        blank[4] = IGNORABLE;
-        blank[HEADER - 2] = (byte) MAY_BE_IGNORED;
+        byte[] blank = Arrays.copyOf(Arrays.copyOf(head, HEADER_BYTES), head.length);
+        blank[4] = IGNORABLE_EVENT;
+        blank[HEADER_BYTES - 2] = (byte) FLAG_IGNORABLE;
         System.arraycopy(
                 note.getBytes(ISO_8859_1),
                 0,
                 blank,
-                HEADER,
-                Math.min(note.length(), blank.length - HEADER));
+                HEADER_BYTES,
+                Math.min(note.length(), blank.length - HEADER_BYTES));
         return blank;
     }
 
     /** Returns the note written by {@link #blankHead}; empty for any other event. */
     String note() throws JobFailed {
-        int end = HEADER;
-        while (type() == IGNORABLE && end < head.length && head[end] != 0) {
+        int end = HEADER_BYTES;
+        while (type() == IGNORABLE_EVENT && end < head.length && head[end] != 0) {
             end++;
         }
-        return text(HEADER, end);
+        return text(HEADER_BYTES, end);
     }
 
     long size() {
         return size;
     }
 
-    long unread() {
+    long unreadBytes() {
         return size - head.length;
     }
 
     /** Returns the event's time, by its session's clock. */
-    long seconds() {
+    long epochSeconds() {
         return Integer.toUnsignedLong(ByteBuffer.wrap(head).order(LITTLE_ENDIAN).getInt(0));
     }
 
@@ -129,59 +129,66 @@ final class BinlogEventHead {
     }
 
     /** Whether the server has not closed the file, as after a crash. Valid only for a log's first event. */
-    boolean saysInUse() {
-        return (head[HEADER - 2] & 1) != 0;
+    boolean isLogInUse() {
+        return (head[HEADER_BYTES - 2] & 1) != 0;
     }
 
     /** Whether this event reports that the server failed to log a change. */
     boolean isIncident() {
-        return type() == INCIDENT;
+        return type() == INCIDENT_EVENT;
     }
 
     /** A transaction lasts until the next event for which this is true. */
-    boolean begins() {
-        return type() == BEGIN;
+    boolean beginsTransaction() {
+        return type() == BEGIN_EVENT;
     }
 
     /** Whether this event begins the first half of an XA transaction: the changes and XA PREPARE. */
     boolean beginsXa() throws JobFailed {
-        return begins() && (at(FLAGS) & PREPARES_XA) != 0;
+        return beginsTransaction() && (byteAt(FLAGS_OFFSET) & FLAG_PREPARED_XA) != 0;
     }
 
     /** Whether this event begins the second half of an XA transaction: XA COMMIT or XA ROLLBACK. */
-    boolean beginsEndOfXa() throws JobFailed {
-        return begins() && (at(FLAGS) & ENDS_XA) != 0;
+    boolean beginsXaCompletion() throws JobFailed {
+        return beginsTransaction() && (byteAt(FLAGS_OFFSET) & FLAG_COMPLETED_XA) != 0;
     }
 
     boolean isXaPrepare() {
-        return type() == XA_PREPARE;
+        return type() == XA_PREPARE_EVENT;
     }
 
     /** Returns the id shared by both halves of an XA transaction: a format (4 bytes), two lengths and two strings. */
     String xid() throws JobFailed {
-        int from = FLAGS + 1 + ((at(FLAGS) & HAS_GROUP) == 0 ? 0 : 8);
-        return text(from, from + 6 + at(from + 4) + at(from + 5));
+        int from = FLAGS_OFFSET + 1 + ((byteAt(FLAGS_OFFSET) & FLAG_GROUP_COMMIT) == 0 ? 0 : 8);
+        return text(from, from + 6 + byteAt(from + 4) + byteAt(from + 5));
     }
 
     private boolean isQuery() {
-        return type() == QUERY || type() == PACKED_QUERY || type() == LOAD_QUERY;
+        return type() == QUERY_EVENT
+                || type() == COMPRESSED_QUERY_EVENT
+                || type() == LOAD_QUERY_EVENT;
     }
 
     /** Returns the database of a table map event or of a query's session, one byte per char; otherwise empty. */
     String database() throws JobFailed {
-        return type() == TABLE_MAP || isQuery() ? text(databaseFrom(), databaseTo()) : "";
+        return type() == TABLE_MAP_EVENT || isQuery()
+                ? text(databaseNameStart(), databaseNameEnd())
+                : "";
     }
 
     /** In a query event, the session's settings precede the database name. */
-    private int databaseFrom() throws JobFailed {
-        if (type() == TABLE_MAP) {
-            return HEADER + 9;
+    private int databaseNameStart() throws JobFailed {
+        if (type() == TABLE_MAP_EVENT) {
+            return HEADER_BYTES + 9;
         }
-        return HEADER + (type() == LOAD_QUERY ? 26 : 13) + at(HEADER + 11) + (at(HEADER + 12) << 8);
+        return HEADER_BYTES
+                + (type() == LOAD_QUERY_EVENT ? 26 : 13)
+                + byteAt(HEADER_BYTES + 11)
+                + (byteAt(HEADER_BYTES + 12) << 8);
     }
 
-    private int databaseTo() throws JobFailed {
-        return databaseFrom() + at(HEADER + 8);
+    private int databaseNameEnd() throws JobFailed {
+        return databaseNameStart() + byteAt(HEADER_BYTES + 8);
     }
 
     /** Returns the start of the SQL statement, one byte per char; empty if the event has none. */
@@ -189,9 +196,9 @@ final class BinlogEventHead {
         if (!isQuery()) {
             return "";
         }
-        int from = databaseTo() + 1;
-        return type() == PACKED_QUERY
-                ? unpacked(from + 1 + (at(from) & 7))
+        int from = databaseNameEnd() + 1;
+        return type() == COMPRESSED_QUERY_EVENT
+                ? inflate(from + 1 + (byteAt(from) & 7))
                 : text(from, head.length - (endsWithChecksum() ? 4 : 0));
     }
 
@@ -206,44 +213,44 @@ final class BinlogEventHead {
         return (int) checksum.getValue();
     }
 
-    private String unpacked(int from) throws JobFailed {
+    private String inflate(int from) throws JobFailed {
         try (Inflater inflater = new Inflater()) {
             inflater.setInput(text(from, head.length).getBytes(ISO_8859_1));
-            byte[] plain = new byte[(int) Math.min(MOST_BYTES, 64 * size)];
+            byte[] plain = new byte[(int) Math.min(MAX_HEAD_BYTES, 64 * size)];
             return new String(plain, 0, inflater.inflate(plain), ISO_8859_1);
         } catch (DataFormatException e) {
-            throw damaged();
+            throw damagedLogError();
         }
     }
 
     /** Converts a {@link #beginsXa} event into the begin event of a plain transaction. */
     byte[] asPlainBegin() throws JobFailed {
-        byte[] body = Arrays.copyOf(text(HEADER, FLAGS).getBytes(ISO_8859_1), 19);
-        return as(BEGIN, body);
+        byte[] body = Arrays.copyOf(text(HEADER_BYTES, FLAGS_OFFSET).getBytes(ISO_8859_1), 19);
+        return toEvent(BEGIN_EVENT, body);
     }
 
     /** Converts an XA PREPARE event into a plain commit. */
     byte[] asCommit() {
-        return as(COMMIT, new byte[8]);
+        return toEvent(COMMIT_EVENT, new byte[8]);
     }
 
     /** Always appends a checksum, which the decoder ignores in a log without checksums. */
-    private byte[] as(int type, byte[] body) {
-        ByteBuffer event = ByteBuffer.allocate(HEADER + body.length + 4).order(LITTLE_ENDIAN);
-        event.put(head, 0, HEADER).put(body).put(4, (byte) type).putInt(9, event.capacity());
+    private byte[] toEvent(int type, byte[] body) {
+        ByteBuffer event = ByteBuffer.allocate(HEADER_BYTES + body.length + 4).order(LITTLE_ENDIAN);
+        event.put(head, 0, HEADER_BYTES).put(body).put(4, (byte) type).putInt(9, event.capacity());
         return event.putInt(checksum(event.array(), event.position())).array();
     }
 
-    private int at(int place) throws JobFailed {
-        if (place >= head.length) {
-            throw damaged();
+    private int byteAt(int offset) throws JobFailed {
+        if (offset >= head.length) {
+            throw damagedLogError();
         }
-        return Byte.toUnsignedInt(head[place]);
+        return Byte.toUnsignedInt(head[offset]);
     }
 
     private String text(int from, int to) throws JobFailed {
         if (from > to || to > head.length) {
-            throw damaged();
+            throw damagedLogError();
         }
         return new String(head, from, to - from, ISO_8859_1);
     }

@@ -9,9 +9,9 @@ import java.util.Optional;
 /** Reads the complete events of a binary log, from its first byte on. Not thread-safe. */
 final class BinlogEventReader {
     private final InputStream in;
-    private long unread = BinlogEventHead.FIRST;
-    private long end = BinlogEventHead.FIRST;
-    private boolean mayBreakOff;
+    private long unreadBytes = BinlogEventHead.FIRST_EVENT_OFFSET;
+    private long endOffset = BinlogEventHead.FIRST_EVENT_OFFSET;
+    private boolean mayBeTruncated;
 
     BinlogEventReader(InputStream in) {
         this.in = in;
@@ -24,18 +24,19 @@ final class BinlogEventReader {
      */
     Optional<BinlogEventHead> next() throws IOException {
         try {
-            ByteStreams.skipFully(in, unread);
-            unread = 0;
+            ByteStreams.skipFully(in, unreadBytes);
+            unreadBytes = 0;
             Optional<BinlogEventHead> next = BinlogEventHead.read(in);
             if (next.isPresent()) {
                 BinlogEventHead event = next.get();
-                mayBreakOff |= end == BinlogEventHead.FIRST && event.saysInUse();
-                ByteStreams.skipFully(in, event.unread());
-                end += event.size();
+                mayBeTruncated |=
+                        endOffset == BinlogEventHead.FIRST_EVENT_OFFSET && event.isLogInUse();
+                ByteStreams.skipFully(in, event.unreadBytes());
+                endOffset += event.size();
             }
             return next;
         } catch (EOFException e) {
-            if (mayBreakOff) {
+            if (mayBeTruncated) {
                 return Optional.empty();
             }
             throw e;
@@ -43,7 +44,7 @@ final class BinlogEventReader {
     }
 
     /** Returns the byte offset just after the last event read. */
-    long end() {
-        return end;
+    long endOffset() {
+        return endOffset;
     }
 }

@@ -13,29 +13,29 @@ import java.util.regex.Pattern;
  * their session's character set, where a quote may vanish and a name become SQL.
  */
 final class BinlogNameSanitizer implements LineFilterStream.Filter {
-    private static final Pattern SAVEPOINT = Pattern.compile("(?i)SAVEPOINT|ROLLBACK TO");
-    private static final Pattern WHOLE =
+    private static final Pattern SAVEPOINT_PREFIX = Pattern.compile("(?i)SAVEPOINT|ROLLBACK TO");
+    private static final Pattern SAVEPOINT_STATEMENT =
             Pattern.compile(
                     "(SAVEPOINT|ROLLBACK TO) (?:`((?:[^`]|``)*+)`|\"((?:[^\"]|\"\")*+)\"|([\\w$\\x80-\\xff]++))\n");
     private static final Pattern PLAIN_VARIABLE = Pattern.compile("SET @`[\\w.$ -]*+`:=");
 
-    private String before = "";
+    private String previousPart = "";
 
     @Override
-    public String of(String part, boolean begins) throws JobFailed {
-        String last = before;
-        before = part;
+    public String apply(String part, boolean startsLine) throws JobFailed {
+        String last = previousPart;
+        previousPart = part;
         if (last.startsWith("#")
                 && last.endsWith("\tUser_var\n")
                 && !PLAIN_VARIABLE.matcher(part).lookingAt()) {
-            throw refused("variable");
+            throw unsafeNameError("variable");
         }
-        if (!last.endsWith("/*!*/;\n") || !SAVEPOINT.matcher(part).lookingAt()) {
+        if (!last.endsWith("/*!*/;\n") || !SAVEPOINT_PREFIX.matcher(part).lookingAt()) {
             return part;
         }
-        Matcher whole = WHOLE.matcher(part);
+        Matcher whole = SAVEPOINT_STATEMENT.matcher(part);
         if (!whole.matches()) {
-            throw refused("savepoint");
+            throw unsafeNameError("savepoint");
         }
         String name =
                 whole.group(2) != null
@@ -47,10 +47,10 @@ final class BinlogNameSanitizer implements LineFilterStream.Filter {
         return whole.group(1) + " s" + digest.substring(0, 32) + "\n";
     }
 
-    private static JobFailed refused(String what) {
+    private static JobFailed unsafeNameError(String kind) {
         return new JobFailed(
                 "The binary log has a "
-                        + what
+                        + kind
                         + " whose name could run as SQL; nothing was restored. Choose an earlier time, or omit --until");
     }
 }

@@ -27,30 +27,30 @@ import java.util.function.Consumer;
  */
 final class BinlogTimeFilter {
     /** Applies separately to this database's concurrently prepared transactions and to all others. */
-    private static final int MOST_PREPARED = 50_000;
+    private static final int MAX_PREPARED_XA = 50_000;
 
-    private static final int MOST_TRANSACTIONS = 1 << 28;
+    private static final int MAX_TRANSACTIONS = 1 << 28;
 
     private final String database;
-    private final BinlogDatabaseMatcher logged;
+    private final BinlogDatabaseMatcher matcher;
     private final Instant until;
     private final Consumer<String> warnings;
-    private final Map<String, Transaction> prepared = new HashMap<>();
+    private final Map<String, Transaction> preparedByXid = new HashMap<>();
     private final Set<String> preparedByOthers = new HashSet<>();
-    private boolean reached;
-    private boolean toldOfXa;
+    private boolean targetReached;
+    private boolean warnedAboutXa;
 
     /** @param warnings receives warnings about changes that may be missing after the replay */
     BinlogTimeFilter(String database, Instant until, Consumer<String> warnings) {
         this.database = database;
-        this.logged = new BinlogDatabaseMatcher(database);
+        this.matcher = new BinlogDatabaseMatcher(database);
         this.until = until;
         this.warnings = warnings;
     }
 
     /** Whether the target time was reached, so that later logs are not needed. */
-    boolean reached() {
-        return reached;
+    boolean isTargetReached() {
+        return targetReached;
     }
 
     /**
@@ -58,20 +58,20 @@ final class BinlogTimeFilter {
      *
      * @param start the dump's offset in this log; an XA transaction may have been prepared before it
      */
-    Log survey(String name, InputStream in, long start) throws IOException {
+    Log scan(String name, InputStream in, long start) throws IOException {
         Log log = new Log(name);
         Transaction open = null;
-        BinlogEventReader walk = new BinlogEventReader(in);
+        BinlogEventReader reader = new BinlogEventReader(in);
         try {
-            while (!reached) {
-                BinlogEventHead event = walk.next().orElse(null);
+            while (!targetReached) {
+                BinlogEventHead event = reader.next().orElse(null);
                 if (event == null) {
                     break;
                 }
-                long position = walk.end() - event.size();
-                if (event.begins()) {
+                long position = reader.endOffset() - event.size();
+                if (event.beginsTransaction()) {
                     open = new Transaction(log, event, position >= start);
-                } else if (event.isIncident() && position >= start && !isLate(event)) {
+                } else if (event.isIncident() && position >= start && !isPastTarget(event)) {
                     throw new JobFailed(
                             "The server says in "
                                     + name
@@ -82,15 +82,15 @@ final class BinlogTimeFilter {
                 }
             }
         } catch (EOFException e) {
-            throw BinlogEventHead.damaged();
+            throw BinlogEventHead.damagedLogError();
         }
         // The decoder rolls back a transaction that has no end.
-        log.end = walk.end();
+        log.endOffset = reader.endOffset();
         return log;
     }
 
-    private boolean isLate(BinlogEventHead event) {
-        return event.seconds() >= until.getEpochSecond();
+    private boolean isPastTarget(BinlogEventHead event) {
+        return event.epochSeconds() >= until.getEpochSecond();
     }
 
     /** A scanned transaction, or one half of an XA transaction. */
@@ -98,67 +98,67 @@ final class BinlogTimeFilter {
         private final Log log;
         private final int number;
         private final boolean afterDump;
-        private final boolean late;
-        private final boolean prepares;
-        private final boolean ends;
+        private final boolean pastTarget;
+        private final boolean preparesXa;
+        private final boolean completesXa;
         private final String xid;
-        private boolean own;
+        private boolean touchesDatabase;
 
         Transaction(Log log, BinlogEventHead first, boolean afterDump) throws JobFailed {
-            if (log.transactions == MOST_TRANSACTIONS) {
-                throw BinlogEventHead.damaged();
+            if (log.transactionCount == MAX_TRANSACTIONS) {
+                throw BinlogEventHead.damagedLogError();
             }
             this.log = log;
-            this.number = log.transactions++;
+            this.number = log.transactionCount++;
             this.afterDump = afterDump;
-            this.late = afterDump && isLate(first);
-            this.prepares = first.beginsXa();
-            this.ends = first.beginsEndOfXa();
-            this.xid = prepares || ends ? first.xid() : "";
+            this.pastTarget = afterDump && isPastTarget(first);
+            this.preparesXa = first.beginsXa();
+            this.completesXa = first.beginsXaCompletion();
+            this.xid = preparesXa || completesXa ? first.xid() : "";
         }
 
         void add(BinlogEventHead event) throws JobFailed {
             String statement = event.statement();
-            if (ends) {
+            if (completesXa) {
                 if (statement.startsWith("XA ")) {
-                    end(statement.startsWith("XA COMMIT"));
+                    completeXa(statement.startsWith("XA COMMIT"));
                 }
-            } else if (prepares && event.isXaPrepare()) {
+            } else if (preparesXa && event.isXaPrepare()) {
                 prepare();
-            } else if (logged.owns(event)) {
-                own = true;
-                reached = late;
-                log.chosen.set(number, afterDump && !late && !prepares);
-            } else if (afterDump && !late) {
-                notPlayed(statement.isEmpty() ? event.note() : logged.gist(statement));
+            } else if (matcher.matches(event)) {
+                touchesDatabase = true;
+                targetReached = pastTarget;
+                log.selected.set(number, afterDump && !pastTarget && !preparesXa);
+            } else if (afterDump && !pastTarget) {
+                warnNotReplayed(statement.isEmpty() ? event.note() : matcher.redact(statement));
             }
         }
 
         private void prepare() throws JobFailed {
-            if (!own) {
-                if (preparedByOthers.size() < MOST_PREPARED) {
+            if (!touchesDatabase) {
+                if (preparedByOthers.size() < MAX_PREPARED_XA) {
                     preparedByOthers.add(xid);
                 }
-            } else if (prepared.size() < MOST_PREPARED) {
-                prepared.put(xid, this);
+            } else if (preparedByXid.size() < MAX_PREPARED_XA) {
+                preparedByXid.put(xid, this);
             } else {
                 throw new JobFailed(
                         "More than %d XA transactions of %s were prepared at one time; nothing was restored. Omit --until"
-                                .formatted(MOST_PREPARED, database));
+                                .formatted(MAX_PREPARED_XA, database));
             }
         }
 
-        private void end(boolean commits) {
-            Transaction first = prepared.remove(xid);
+        private void completeXa(boolean commits) {
+            Transaction first = preparedByXid.remove(xid);
             boolean ofOthers = preparedByOthers.remove(xid);
             if (!commits || !afterDump) {
                 return;
             }
             if (first != null) {
-                reached = late;
-                first.log.chosen.set(first.number, !late);
-            } else if (!ofOthers && !late && !toldOfXa) {
-                toldOfXa = true;
+                targetReached = pastTarget;
+                first.log.selected.set(first.number, !pastTarget);
+            } else if (!ofOthers && !pastTarget && !warnedAboutXa) {
+                warnedAboutXa = true;
                 warnings.accept(
                         "%s commits an XA transaction that was prepared before the logs of this backup begin. If it has changed %s, that is missing"
                                 .formatted(log.name, database));
@@ -166,12 +166,12 @@ final class BinlogTimeFilter {
         }
 
         /** The decoder chooses statements by the database that their session used, and not by what they change. */
-        private void notPlayed(String gist) {
-            if (!log.told && !gist.isEmpty()) {
-                log.told = true;
+        private void warnNotReplayed(String redacted) {
+            if (!log.warned && !redacted.isEmpty()) {
+                log.warned = true;
                 warnings.accept(
                         "%s has statements that name %s and were not replayed; the first one: %.200s"
-                                .formatted(log.name, database, printable(gist)));
+                                .formatted(log.name, database, printable(redacted)));
             }
         }
     }
@@ -185,10 +185,10 @@ final class BinlogTimeFilter {
     /** A log file and the transactions to replay from it. */
     static final class Log {
         private final String name;
-        private final BitSet chosen = new BitSet();
-        private int transactions;
-        private long end;
-        private boolean told;
+        private final BitSet selected = new BitSet();
+        private int transactionCount;
+        private long endOffset;
+        private boolean warned;
 
         private Log(String name) {
             this.name = name;
@@ -199,43 +199,43 @@ final class BinlogTimeFilter {
         }
 
         boolean isEmpty() {
-            return chosen.isEmpty();
+            return selected.isEmpty();
         }
 
         /** Returns a log of only the selected transactions; {@code in} must supply the bytes that were scanned. */
-        InputStream chosen(InputStream in) {
-            return new Chosen(in, end, chosen);
+        InputStream filter(InputStream in) {
+            return new Chosen(in, endOffset, selected);
         }
     }
 
     private static final class Chosen extends BinlogEditingStream {
-        private final BitSet chosen;
+        private final BitSet selected;
         private int number = -1;
         private boolean xa;
 
-        Chosen(InputStream in, long end, BitSet chosen) {
-            super(in, end);
-            this.chosen = chosen;
+        Chosen(InputStream in, long endOffset, BitSet selected) {
+            super(in, endOffset);
+            this.selected = selected;
         }
 
         @Override
-        boolean isOver() {
-            return number >= chosen.length();
+        boolean isFinished() {
+            return number >= selected.length();
         }
 
         /** The events before the first transaction describe the log. */
         @Override
         byte[] edit(BinlogEventHead event) throws IOException {
-            if (event.begins()) {
+            if (event.beginsTransaction()) {
                 number++;
                 xa = event.beginsXa();
             }
-            if ((number >= 0 && !chosen.get(number))
+            if ((number >= 0 && !selected.get(number))
                     || event.isIncident()
                     || (xa && event.statement().startsWith("XA END "))) {
                 return replace(event, END);
             }
-            if (xa && event.begins()) {
+            if (xa && event.beginsTransaction()) {
                 return replace(event, event.asPlainBegin());
             }
             return xa && event.isXaPrepare() ? replace(event, event.asCommit()) : keep(event);

@@ -24,9 +24,9 @@ import java.util.Set;
  */
 final class DatabaseConnectionConfig {
     /** The server used when an identifier names none. */
-    static final String MAIN = "main";
+    static final String DEFAULT_SERVER = "main";
 
-    static final List<String> CHOOSING = List.of("server", "IP");
+    static final List<String> SERVER_PARAMS = List.of("server", "IP");
 
     private static final List<String> KEYS =
             List.of(
@@ -45,11 +45,11 @@ final class DatabaseConnectionConfig {
     private final Path file;
     private final Map<String, String> settings = new HashMap<>();
 
-    private final List<String> wrapper;
+    private final List<String> wrapperCommand;
 
-    private DatabaseConnectionConfig(Path file, List<String> wrapper) {
+    private DatabaseConnectionConfig(Path file, List<String> wrapperCommand) {
         this.file = file;
-        this.wrapper = wrapper;
+        this.wrapperCommand = wrapperCommand;
     }
 
     static DatabaseConnectionConfig of(Path home, String kind, Identifier identifier)
@@ -59,19 +59,24 @@ final class DatabaseConnectionConfig {
             throw new JobFailed("Both server: and IP: choose a server. Omit one of them");
         }
         DatabaseConnectionConfig server =
-                named(home, kind, host.or(() -> identifier.param("server")).orElse(MAIN));
+                forServer(
+                        home,
+                        kind,
+                        host.or(() -> identifier.param("server")).orElse(DEFAULT_SERVER));
         host.ifPresent(
                 address -> server.settings.putIfAbsent("host", address.replaceAll("[\\[\\]]", "")));
         return server;
     }
 
-    static DatabaseConnectionConfig named(Path home, String kind, String name) throws IOException {
+    static DatabaseConnectionConfig forServer(Path home, String kind, String name)
+            throws IOException {
         Path folder = home.resolve("databases");
         if (!name.matches("[\\w.:\\[\\]-]{1,200}")) {
             throw new JobFailed("'" + name + "' is not a server name");
         }
-        Path file = folder.resolve(kind + (name.equals(MAIN) ? "" : "@" + name) + ".conf");
-        if (!name.equals(MAIN) && !Files.exists(file)) {
+        Path file =
+                folder.resolve(kind + (name.equals(DEFAULT_SERVER) ? "" : "@" + name) + ".conf");
+        if (!name.equals(DEFAULT_SERVER) && !Files.exists(file)) {
             throw new JobFailed(
                     "This client knows no server %s. To let it use one, describe it in %s"
                             .formatted(name, file));
@@ -89,14 +94,14 @@ final class DatabaseConnectionConfig {
     }
 
     /** Returns the settings for a sandboxed server: the same programs, each started through the wrapper command. */
-    DatabaseConnectionConfig confined(List<String> confining) {
-        DatabaseConnectionConfig other = new DatabaseConnectionConfig(file, confining);
+    DatabaseConnectionConfig sandboxed(List<String> command) {
+        DatabaseConnectionConfig other = new DatabaseConnectionConfig(file, command);
         get("programs").ifPresent(programs -> other.settings.put("programs", programs));
         return other;
     }
 
     DatabaseConnectionConfig with(String key, String value) {
-        DatabaseConnectionConfig other = new DatabaseConnectionConfig(file, wrapper);
+        DatabaseConnectionConfig other = new DatabaseConnectionConfig(file, wrapperCommand);
         other.settings.putAll(settings);
         other.settings.put(key, value);
         return other;
@@ -120,18 +125,18 @@ final class DatabaseConnectionConfig {
     }
 
     /** Returns a database program that runs as {@code run-as}, or else as {@code defaultUser} if the agent is root. */
-    ExternalProgram program(String name, String usualUser) {
+    ExternalProgram program(String name, String defaultUser) {
         return ExternalProgram.of(name)
-                .wrappedIn(wrapper)
+                .wrappedIn(wrapperCommand)
                 .with(
                         "PATH",
                         get("programs").map(folder -> folder + ":").orElse("")
                                 + ExternalProgram.PATH)
-                .as(get("run-as").orElse(ifRoot(usualUser)));
+                .runAs(get("run-as").orElse(userIfRoot(defaultUser)));
     }
 
     /** Returns the user if the agent is root and can switch to it; otherwise an empty string. */
-    static String ifRoot(String user) {
+    static String userIfRoot(String user) {
         return System.getProperty("user.name").equals("root") ? user : "";
     }
 }

@@ -31,22 +31,22 @@ import java.util.stream.Stream;
  * @param home the agent's folder
  */
 public record DumpLoadCheck(Path home) {
-    private static final List<String> METHODS =
+    private static final List<String> CHECKABLE_METHODS =
             Stream.of(SourceKind.values())
                     .filter(SourceKind::hasLoadCheck)
                     .map(SourceKind::method)
                     .toList();
-    private static final Duration WATCH = Duration.ofMillis(200);
-    private static final int MOST_CHARS = 600;
+    private static final Duration WATCH_INTERVAL = Duration.ofMillis(200);
+    private static final int MAX_MESSAGE_CHARS = 600;
 
     /**
      * Checks each dump of a backup.
      *
      * @param restored the folder where the whole backup was restored and verified
-     * @param ofOtherClient such a backup's manifests are not read in this process (ADR 40)
+     * @param fromOtherClient such a backup's manifests are not read in this process (ADR 40)
      */
     public List<DumpCheck> run(
-            PieceReader piece, Path restored, boolean ofOtherClient, JobMonitor job)
+            PieceReader piece, Path restored, boolean fromOtherClient, JobMonitor job)
             throws IOException {
         List<DumpCheck> checks = new ArrayList<>();
         String root = piece.header().record().dataPiece();
@@ -54,10 +54,10 @@ public record DumpLoadCheck(Path home) {
                 Source.isNamed(root)
                         ? List.of(root)
                         : root.equals("/") ? sourcesIn(restored) : List.<String>of()) {
-            if (METHODS.stream().anyMatch(method -> source.startsWith(method + "://"))) {
+            if (CHECKABLE_METHODS.stream().anyMatch(method -> source.startsWith(method + "://"))) {
                 DumpCheck.Builder check =
-                        ofOtherClient
-                                ? bytesOnly("It is another client's backup")
+                        fromOtherClient
+                                ? bytesOnlyResult("It is another client's backup")
                                 : check(
                                         piece,
                                         Source.parse(source),
@@ -71,7 +71,7 @@ public record DumpLoadCheck(Path home) {
 
     private static List<String> sourcesIn(Path restored) throws IOException {
         List<String> sources = new ArrayList<>();
-        for (String method : METHODS) {
+        for (String method : CHECKABLE_METHODS) {
             Path folder = restored.resolve(method + ":");
             if (Files.isDirectory(folder, LinkOption.NOFOLLOW_LINKS)) {
                 try (Stream<Path> dumps = Files.list(folder)) {
@@ -90,17 +90,18 @@ public record DumpLoadCheck(Path home) {
         // A separate monitor keeps the scratch server's warnings, such as missing roles, out of the
         // job.
         JobMonitor monitor = new JobMonitor((_, _, _) -> {});
-        AtomicReference<String> stopped = new AtomicReference<>("");
+        AtomicReference<String> stopReason = new AtomicReference<>("");
         if (source.method().equals("libvirt")) {
             return checkGuest(piece, path, monitor);
         }
         try {
             DatabaseConnectionConfig server = settings(source);
             if (!server.allowsScratchServer()) {
-                return bytesOnly("Scratch servers are switched off in " + server.file());
+                return bytesOnlyResult("Scratch servers are switched off in " + server.file());
             }
-            if (DatabaseConnectionConfig.ifRoot("root").isEmpty()) {
-                return bytesOnly("Only an agent that runs as root can confine a scratch server");
+            if (DatabaseConnectionConfig.userIfRoot("root").isEmpty()) {
+                return bytesOnlyResult(
+                        "Only an agent that runs as root can confine a scratch server");
             }
             StoredDump stored = StoredDump.forScratchServer(piece, path, monitor);
             try (ScratchFolder folder =
@@ -109,7 +110,7 @@ public record DumpLoadCheck(Path home) {
                 Thread watch =
                         Thread.ofVirtual()
                                 .name("scratch-watch")
-                                .start(() -> watch(folder, job, monitor, stopped));
+                                .start(() -> watchLoad(folder, job, monitor, stopReason));
                 try {
                     return load(ScratchServerLauncher.start(sandbox, source, stored));
                 } finally {
@@ -118,30 +119,31 @@ public record DumpLoadCheck(Path home) {
             }
         } catch (CancellationException e) {
             job.checkCancelled();
-            return bytesOnly(String.valueOf(stopped.get()));
+            return bytesOnlyResult(String.valueOf(stopReason.get()));
         } catch (IOException e) {
-            return bytesOnly(ErrorText.of(e));
+            return bytesOnlyResult(ErrorText.of(e));
         }
     }
 
     /** The VM is not started: it would need the original's memory, and could take over its work. */
     private DumpCheck.Builder checkGuest(PieceReader piece, String path, JobMonitor monitor) {
-        String why;
+        String reason;
         try {
-            List<String> lacks =
-                    LibvirtMethod.lacks(home, StoredDump.forScratchServer(piece, path, monitor));
-            if (lacks.isEmpty()) {
+            List<String> missing =
+                    LibvirtMethod.missingRequirements(
+                            home, StoredDump.forScratchServer(piece, path, monitor));
+            if (missing.isEmpty()) {
                 return result(
                         DumpCheck.Result.HOST_FITS,
                         "the disks were read, and this host has what the guest needs. It was not started");
             }
-            why = "it lacks " + String.join(", ", lacks);
+            reason = "it lacks " + String.join(", ", missing);
         } catch (IOException e) {
-            why = ErrorText.of(e);
+            reason = ErrorText.of(e);
         }
         return result(
                 DumpCheck.Result.BYTES_ONLY,
-                "the disks were read, but this host could not start the guest: " + why);
+                "the disks were read, but this host could not start the guest: " + reason);
     }
 
     /** Returns the settings of the source's server, or else of the default server, which may be all that a stand-in has. */
@@ -150,27 +152,28 @@ public record DumpLoadCheck(Path home) {
         String kind = isBase ? PgClientRunner.KIND : source.method();
         try {
             return isBase
-                    ? DatabaseConnectionConfig.named(home, kind, source.what())
+                    ? DatabaseConnectionConfig.forServer(home, kind, source.what())
                     : DatabaseConnectionConfig.of(
                             home, kind, source.identifier(Endpoint.of("localhost", 1), "READ"));
         } catch (JobFailed unknown) {
-            return DatabaseConnectionConfig.named(home, kind, DatabaseConnectionConfig.MAIN);
+            return DatabaseConnectionConfig.forServer(
+                    home, kind, DatabaseConnectionConfig.DEFAULT_SERVER);
         }
     }
 
     /** Stops a load when its job is cancelled, and before it fills the disk. */
-    private static void watch(
+    private static void watchLoad(
             ScratchFolder folder,
             JobMonitor job,
             JobMonitor load,
-            AtomicReference<String> stopped) {
+            AtomicReference<String> stopReason) {
         try {
             while (!job.isCancelled()) {
                 folder.requireSpace();
-                Thread.sleep(WATCH);
+                Thread.sleep(WATCH_INTERVAL);
             }
         } catch (IOException e) {
-            stopped.set(ErrorText.of(e));
+            stopReason.set(ErrorText.of(e));
         } catch (InterruptedException e) {
             // The load has ended.
         }
@@ -179,33 +182,36 @@ public record DumpLoadCheck(Path home) {
 
     /** An object may fail only because it needs what the real server has, such as another database. */
     private static DumpCheck.Builder load(ScratchServerLauncher.Loader loader) throws IOException {
-        String why;
+        String reason;
         try {
             loader.load(false);
             return result(DumpCheck.Result.LOADED, "loaded into a scratch server");
         } catch (JobFailed e) {
-            why = String.valueOf(e.getMessage());
+            reason = String.valueOf(e.getMessage());
         }
-        if (why.contains(RestoreUndoLog.SKIP_FAILED)) {
+        if (reason.contains(RestoreUndoLog.SKIP_FAILED)) {
             try {
                 loader.load(true);
                 return result(
                         DumpCheck.Result.LOADED_IN_PART,
-                        "loaded into a scratch server only with skip-failed. Without it: " + why);
+                        "loaded into a scratch server only with skip-failed. Without it: "
+                                + reason);
             } catch (JobFailed e) {
-                why = String.valueOf(e.getMessage());
+                reason = String.valueOf(e.getMessage());
             }
         }
-        return result(DumpCheck.Result.FAILED, "does not load into a scratch server. " + why);
+        return result(DumpCheck.Result.FAILED, "does not load into a scratch server. " + reason);
     }
 
-    private static DumpCheck.Builder bytesOnly(String why) {
+    private static DumpCheck.Builder bytesOnlyResult(String reason) {
         return result(
                 DumpCheck.Result.BYTES_ONLY,
-                "the dump was read, but it was not loaded into a server. " + why);
+                "the dump was read, but it was not loaded into a server. " + reason);
     }
 
     private static DumpCheck.Builder result(DumpCheck.Result result, String text) {
-        return DumpCheck.newBuilder().setResult(result).setText(LogSanitizer.of(text, MOST_CHARS));
+        return DumpCheck.newBuilder()
+                .setResult(result)
+                .setText(LogSanitizer.of(text, MAX_MESSAGE_CHARS));
     }
 }

@@ -32,21 +32,22 @@ import java.util.regex.Pattern;
  * @param folder where the server writes them
  */
 record MariaDbBinlogs(MariaDbClientRunner server, Path folder) {
-    private static final String FILE = "(\\w[\\w.-]{0,150})";
-    private static final Pattern IN_DUMP =
+    private static final String FILE_NAME_REGEX = "(\\w[\\w.-]{0,150})";
+    private static final Pattern DUMP_POSITION_PATTERN =
             Pattern.compile(
                     "\n-- CHANGE MASTER TO MASTER_LOG_FILE='"
-                            + FILE
+                            + FILE_NAME_REGEX
                             + "', MASTER_LOG_POS=(\\d{1,18});");
-    private static final Pattern POSITION = Pattern.compile(FILE + ",(\\d{1,18}),(\\p{XDigit}+)");
+    private static final Pattern POSITION_PATTERN =
+            Pattern.compile(FILE_NAME_REGEX + ",(\\d{1,18}),(\\p{XDigit}+)");
 
     /** The magic number, then time, type and server of the first event. */
-    private static final int BIRTH_BYTES = 13;
+    private static final int FINGERPRINT_BYTES = 13;
 
     private static final String MAGIC = "fe62696e";
 
     /** Replayed transactions are new to this server's log, so they must not reuse their original GTIDs. */
-    private static final Pattern OF_THE_OLD_LOG =
+    private static final Pattern GTID_ASSIGNMENT =
             Pattern.compile(
                     "/\\*M?!100001 SET @@session\\.(gtid_seq_no|gtid_domain_id|server_id)=");
 
@@ -58,19 +59,20 @@ record MariaDbBinlogs(MariaDbClientRunner server, Path folder) {
         }
         String why = "they are kept only of a MariaDB server on this machine";
         if (!server.isMySql() && server.server().get("host").isEmpty()) {
-            String[] said =
+            String[] settings =
                     server.sql(
                                     monitor,
                                     "",
                                     "SELECT @@log_bin, @@binlog_format, @@encrypt_binlog, @@log_bin_basename")
                             .split("\t", -1);
-            Path folder = Path.of(said[3]).getParent();
-            if (!List.of(said).subList(0, 3).equals(List.of("1", "ROW", "0"))) {
+            Path folder = Path.of(settings[3]).getParent();
+            if (!List.of(settings).subList(0, 3).equals(List.of("1", "ROW", "0"))) {
                 why = "that needs log_bin, binlog_format = ROW, and no encrypt_binlog";
             } else if (folder == null || !Files.isReadable(folder)) {
                 why = "this agent cannot read " + folder;
             } else {
-                Optional<String> problem = BinlogCoverageCheck.problem(server, database, monitor);
+                Optional<String> problem =
+                        BinlogCoverageCheck.findProblem(server, database, monitor);
                 if (problem.isEmpty()) {
                     return Optional.of(new MariaDbBinlogs(server, folder));
                 }
@@ -82,12 +84,12 @@ record MariaDbBinlogs(MariaDbClientRunner server, Path folder) {
     }
 
     /** Parses the log position from the first bytes of a dump. */
-    String position(byte[] head) throws IOException {
-        Matcher found = IN_DUMP.matcher(new String(head, ISO_8859_1));
+    String parsePosition(byte[] head) throws IOException {
+        Matcher found = DUMP_POSITION_PATTERN.matcher(new String(head, ISO_8859_1));
         if (!found.find()) {
             throw new JobFailed("The dump does not record its binary log position");
         }
-        return found.group(1) + "," + found.group(2) + "," + birth(found.group(1));
+        return found.group(1) + "," + found.group(2) + "," + fingerprint(found.group(1));
     }
 
     private InputStream open(String name) throws IOException {
@@ -100,9 +102,9 @@ record MariaDbBinlogs(MariaDbClientRunner server, Path folder) {
     }
 
     /** Also rejects a file that is not a binary log, since the server could name any file. */
-    private String birth(String name) throws IOException {
+    private String fingerprint(String name) throws IOException {
         try (InputStream in = open(name)) {
-            String hex = HexFormat.of().formatHex(in.readNBytes(BIRTH_BYTES));
+            String hex = HexFormat.of().formatHex(in.readNBytes(FINGERPRINT_BYTES));
             if (!hex.startsWith(MAGIC)) {
                 throw new JobFailed(folder.resolve(name) + " is not a binary log");
             }
@@ -111,9 +113,9 @@ record MariaDbBinlogs(MariaDbClientRunner server, Path folder) {
     }
 
     /** Adds the position's log file and all later ones, up to their current size. */
-    void add(String database, String position, DumpWriter logs) throws IOException {
-        Matcher from = POSITION.matcher(position);
-        if (!from.matches() || !birth(from.group(1)).equals(from.group(3))) {
+    void addLogsSince(String database, String position, DumpWriter logs) throws IOException {
+        Matcher from = POSITION_PATTERN.matcher(position);
+        if (!from.matches() || !fingerprint(from.group(1)).equals(from.group(3))) {
             throw new JobFailed("that backup came from another server, or its logs were reset");
         }
         BinlogCoverageCheck.requireNoGap(server, logs);
@@ -126,10 +128,10 @@ record MariaDbBinlogs(MariaDbClientRunner server, Path folder) {
         if (files.isEmpty()) {
             throw new JobFailed("the server no longer lists its log " + from.group(1));
         }
-        BinlogDatabaseMatcher logged = new BinlogDatabaseMatcher(database);
+        BinlogDatabaseMatcher matcher = new BinlogDatabaseMatcher(database);
         for (String[] file : files) {
-            var _ = birth(file[0]);
-            addFile(logged, file[0], Long.parseLong(file[1]), logs);
+            var _ = fingerprint(file[0]);
+            addFile(matcher, file[0], Long.parseLong(file[1]), logs);
         }
     }
 
@@ -144,7 +146,7 @@ record MariaDbBinlogs(MariaDbClientRunner server, Path folder) {
                 throw new JobFailed("the binary log " + name + " is damaged");
             }
             if (Files.size(folder.resolve(name)) < size
-                    || logs.add(name, own.kept(again)) != own.size()) {
+                    || logs.add(name, own.filter(again)) != own.size()) {
                 throw new JobFailed("the binary log " + name + " is shorter than its server says");
             }
         }
@@ -154,63 +156,65 @@ record MariaDbBinlogs(MariaDbClientRunner server, Path folder) {
      * Replays the changes after a dump into its copy. It runs as a user restricted to the copy, so a statement that names the
      * original database fails.
      */
-    static void play(
+    static void replay(
             MariaDbClientRunner server,
-            MariaDbClientRunner guest,
+            MariaDbClientRunner loader,
             StoredDump base,
             String original,
             String copy,
             Instant until)
             throws IOException {
         JobMonitor monitor = base.monitor();
-        Matcher from = POSITION.matcher(base.note(PitrLogs.POSITION).orElse(""));
-        StoredDump logs = PitrLogs.after(base);
+        Matcher from = POSITION_PATTERN.matcher(base.note(PitrLogs.POSITION_KEY).orElse(""));
+        StoredDump logs = PitrLogs.logsAfter(base);
         if (!from.matches() || !logs.names().contains(from.group(1))) {
             throw new JobFailed("This backup lacks its first log");
         }
-        BinlogTimeFilter choice = new BinlogTimeFilter(original, until, monitor::warn);
-        List<BinlogTimeFilter.Log> surveyed = new ArrayList<>();
+        BinlogTimeFilter timeFilter = new BinlogTimeFilter(original, until, monitor::warn);
+        List<BinlogTimeFilter.Log> scanned = new ArrayList<>();
         for (String name :
                 logs.names().stream().sorted(Comparator.comparingInt(String::length)).toList()) {
-            if (choice.reached()) {
+            if (timeFilter.isTargetReached()) {
                 break;
             }
             try (InputStream in = logs.open(name)) {
                 long start = name.equals(from.group(1)) ? Long.parseLong(from.group(2)) : 0;
-                surveyed.add(choice.survey(name, in, start));
+                scanned.add(timeFilter.scan(name, in, start));
             }
         }
-        surveyed.removeIf(BinlogTimeFilter.Log::isEmpty);
-        if (surveyed.isEmpty()) {
+        scanned.removeIf(BinlogTimeFilter.Log::isEmpty);
+        if (scanned.isEmpty()) {
             monitor.say(
                     "logs",
                     "they hold no change of this database between the earlier dump and " + until);
         }
         server.sql(
-                monitor, "", "GRANT SUPER, SET USER, BINLOG REPLAY ON *.* TO " + guest.account());
+                monitor,
+                "",
+                "GRANT SUPER, SET USER, BINLOG REPLAY ON *.* TO " + loader.tempAccount());
         ExternalProgram decoder =
                 server.server()
                         .program("mariadb-binlog", "nobody")
                         .mayStopReading()
                         .and("--no-defaults", "--rewrite-db=" + original + "->" + copy);
-        for (BinlogTimeFilter.Log log : surveyed) {
+        for (BinlogTimeFilter.Log log : scanned) {
             // MariaDB 10.11 filters events before renaming the database. The second pass serves
             // decoders that filter afterwards.
             for (String chosen : List.of(original, copy)) {
                 try (InputStream statements =
                         decoder.and("--database=" + chosen, "-")
-                                .output(monitor, log.chosen(logs.open(log.name())))) {
-                    guest.client(copy).run(monitor, playable(statements));
+                                .output(monitor, log.filter(logs.open(log.name())))) {
+                    loader.client(copy).run(monitor, sanitizeForReplay(statements));
                 }
             }
         }
     }
 
-    private static InputStream playable(InputStream decoded) {
-        return MariaDbEventDisabler.inLog(
+    private static InputStream sanitizeForReplay(InputStream decoded) {
+        return MariaDbEventDisabler.filterLog(
                 new LineFilterStream(
                         new LineFilterStream(decoded, new BinlogNameSanitizer()),
                         (part, begins) ->
-                                begins && OF_THE_OLD_LOG.matcher(part).lookingAt() ? "" : part));
+                                begins && GTID_ASSIGNMENT.matcher(part).lookingAt() ? "" : part));
     }
 }

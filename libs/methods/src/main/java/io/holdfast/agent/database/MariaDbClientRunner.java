@@ -23,14 +23,15 @@ import java.util.regex.Pattern;
  * @param password the password of {@code tempUser}
  */
 record MariaDbClientRunner(
-        DatabaseConnectionConfig server, boolean isMySql, String guest, String password) {
-    static final List<String> OF_THE_SERVER =
+        DatabaseConnectionConfig server, boolean isMySql, String tempUser, String password) {
+    static final List<String> SYSTEM_DATABASES =
             List.of("mysql", "sys", "information_schema", "performance_schema");
 
     /** A short row takes twenty times its bytes in memory. */
-    private static final int MOST_ROWS = 250_000;
+    private static final int MAX_ROWS = 250_000;
 
-    private static final Pattern DENIED = Pattern.compile("ERROR (1044|1142|1143|1227) ");
+    private static final Pattern ACCESS_DENIED_ERROR =
+            Pattern.compile("ERROR (1044|1142|1143|1227) ");
 
     private ExternalProgram program(String name) {
         // A my.cnf might say 'force', and so go on after an error.
@@ -52,10 +53,10 @@ record MariaDbClientRunner(
                             "--ssl-ca=" + server.get("ca").get(),
                             isMySql ? "--ssl-mode=VERIFY_IDENTITY" : "--ssl-verify-server-cert");
         }
-        if (!guest.isEmpty()) {
-            return program.and("--user=" + guest)
+        if (!tempUser.isEmpty()) {
+            return program.and("--user=" + tempUser)
                     .with("MYSQL_PWD", password)
-                    .as(DatabaseConnectionConfig.ifRoot("nobody"));
+                    .runAs(DatabaseConnectionConfig.userIfRoot("nobody"));
         }
         program = program.and(server.get("user").map(user -> "--user=" + user).stream().toList());
         return server.get("password").isPresent()
@@ -64,7 +65,7 @@ record MariaDbClientRunner(
     }
 
     /** Returns the dump command. Callers append the database name last, after {@code --}. */
-    ExternalProgram dumper() {
+    ExternalProgram dumpCommand() {
         return program(isMySql ? "mysqldump" : "mariadb-dump")
                 .and(
                         "--skip-dump-date",
@@ -92,18 +93,19 @@ record MariaDbClientRunner(
     }
 
     /** Runs a query and decodes its columns, which must all be {@code HEX(...)} so that any name survives. */
-    List<List<String>> rows(JobMonitor monitor, String database, String query) throws IOException {
+    List<List<String>> queryRows(JobMonitor monitor, String database, String query)
+            throws IOException {
         List<List<String>> rows = new ArrayList<>();
         String answer = sql(monitor, database, query);
-        if (answer.lines().count() > MOST_ROWS) {
+        if (answer.lines().count() > MAX_ROWS) {
             throw new JobFailed(
                     "Database %s has more than %d columns, views or events, which exceeds the agent's limit"
-                            .formatted(database, MOST_ROWS));
+                            .formatted(database, MAX_ROWS));
         }
         for (String line : answer.lines().toList()) {
             List<String> row = new ArrayList<>();
             for (String hex : line.split("\t", -1)) {
-                row.add(text(hex));
+                row.add(decodeHex(hex));
             }
             rows.add(row);
         }
@@ -114,7 +116,7 @@ record MariaDbClientRunner(
      * Rejects invalid UTF-8, which the server allows in names: with a replacement character, a statement would name another
      * object.
      */
-    private static String text(String hex) throws JobFailed {
+    private static String decodeHex(String hex) throws JobFailed {
         byte[] bytes = HexFormat.of().parseHex(hex);
         String text = new String(bytes, UTF_8);
         if (!Arrays.equals(bytes, text.getBytes(UTF_8))) {
@@ -126,20 +128,20 @@ record MariaDbClientRunner(
     }
 
     /** Like {@link #queryRows}, for a single column. */
-    List<String> names(JobMonitor monitor, String database, String query) throws IOException {
-        return rows(monitor, database, query).stream().map(List::getFirst).toList();
+    List<String> queryNames(JobMonitor monitor, String database, String query) throws IOException {
+        return queryRows(monitor, database, query).stream().map(List::getFirst).toList();
     }
 
-    List<String> databases(JobMonitor monitor) throws IOException {
-        return names(monitor, "", "SELECT HEX(schema_name) FROM information_schema.schemata")
+    List<String> userDatabases(JobMonitor monitor) throws IOException {
+        return queryNames(monitor, "", "SELECT HEX(schema_name) FROM information_schema.schemata")
                 .stream()
-                .filter(name -> !OF_THE_SERVER.contains(name))
+                .filter(name -> !SYSTEM_DATABASES.contains(name))
                 .toList();
     }
 
     /** The tables and sequences of a database, damaged ones included. */
     List<String> tables(JobMonitor monitor, String database) throws IOException {
-        return names(
+        return queryNames(
                 monitor,
                 database,
                 "SELECT HEX(table_name) FROM information_schema.tables WHERE table_schema = DATABASE() AND table_type <> 'VIEW'");
@@ -150,13 +152,13 @@ record MariaDbClientRunner(
     }
 
     /** Like {@link #sql}, but returns empty, without logging, if the user lacks a privilege. */
-    Optional<String> ifPermitted(String statement) throws IOException {
+    Optional<String> sqlIfPermitted(String statement) throws IOException {
         JobMonitor quiet = new JobMonitor((_, _, _) -> {});
         quiet.allowSilence(Duration.ofMinutes(5));
         try {
             return Optional.of(sql(quiet, "", statement));
         } catch (JobFailed e) {
-            if (DENIED.matcher(String.valueOf(e.getMessage())).find()) {
+            if (ACCESS_DENIED_ERROR.matcher(String.valueOf(e.getMessage())).find()) {
                 return Optional.empty();
             }
             throw e;
@@ -164,50 +166,51 @@ record MariaDbClientRunner(
     }
 
     /** Returns the quoted accounts with SELECT and EXECUTE on a database; none if this user cannot read the grants. */
-    List<String> readers(JobMonitor monitor, String database) throws IOException {
+    List<String> readerAccounts(JobMonitor monitor, String database) throws IOException {
         String query =
                 """
                 SELECT DISTINCT HEX(CONCAT(user, '@', host)) FROM mysql.db d JOIN mysql.user USING (user, host)
                 WHERE d.select_priv = 'Y' AND d.execute_priv = 'Y' AND user NOT IN ('', 'PUBLIC') AND _utf8 x'%s' LIKE d.db\
                 """
                         .formatted(HexFormat.of().formatHex(database.getBytes(UTF_8)));
-        return ifPermitted(query).isEmpty()
+        return sqlIfPermitted(query).isEmpty()
                 ? List.of()
-                : names(monitor, "", query).stream()
+                : queryNames(monitor, "", query).stream()
                         .map(MariaDbClientRunner::quotedAccount)
                         .toList();
     }
 
     /** Escapes a database name that Holdfast generated, for use as a GRANT pattern. */
-    static String inGrant(String database) {
+    static String grantPattern(String database) {
         return quoted(database).replace("_", "\\_");
     }
 
-    String account() {
+    String tempAccount() {
         return "'%s'@'%s'"
                 .formatted(
-                        guest,
+                        tempUser,
                         server.get("host").filter(host -> !host.equals("localhost")).isPresent()
                                 ? "%"
                                 : "localhost");
     }
 
     /** Returns a runner for a temporary user with a new password. {@link #createUser} creates the account. */
-    MariaDbClientRunner as(String user) {
-        return new MariaDbClientRunner(server, isMySql, user, RestoreUndoLog.password());
+    MariaDbClientRunner asUser(String user) {
+        return new MariaDbClientRunner(server, isMySql, user, RestoreUndoLog.randomPassword());
     }
 
     /** Creates a user with all privileges on one database only. */
-    void admit(MariaDbClientRunner user, String database, JobMonitor monitor) throws IOException {
+    void createUser(MariaDbClientRunner user, String database, JobMonitor monitor)
+            throws IOException {
         sql(
                 monitor,
                 "",
                 "CREATE USER %s IDENTIFIED BY '%s'; GRANT ALL ON %s.* TO %s"
                         .formatted(
-                                user.account(),
+                                user.tempAccount(),
                                 user.password(),
-                                inGrant(database),
-                                user.account()));
+                                grantPattern(database),
+                                user.tempAccount()));
     }
 
     static String quoted(String name) {

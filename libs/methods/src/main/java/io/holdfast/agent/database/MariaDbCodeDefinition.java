@@ -14,7 +14,7 @@ import java.util.stream.Stream;
  *
  * @param settings assignments of the session variables that the object remembers
  * @param databaseCollation the database's collation when the object was created; empty for a view
- * @param create the {@linkplain LineFilterStream#raw raw} statement
+ * @param create the {@linkplain LineFilterStream#toRaw raw} statement
  */
 record MariaDbCodeDefinition(
         MariaDbObject object, String settings, String databaseCollation, String create) {
@@ -65,12 +65,12 @@ record MariaDbCodeDefinition(
         return object.kind();
     }
 
-    MariaDbCodeDefinition edited(UnaryOperator<String> edit) {
+    MariaDbCodeDefinition mapStatement(UnaryOperator<String> edit) {
         return new MariaDbCodeDefinition(object, settings, databaseCollation, edit.apply(create));
     }
 
     /** Returns a client script that creates the object and then resets the database to {@code collation}. */
-    String script(String collation) {
+    String createScript(String collation) {
         // Random, so that no body contains it. The client takes at most 15 characters.
         String delimiter = "~" + UUID.randomUUID().toString().substring(24);
         String script =

@@ -9,23 +9,24 @@ import java.util.regex.Pattern;
  * occurs. It also batches inserts: a dump has one statement per row, which deduplicates well but loads slowly.
  */
 public final class MariaDbDumpRewriter implements LineFilterStream.Filter {
-    private static final int MOST_JOINED = 1 << 18;
-    private static final String NAME = "`(?:[^`]|``){1,200}+`";
-    private static final Pattern ROW =
-            Pattern.compile("INSERT INTO " + NAME + " (?:\\([^()']*+\\) )?VALUES ");
-    private static final Pattern ALTER = Pattern.compile("^ALTER DATABASE " + NAME + " ");
+    private static final int MAX_BATCH_BYTES = 1 << 18;
+    private static final String NAME_REGEX = "`(?:[^`]|``){1,200}+`";
+    private static final Pattern INSERT_PREFIX =
+            Pattern.compile("INSERT INTO " + NAME_REGEX + " (?:\\([^()']*+\\) )?VALUES ");
+    private static final Pattern ALTER_DATABASE =
+            Pattern.compile("^ALTER DATABASE " + NAME_REGEX + " ");
     private static final Pattern TRIGGER_BODY = Pattern.compile("(?i)\\bEACH\\s+ROW\\b");
 
     private final Pattern qualifier;
-    private final Pattern sequence;
-    private final StringBuilder rows = new StringBuilder();
-    private String insert = "";
-    private boolean inCode;
+    private final Pattern sequenceCall;
+    private final StringBuilder batch = new StringBuilder();
+    private String batchPrefix = "";
+    private boolean inStoredCode;
     private boolean inTriggerHead;
 
     private MariaDbDumpRewriter(String database) {
-        this.qualifier = qualifier(database);
-        this.sequence = Pattern.compile("\\b(nextval|lastval|setval)\\(" + qualifier.pattern());
+        this.qualifier = qualifierPattern(database);
+        this.sequenceCall = Pattern.compile("\\b(nextval|lastval|setval)\\(" + qualifier.pattern());
     }
 
     /** @param database the name of the dumped database */
@@ -34,8 +35,8 @@ public final class MariaDbDumpRewriter implements LineFilterStream.Filter {
     }
 
     /** Returns a pattern that matches {@code database.} before a table name, in a {@link LineFilterStream} line. */
-    static Pattern qualifier(String database) {
-        String name = LineFilterStream.raw(database);
+    static Pattern qualifierPattern(String database) {
+        String name = LineFilterStream.toRaw(database);
         return Pattern.compile(
                 "(?<![\\w$.`'\"@-])(?:%s|\"%2$s\"|%2$s)\\."
                         .formatted(
@@ -44,30 +45,34 @@ public final class MariaDbDumpRewriter implements LineFilterStream.Filter {
     }
 
     @Override
-    public String of(String part, boolean begins) {
-        Matcher row = ROW.matcher(part);
-        if (!begins || inCode || !part.endsWith(");\n") || !row.lookingAt()) {
-            return joined() + (begins ? rewritten(part) : part);
+    public String apply(String part, boolean startsLine) {
+        Matcher row = INSERT_PREFIX.matcher(part);
+        if (!startsLine || inStoredCode || !part.endsWith(");\n") || !row.lookingAt()) {
+            return flushBatch() + (startsLine ? removeDatabaseName(part) : part);
         }
-        String before = row.group().equals(insert) && rows.length() < MOST_JOINED ? "" : joined();
-        insert = row.group();
-        rows.append(rows.isEmpty() ? insert : ",").append(part, row.end(), part.length() - 2);
+        String before =
+                row.group().equals(batchPrefix) && batch.length() < MAX_BATCH_BYTES
+                        ? ""
+                        : flushBatch();
+        batchPrefix = row.group();
+        batch.append(batch.isEmpty() ? batchPrefix : ",")
+                .append(part, row.end(), part.length() - 2);
         return before;
     }
 
-    private String joined() {
-        String statement = rows.isEmpty() ? "" : rows + ";\n";
-        rows.setLength(0);
+    private String flushBatch() {
+        String statement = batch.isEmpty() ? "" : batch + ";\n";
+        batch.setLength(0);
         return statement;
     }
 
-    private String rewritten(String line) {
+    private String removeDatabaseName(String line) {
         if (line.startsWith("DELIMITER ")) {
-            inCode = !line.strip().equals("DELIMITER ;");
+            inStoredCode = !line.strip().equals("DELIMITER ;");
             inTriggerHead = false;
         }
-        inTriggerHead |= inCode && line.startsWith("/*!50003 CREATE*/");
-        String result = ALTER.matcher(line).replaceFirst("ALTER DATABASE ");
+        inTriggerHead |= inStoredCode && line.startsWith("/*!50003 CREATE*/");
+        String result = ALTER_DATABASE.matcher(line).replaceFirst("ALTER DATABASE ");
         if (inTriggerHead) {
             Matcher body = TRIGGER_BODY.matcher(result);
             inTriggerHead = !body.find();
@@ -75,8 +80,8 @@ public final class MariaDbDumpRewriter implements LineFilterStream.Filter {
             return qualifier.matcher(result.substring(0, end)).replaceAll("")
                     + result.substring(end);
         }
-        return !inCode && (line.startsWith("  `") || line.startsWith("/*!50001 VIEW"))
-                ? sequence.matcher(result).replaceAll("$1(")
+        return !inStoredCode && (line.startsWith("  `") || line.startsWith("/*!50001 VIEW"))
+                ? sequenceCall.matcher(result).replaceAll("$1(")
                 : result;
     }
 }

@@ -9,26 +9,26 @@ import java.util.Map;
 /** The objects that a restore could not create. The first ones fail the restore, unless its target says to skip them. */
 final class MariaDbFailedObjects {
     private final String target;
-    private final boolean skips;
+    private final boolean skipFailed;
     private final Map<MariaDbObject, Failure> failures = new LinkedHashMap<>();
 
-    MariaDbFailedObjects(String target, boolean skips) {
+    MariaDbFailedObjects(String target, boolean skipFailed) {
         this.target = target;
-        this.skips = skips;
+        this.skipFailed = skipFailed;
     }
 
-    boolean skips() {
-        return skips;
+    boolean shouldSkip() {
+        return skipFailed;
     }
 
-    void add(Map<MariaDbObject, Failure> more) throws JobFailed {
-        more.forEach(failures::putIfAbsent);
-        if (!skips && !failures.isEmpty()) {
+    void add(Map<MariaDbObject, Failure> newFailures) throws JobFailed {
+        newFailures.forEach(failures::putIfAbsent);
+        if (!skipFailed && !failures.isEmpty()) {
             throw new JobFailed(
                     "Nothing was restored into database %s: cannot create %s. Remove the cause, or add ?%s to the target to restore the rest"
                             .formatted(
                                     target,
-                                    NameListFormat.some(described()),
+                                    NameListFormat.abbreviate(descriptions()),
                                     RestoreUndoLog.SKIP_FAILED));
         }
     }
@@ -38,7 +38,7 @@ final class MariaDbFailedObjects {
     }
 
     /** Each object with its error, which names the target in place of the staging database. */
-    List<String> described() {
+    List<String> descriptions() {
         return failures.entrySet().stream()
                 .map(one -> one.getKey() + " (" + one.getValue() + ")")
                 .map(text -> String.join(target, text.split("holdfast_new_\\p{XDigit}+", -1)))

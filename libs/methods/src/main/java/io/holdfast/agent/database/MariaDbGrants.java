@@ -12,7 +12,7 @@ import java.util.stream.Stream;
 
 /** The privileges of a session and its active roles, from the output of {@code SHOW GRANTS}. */
 final class MariaDbGrants {
-    private static final Pattern LINE =
+    private static final Pattern GRANT_LINE =
             Pattern.compile(
                     "(GRANT|REVOKE) (.+?) ON (\\*|NAME)\\.(\\*|NAME) (?:TO|FROM) (NAME|\\S+)"
                             .replace("NAME", "`(?:[^`]|``)*+`"));
@@ -29,9 +29,9 @@ final class MariaDbGrants {
     private final List<Grant> grants = new ArrayList<>();
     private final List<Grant> revokes = new ArrayList<>();
 
-    MariaDbGrants(String shown) {
-        for (String line : shown.lines().toList()) {
-            Matcher parts = LINE.matcher(line);
+    MariaDbGrants(String showGrantsOutput) {
+        for (String line : showGrantsOutput.lines().toList()) {
+            Matcher parts = GRANT_LINE.matcher(line);
             if (parts.lookingAt()) {
                 (parts.group(1).equals("GRANT") ? grants : revokes)
                         .add(
@@ -45,9 +45,9 @@ final class MariaDbGrants {
     }
 
     /** Whether the privilege is global, and not partially revoked for the database. */
-    boolean global(String privilege, String database) {
-        return on(grants, ANY, ANY).anyMatch(grant -> grant.has(privilege))
-                && on(revokes, MariaDbClientRunner.quoted(database), ANY)
+    boolean hasGlobal(String privilege, String database) {
+        return filterByTarget(grants, ANY, ANY).anyMatch(grant -> grant.has(privilege))
+                && filterByTarget(revokes, MariaDbClientRunner.quoted(database), ANY)
                         .noneMatch(grant -> grant.has(privilege));
     }
 
@@ -55,25 +55,25 @@ final class MariaDbGrants {
      * The server applies only one of a grantee's matching patterns: the exact name if present. Otherwise the choice is unknown,
      * so all must grant the privilege.
      */
-    boolean onDatabase(String privilege, String database) {
+    boolean hasOnDatabase(String privilege, String database) {
         Map<String, Boolean> byPattern = new HashMap<>();
         Map<String, Boolean> byName = new HashMap<>();
         for (Grant grant : grants) {
             String pattern = MariaDbClientRunner.unquoted(grant.database());
             if (grant.table().equals(ANY)
                     && !grant.database().equals(ANY)
-                    && like(database, pattern)) {
+                    && matchesLike(database, pattern)) {
                 (pattern.replace("\\", "").equals(database) ? byName : byPattern)
                         .merge(grant.grantee(), grant.has(privilege), Boolean::logicalAnd);
             }
         }
         byPattern.putAll(byName);
-        return global(privilege, database) || byPattern.containsValue(true);
+        return hasGlobal(privilege, database) || byPattern.containsValue(true);
     }
 
-    boolean onTable(String privilege, String database, String table) {
-        return onDatabase(privilege, database)
-                || on(
+    boolean hasOnTable(String privilege, String database, String table) {
+        return hasOnDatabase(privilege, database)
+                || filterByTarget(
                                 grants,
                                 MariaDbClientRunner.quoted(database),
                                 MariaDbClientRunner.quoted(table))
@@ -84,7 +84,7 @@ final class MariaDbGrants {
      * Returns the database pattern that a new grant must use, so that it extends the existing grant instead of being shadowed
      * by it.
      */
-    String spelling(String database) {
+    String grantPattern(String database) {
         String quoted = MariaDbClientRunner.quoted(database);
         return grants.stream()
                 .filter(grant -> grant.table().equals(ANY))
@@ -94,12 +94,12 @@ final class MariaDbGrants {
                 .orElse(quoted.replace("%", "\\%"));
     }
 
-    private static Stream<Grant> on(List<Grant> all, String database, String table) {
+    private static Stream<Grant> filterByTarget(List<Grant> all, String database, String table) {
         return all.stream()
                 .filter(grant -> grant.database().equals(database) && grant.table().equals(table));
     }
 
-    private static boolean like(String name, String pattern) {
+    private static boolean matchesLike(String name, String pattern) {
         return name.matches(
                 LIKE_PART
                         .matcher(pattern)

@@ -22,17 +22,19 @@ final class MariaDbLogsOnlyBackup {
     void add(MariaDbClientRunner server, String database, DumpWriter dump, JobFailed failure)
             throws IOException {
         Optional<MariaDbBinlogs> logs = MariaDbBinlogs.of(server, database, dump.monitor());
-        StoredDump before = dump.before().filter(_ -> logs.isPresent()).orElseThrow(() -> failure);
-        String position = before.note(PitrLogs.POSITION).orElseThrow(() -> failure);
-        PitrLogs.noteEnd(dump, () -> server.sql(dump.monitor(), "", "SELECT UNIX_TIMESTAMP()"));
+        StoredDump before =
+                dump.previousDump().filter(_ -> logs.isPresent()).orElseThrow(() -> failure);
+        String position = before.note(PitrLogs.POSITION_KEY).orElseThrow(() -> failure);
+        PitrLogs.recordEndTime(
+                dump, () -> server.sql(dump.monitor(), "", "SELECT UNIX_TIMESTAMP()"));
         DumpWriter earlier = dump.folder("before");
         try {
-            logs.orElseThrow().add(database, position, earlier.folder("logs"));
+            logs.orElseThrow().addLogsSince(database, position, earlier.folder("logs"));
         } catch (JobFailed e) {
             dump.monitor().say("logs", "none follow the previous backup: " + e.getMessage());
             throw failure;
         }
-        earlier.keep(before);
+        earlier.reuseStreams(before);
         warning =
                 Optional.of(
                         "This backup has no new dump, only logs for --until. "
@@ -41,7 +43,7 @@ final class MariaDbLogsOnlyBackup {
     }
 
     /** Wraps the job's transfer, so that its outcome shows the fallback. */
-    Method.Transfer reporting(Method.Transfer transfer) {
+    Method.Transfer wrap(Method.Transfer transfer) {
         return (storage, monitor) -> {
             Outcome.Builder outcome = transfer.run(storage, monitor);
             warning.ifPresent(text -> outcome.setSourceFiles(0, FAILED).setMessage(text));

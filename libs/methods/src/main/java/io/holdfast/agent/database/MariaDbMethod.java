@@ -24,10 +24,10 @@ import java.util.Optional;
  * @param home the agent's folder
  */
 record MariaDbMethod(String name, String version, Path home) implements StreamMethod {
-    static final String DUMP = "dump.sql";
+    static final String DUMP_FILE = "dump.sql";
     private static final int HEAD_BYTES = 1 << 14;
 
-    private static final String WITHOUT_TRANSACTIONS =
+    private static final String NON_TRANSACTIONAL_QUERY =
             """
             SELECT HEX(table_name) FROM information_schema.tables t JOIN information_schema.engines e ON t.engine = e.engine
             WHERE table_schema = DATABASE() AND e.transactions <> 'YES' LIMIT 1\
@@ -35,21 +35,21 @@ record MariaDbMethod(String name, String version, Path home) implements StreamMe
 
     @Override
     public Parameters sourceParameters() {
-        return new Parameters(List.of(), DatabaseConnectionConfig.CHOOSING);
+        return new Parameters(List.of(), DatabaseConnectionConfig.SERVER_PARAMS);
     }
 
     @Override
     public Parameters targetParameters() {
-        return StreamMethod.restoring(
-                        List.of(SharedServerGuard.SHARED, RestoreUndoLog.SKIP_FAILED),
-                        DatabaseConnectionConfig.CHOOSING)
-                .and(List.of(), List.of(PitrLogs.UNTIL));
+        return StreamMethod.restoreParameters(
+                        List.of(SharedServerGuard.SHARED_FLAG, RestoreUndoLog.SKIP_FAILED),
+                        DatabaseConnectionConfig.SERVER_PARAMS)
+                .and(List.of(), List.of(PitrLogs.UNTIL_PARAM));
     }
 
     @Override
     public Transfer source(Backup backup) {
         MariaDbLogsOnlyBackup fallback = new MariaDbLogsOnlyBackup();
-        return fallback.reporting(
+        return fallback.wrap(
                 StreamMethod.transfer(backup, dumper(backup.input(), Optional.of(fallback))));
     }
 
@@ -63,13 +63,13 @@ record MariaDbMethod(String name, String version, Path home) implements StreamMe
         String database = database(input);
         return dump -> {
             MariaDbClientRunner server = server(input);
-            MariaDbVisibilityCheck user =
+            MariaDbVisibilityCheck visibility =
                     MariaDbVisibilityCheck.of(server, database, dump.monitor());
             try {
-                user.check(server, dump);
+                visibility.check(server, dump);
                 dump(server, database, dump);
             } catch (JobFailed e) {
-                JobFailed failure = withNextStep(e, user);
+                JobFailed failure = withAdvice(e, visibility);
                 if (!isBrokenView(e) || server.isMySql()) {
                     throw failure;
                 }
@@ -83,23 +83,23 @@ record MariaDbMethod(String name, String version, Path home) implements StreamMe
     }
 
     private static boolean isBrokenView(JobFailed failure) {
-        String said = String.valueOf(failure.getMessage());
-        return said.contains("references invalid table") || said.contains("as a definer");
+        String message = String.valueOf(failure.getMessage());
+        return message.contains("references invalid table") || message.contains("as a definer");
     }
 
-    private static JobFailed withNextStep(JobFailed failure, MariaDbVisibilityCheck user) {
-        String said = String.valueOf(failure.getMessage());
+    private static JobFailed withAdvice(JobFailed failure, MariaDbVisibilityCheck visibility) {
+        String message = String.valueOf(failure.getMessage());
         if (isBrokenView(failure)) {
             return new JobFailed(
-                    said
+                    message
                             + ". No dump can be made while a view is broken: create its definer, repair it with CREATE OR REPLACE VIEW, or drop it, and back up again");
         }
-        if (said.matches("(?s).*(Access denied|command denied|insuffici?ent privileges).*")) {
-            return new JobFailed(said + ". " + user.advice());
+        if (message.matches("(?s).*(Access denied|command denied|insuffici?ent privileges).*")) {
+            return new JobFailed(message + ". " + visibility.grantAdvice());
         }
-        if (said.matches("(?s).*Error (2013|2026):.*when dumping table.*")) {
+        if (message.matches("(?s).*Error (2013|2026):.*when dumping table.*")) {
             return new JobFailed(
-                    said
+                    message
                             + ". Unless the server or the session was stopped, the dump has waited too long for the backup storage or the network."
                             + " To let it wait, run: SET GLOBAL net_write_timeout = 3600, and add that to the server's configuration");
         }
@@ -109,16 +109,16 @@ record MariaDbMethod(String name, String version, Path home) implements StreamMe
     @Override
     public Loader load(Identifier output) {
         String database = database(output);
-        if (MariaDbClientRunner.OF_THE_SERVER.contains(Letters.lower(database))) {
+        if (MariaDbClientRunner.SYSTEM_DATABASES.contains(Letters.lower(database))) {
             throw RpcErrors.refused(
                     "Refused output " + output + ": that database is a system database",
                     "Restore it under another name, and copy what you need");
         }
-        Optional<Instant> until = PitrLogs.until(output);
+        Optional<Instant> until = PitrLogs.targetTime(output);
         return stored -> {
-            stored.requireTrusted(RestoreUndoLog.RUNS_AS_CODE);
+            stored.requireTrusted(RestoreUndoLog.UNTRUSTED_DUMP_RISK);
             MariaDbClientRunner server = server(output);
-            SharedServerGuard.requireNone(stored, output, server::databases);
+            SharedServerGuard.requireNoOtherDatabases(stored, output, server::userDatabases);
             try (RestoreUndoLog restore = new RestoreUndoLog(stored)) {
                 return new MariaDbRestore(server, output, stored, restore).run(until);
             }
@@ -147,13 +147,13 @@ record MariaDbMethod(String name, String version, Path home) implements StreamMe
     private static void dump(MariaDbClientRunner server, String database, DumpWriter dump)
             throws IOException {
         JobMonitor monitor = dump.monitor();
-        dump.note("name", database);
-        dump.note("collation", server.collation(monitor, database));
+        dump.addNote("name", database);
+        dump.addNote("collation", server.collation(monitor, database));
         Optional<MariaDbBinlogs> logs = MariaDbBinlogs.of(server, database, monitor);
         if (logs.isPresent()) {
-            BinlogCoverageCheck.note(server, dump);
+            BinlogCoverageCheck.recordReplicaPosition(server, dump);
         }
-        List<String> unsafe = server.names(monitor, database, WITHOUT_TRANSACTIONS);
+        List<String> unsafe = server.queryNames(monitor, database, NON_TRANSACTIONAL_QUERY);
         if (!unsafe.isEmpty()) {
             monitor.say(
                     database,
@@ -161,9 +161,12 @@ record MariaDbMethod(String name, String version, Path home) implements StreamMe
                             + unsafe.getFirst()
                             + " has no transactions");
         }
-        boolean locks = !unsafe.isEmpty();
+        boolean lockTables = !unsafe.isEmpty();
         String position =
-                add(statements(server, database, locks, logs.isPresent(), monitor), logs, dump);
+                storeDump(
+                        openDump(server, database, lockTables, logs.isPresent(), monitor),
+                        logs,
+                        dump);
         if (logs.isEmpty()) {
             return;
         }
@@ -171,7 +174,7 @@ record MariaDbMethod(String name, String version, Path home) implements StreamMe
                 dump,
                 position,
                 () -> server.sql(monitor, "", "SELECT UNIX_TIMESTAMP()"),
-                (from, into) -> logs.get().add(database, from, into));
+                (from, into) -> logs.get().addLogsSince(database, from, into));
     }
 
     /**
@@ -179,34 +182,35 @@ record MariaDbMethod(String name, String version, Path home) implements StreamMe
      *
      * @return the dump's binary log position
      */
-    private static String add(
+    private static String storeDump(
             InputStream statements, Optional<MariaDbBinlogs> logs, DumpWriter dump)
             throws IOException {
         try (InputStream in = new BufferedInputStream(statements)) {
             in.mark(HEAD_BYTES);
-            String position = logs.isEmpty() ? "" : logs.get().position(in.readNBytes(HEAD_BYTES));
+            String position =
+                    logs.isEmpty() ? "" : logs.get().parsePosition(in.readNBytes(HEAD_BYTES));
             in.reset();
-            dump.add(DUMP, MariaDbPacketLimit.measured(in, dump));
+            dump.add(DUMP_FILE, MariaDbPacketLimit.measure(in, dump));
             return position;
         }
     }
 
-    private static InputStream statements(
+    private static InputStream openDump(
             MariaDbClientRunner server,
             String database,
-            boolean locks,
+            boolean lockTables,
             boolean hasLogs,
             JobMonitor monitor)
             throws IOException {
         // Without --single-transaction, --master-data locks all databases for the whole dump.
-        boolean wouldLockServer = locks && hasLogs;
+        boolean wouldLockServer = lockTables && hasLogs;
         if (wouldLockServer || MariaDbTable.mayBeInexact(server, database, monitor)) {
-            List<MariaDbTable> tables = MariaDbTable.of(server, database, monitor);
+            List<MariaDbTable> tables = MariaDbTable.listAll(server, database, monitor);
             if (wouldLockServer || tables.stream().anyMatch(MariaDbTable::isInexact)) {
-                return MariaDbRowDumper.open(server, database, tables, locks, monitor);
+                return MariaDbRowDumper.open(server, database, tables, lockTables, monitor);
             }
         }
-        return server.dumper()
+        return server.dumpCommand()
                 .and(
                         "--routines",
                         "--events",
@@ -215,7 +219,7 @@ record MariaDbMethod(String name, String version, Path home) implements StreamMe
                         "--skip-extended-insert",
                         "--skip-add-locks",
                         "--no-autocommit",
-                        locks ? "--lock-tables" : "--single-transaction")
+                        lockTables ? "--lock-tables" : "--single-transaction")
                 .and(hasLogs ? List.of("--master-data=2") : List.of())
                 .and("--", database)
                 .output(monitor, InputStream.nullInputStream());

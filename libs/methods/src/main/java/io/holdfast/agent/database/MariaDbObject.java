@@ -33,17 +33,17 @@ record MariaDbObject(Kind kind, String name) {
         }
     }
 
-    /** A {@linkplain LineFilterStream#raw raw} statement, from a template with one {@code %s} for the kind and one for the name. */
+    /** A {@linkplain LineFilterStream#toRaw raw} statement, from a template with one {@code %s} for the kind and one for the name. */
     String statement(String template) {
         return "SET sql_mode = '%s'; %s;"
                 .formatted(
                         kind.isPackage() ? "ORACLE" : "",
-                        LineFilterStream.raw(
+                        LineFilterStream.toRaw(
                                 template.formatted(
                                         kind.keyword(), MariaDbClientRunner.quoted(name))));
     }
 
-    String drop() {
+    String dropStatement() {
         return statement("DROP %s IF EXISTS %s");
     }
 

@@ -14,40 +14,40 @@ import java.util.Optional;
  * be too long for the same server. A backup notes its longest line, and a restore raises the limit while it runs.
  */
 final class MariaDbPacketLimit {
-    private static final long HIGHEST = 1L << 30;
-    private static final String SET = "SET GLOBAL max_allowed_packet = ";
-    static final String RAISE = SET + HIGHEST;
+    private static final long MAX_PACKET_BYTES = 1L << 30;
+    private static final String SET_LIMIT_SQL = "SET GLOBAL max_allowed_packet = ";
+    static final String RAISE_LIMIT_SQL = SET_LIMIT_SQL + MAX_PACKET_BYTES;
 
-    private static final String NOTE = "longest-line";
+    private static final String LONGEST_LINE_KEY = "longest-line";
 
-    private static final int MARGIN = 1024;
+    private static final int PROTOCOL_OVERHEAD_BYTES = 1024;
 
     private MariaDbPacketLimit() {}
 
     /** Passes a dump through and records the length of its longest line. */
-    static InputStream measured(InputStream in, DumpWriter dump) {
+    static InputStream measure(InputStream in, DumpWriter dump) {
         return new BlockInputStream() {
             private long length;
             private long longest;
 
             @Override
-            protected byte[] next() throws IOException {
+            protected byte[] nextBlock() throws IOException {
                 byte[] block = in.readNBytes(1 << 16);
                 for (byte b : block) {
                     length = b == '\n' ? 0 : length + 1;
                     longest = Math.max(longest, length);
                 }
                 if (block.length == 0) {
-                    note(longest, dump);
+                    recordLongestLine(longest, dump);
                 }
                 return block;
             }
         };
     }
 
-    private static void note(long longest, DumpWriter dump) {
-        dump.note(NOTE, Long.toString(longest));
-        if (longest + MARGIN > HIGHEST) {
+    private static void recordLongestLine(long longest, DumpWriter dump) {
+        dump.addNote(LONGEST_LINE_KEY, Long.toString(longest));
+        if (longest + PROTOCOL_OVERHEAD_BYTES > MAX_PACKET_BYTES) {
             dump.monitor()
                     .warn(
                             "This dump can be restored only as files: one row takes more than 1 GiB in it, which no server loads. Store that value in parts");
@@ -60,34 +60,39 @@ final class MariaDbPacketLimit {
      * @param size the dump's size, used as an upper bound for release 0.2 dumps, which record no line length
      * @param replaysLogs whether binary logs follow, whose longest statement is unknown
      */
-    static void prepare(
+    static void raiseIfNeeded(
             MariaDbClientRunner server,
             StoredDump dump,
             long size,
-            boolean playsLogs,
-            RestoreUndoLog restore)
+            boolean replaysLogs,
+            RestoreUndoLog undoLog)
             throws IOException {
         Optional<Long> longest =
-                dump.note(NOTE).filter(text -> text.matches("\\d{1,18}")).map(Long::valueOf);
+                dump.note(LONGEST_LINE_KEY)
+                        .filter(text -> text.matches("\\d{1,18}"))
+                        .map(Long::valueOf);
         long limit =
                 Long.parseLong(
                         server.sql(dump.monitor(), "", "SELECT @@global.max_allowed_packet"));
-        boolean fits = longest.orElse(size) + MARGIN <= limit;
-        if (limit == HIGHEST || (fits && !playsLogs)) {
+        boolean fits = longest.orElse(size) + PROTOCOL_OVERHEAD_BYTES <= limit;
+        if (limit == MAX_PACKET_BYTES || (fits && !replaysLogs)) {
             return;
         }
         JobMonitor monitor = dump.monitor();
-        if (server.ifPermitted(dump.dryRun() ? SET + "@@global.max_allowed_packet" : RAISE)
+        if (server.sqlIfPermitted(
+                        dump.dryRun()
+                                ? SET_LIMIT_SQL + "@@global.max_allowed_packet"
+                                : RAISE_LIMIT_SQL)
                 .isEmpty()) {
             if (!fits && longest.isPresent()) {
                 throw new JobFailed(
                         "Nothing was restored: the dump has a statement of %d bytes, the server takes %d, and this user may not raise that. As an administrator, run: %s"
-                                .formatted(longest.get(), limit, RAISE));
+                                .formatted(longest.get(), limit, RAISE_LIMIT_SQL));
             }
         } else if (!dump.dryRun()) {
-            restore.atEnd(
+            undoLog.onClose(
                     "A max_allowed_packet of 1 GiB",
-                    lasting -> server.sql(lasting, "", SET + limit));
+                    uncancellable -> server.sql(uncancellable, "", SET_LIMIT_SQL + limit));
             monitor.say(
                     "max_allowed_packet", "is raised from " + limit + " while the restore runs");
         }

@@ -26,7 +26,7 @@ final class MariaDbPassword {
                 new MariaDbClientRunner(
                         literal.server().with("password", password), literal.isMySql(), "", "");
         try {
-            var _ = unquoted.ifPermitted("DO 0");
+            var _ = unquoted.sqlIfPermitted("DO 0");
             return unquoted;
         } catch (JobFailed e) {
             return literal;

@@ -28,139 +28,146 @@ final class MariaDbRestore {
     private final MariaDbClientRunner server;
     private final Identifier output;
     private final StoredDump dump;
-    private final RestoreUndoLog restore;
+    private final RestoreUndoLog undoLog;
     private final JobMonitor monitor;
     private final String target;
-    private final String staging;
+    private final String stagingDatabase;
     private final MariaDbFailedObjects failures;
 
     MariaDbRestore(
             MariaDbClientRunner server,
             Identifier output,
             StoredDump dump,
-            RestoreUndoLog restore) {
+            RestoreUndoLog undoLog) {
         this.server = server;
         this.output = output;
         this.dump = dump;
-        this.restore = restore;
+        this.undoLog = undoLog;
         this.monitor = dump.monitor();
         this.target = output.location();
-        this.staging = restore.name("new");
+        this.stagingDatabase = undoLog.temporaryName("new");
         this.failures = new MariaDbFailedObjects(target, output.has(RestoreUndoLog.SKIP_FAILED));
     }
 
     /** Returns the outcome's message. */
     String run(Optional<Instant> until) throws IOException {
         String what = "Database " + target;
-        boolean exists = server.databases(monitor).contains(target);
-        RestoreUndoLog.requireFree(dump, exists, what);
+        boolean exists = server.userDatabases(monitor).contains(target);
+        RestoreUndoLog.checkOverwrite(dump, exists, what);
         if (exists) {
             MariaDbStagingSwap.requireReplaceable(server, target, monitor);
         }
-        StoredDump base = PitrLogs.base(dump, until);
-        if (!base.names().contains(MariaDbMethod.DUMP) && base.note(PitrLogs.TAKEN).isPresent()) {
+        StoredDump base = PitrLogs.baseDump(dump, until);
+        if (!base.names().contains(MariaDbMethod.DUMP_FILE)
+                && base.note(PitrLogs.END_TIME_KEY).isPresent()) {
             throw JobFailed.refusal(
                     "This backup has only logs; nothing was restored. Name a time with --until, or an earlier backup");
         }
-        String collation = RestoreUndoLog.word(base, "collation");
+        String collation = RestoreUndoLog.requireSafeNote(base, "collation");
         String original =
                 base.note("name")
                         .filter(DatabaseNames::isMariaDb)
                         .orElseThrow(
                                 () -> new JobFailed("This backup is not a dump of this method"));
-        MariaDbPacketLimit.prepare(
-                server, base, base.size(MariaDbMethod.DUMP), until.isPresent(), restore);
-        List<String> hidden = MariaDbVisibilityCheck.hiddenFrom(base);
+        MariaDbPacketLimit.raiseIfNeeded(
+                server, base, base.size(MariaDbMethod.DUMP_FILE), until.isPresent(), undoLog);
+        List<String> hidden = MariaDbVisibilityCheck.hiddenKinds(base);
         NameListFormat.warn(
                 monitor, "This backup may lack what its user could not see: %s", hidden);
-        String told =
-                RestoreUndoLog.told(dump, exists, what)
+        String summary =
+                RestoreUndoLog.outcomeMessage(dump, exists, what)
                         + until.map(moment -> " as it was before " + moment).orElse("");
         if (dump.dryRun()) {
-            return told;
+            return summary;
         }
-        create(staging, collation);
-        SharedServerGuard.requireNone(dump, output, server::databases, staging);
+        createDatabase(stagingDatabase, collation);
+        SharedServerGuard.requireNoOtherDatabases(
+                dump, output, server::userDatabases, stagingDatabase);
         List<MariaDbCodeDefinition> views = load(base, original);
         if (until.isPresent()) {
-            views = play(base, original, until.get(), views);
+            views = replayLogs(base, original, until.get(), views);
         }
         boolean renamed = !target.equals(original);
-        List<MariaDbCodeDefinition> code = code(views, renamed ? Change.DISABLE : Change.WAKE);
-        MariaDbRestoreWarnings caveats = new MariaDbRestoreWarnings(server, staging, monitor);
+        List<MariaDbCodeDefinition> code =
+                codeForTarget(views, renamed ? Change.DISABLE : Change.WAKE);
+        MariaDbRestoreWarnings caveats =
+                new MariaDbRestoreWarnings(server, stagingDatabase, monitor);
         String more =
-                (renamed ? caveats.disabledEvents() + caveats.codeThatNames(original) : "")
-                        + caveats.missingDefiners();
+                (renamed ? caveats.disabledEvents() + caveats.warnOfReferencesTo(original) : "")
+                        + caveats.warnOfMissingDefiners();
         if (!exists) {
-            create(target, collation);
+            createDatabase(target, collation);
         } else if (!hidden.isEmpty()) {
             code.addAll(liveObjectsToKeep(hidden, code));
         }
-        new MariaDbStagingSwap(server, restore, target, staging, monitor).replace(code, failures);
-        return told
-                + leftOut()
+        new MariaDbStagingSwap(server, undoLog, target, stagingDatabase, monitor)
+                .replace(code, failures);
+        return summary
+                + reportSkipped()
                 + more
-                + new MariaDbRestoreWarnings(server, target, restore.lasting())
+                + new MariaDbRestoreWarnings(server, target, undoLog.uncancellableMonitor())
                         .viewsThatNeedGrants();
     }
 
-    private void create(String database, String collation) throws IOException {
+    private void createDatabase(String database, String collation) throws IOException {
         server.sql(
-                restore.lasting(),
+                undoLog.uncancellableMonitor(),
                 "",
                 "CREATE DATABASE " + quoted(database) + " COLLATE '" + collation + "'");
-        restore.unlessDone(
+        undoLog.onFailure(
                 "Database " + database,
-                lasting -> {
+                uncancellable -> {
                     try {
                         // DROP DATABASE would leave the grants that creating a routine has made.
                         MariaDbStoredCodeDao code =
-                                new MariaDbStoredCodeDao(server, database, lasting);
+                                new MariaDbStoredCodeDao(server, database, uncancellable);
                         code.drop(code.list());
                     } finally {
-                        server.sql(lasting, "", "DROP DATABASE " + quoted(database));
+                        server.sql(uncancellable, "", "DROP DATABASE " + quoted(database));
                     }
                 });
     }
 
     /** Loads the dump into the staging database, and returns its views. */
     private List<MariaDbCodeDefinition> load(StoredDump base, String original) throws IOException {
-        MariaDbDumpLoadFilter outline = new MariaDbDumpLoadFilter();
+        MariaDbDumpLoadFilter loadFilter = new MariaDbDumpLoadFilter();
         InputStream script =
                 MariaDbDumpRewriter.of(
-                        MariaDbEventDisabler.inDump(base.open(MariaDbMethod.DUMP), Change.PARK),
+                        MariaDbEventDisabler.filterDump(
+                                base.open(MariaDbMethod.DUMP_FILE), Change.PARK),
                         original);
-        new MariaDbScriptRunner(server, staging, monitor)
+        new MariaDbScriptRunner(server, stagingDatabase, monitor)
                 .run(
-                        new LineFilterStream(script, outline),
-                        failures.skips(),
-                        failure -> failed(outline.at(failure.line()), failure),
+                        new LineFilterStream(script, loadFilter),
+                        failures.shouldSkip(),
+                        failure -> handleFailure(loadFilter.objectAtLine(failure.line()), failure),
                         _ -> {});
 
-        MariaDbStoredCodeDao code = new MariaDbStoredCodeDao(server, staging, monitor);
-        Set<String> tables = new HashSet<>(server.tables(monitor, staging));
+        MariaDbStoredCodeDao code = new MariaDbStoredCodeDao(server, stagingDatabase, monitor);
+        Set<String> tables = new HashSet<>(server.tables(monitor, stagingDatabase));
         List<MariaDbObject> incomplete =
                 failures.objects().stream().filter(object -> object.kind() == Kind.TABLE).toList();
         code.drop(incomplete);
-        if (!incomplete.isEmpty() && server.tables(monitor, staging).isEmpty()) {
+        if (!incomplete.isEmpty() && server.tables(monitor, stagingDatabase).isEmpty()) {
             throw new JobFailed(
                     "Nothing was restored, because no table can be created: "
-                            + NameListFormat.some(failures.described()));
+                            + NameListFormat.abbreviate(failures.descriptions()));
         }
         incomplete.forEach(table -> tables.add(table.name()));
-        outline.views().forEach(view -> tables.add(view.object().name()));
+        loadFilter.views().forEach(view -> tables.add(view.object().name()));
         List<MariaDbCodeDefinition> views =
-                outline.views().stream()
+                loadFilter.views().stream()
                         .map(view ->
-                                view.edited(sql ->
-                                        MariaDbViewRewriter.moved(sql, original, staging, tables)))
+                                view.mapStatement(sql ->
+                                        MariaDbViewRewriter.renameDatabase(
+                                                sql, original, stagingDatabase, tables)))
                         .toList();
         code.create(views, failures);
         return views;
     }
 
-    private void failed(Optional<MariaDbObject> object, Failure failure) throws JobFailed {
-        if (object.isEmpty() || !failure.isOfStatement()) {
+    private void handleFailure(Optional<MariaDbObject> object, Failure failure) throws JobFailed {
+        if (object.isEmpty() || !failure.isStatementError()) {
             throw new JobFailed(
                     "Nothing was restored: loading %s failed with %s%s"
                             .formatted(
@@ -168,42 +175,55 @@ final class MariaDbRestore {
                                     failure,
                                     PACKET_ERRORS.contains(failure.code())
                                             ? ". If the server still runs, a row may be too long for it. Run: "
-                                                    + MariaDbPacketLimit.RAISE
+                                                    + MariaDbPacketLimit.RAISE_LIMIT_SQL
                                             : ""));
         }
         failures.add(Map.of(object.get(), failure));
     }
 
     /** Replays the binary logs and returns the resulting views. */
-    private List<MariaDbCodeDefinition> play(
+    private List<MariaDbCodeDefinition> replayLogs(
             StoredDump base, String original, Instant until, List<MariaDbCodeDefinition> dumped)
             throws IOException {
-        try (RestoreUndoLog playing = new RestoreUndoLog(dump)) {
-            MariaDbClientRunner guest = server.as(playing.name("guest"));
-            playing.atEnd(
-                    "User " + guest.account(),
-                    lasting -> server.sql(lasting, "", "DROP USER IF EXISTS " + guest.account()));
-            server.admit(guest, staging, playing.lasting());
+        try (RestoreUndoLog replayUndo = new RestoreUndoLog(dump)) {
+            MariaDbClientRunner loader = server.asUser(replayUndo.temporaryName("guest"));
+            replayUndo.onClose(
+                    "User " + loader.tempAccount(),
+                    uncancellable ->
+                            server.sql(
+                                    uncancellable,
+                                    "",
+                                    "DROP USER IF EXISTS " + loader.tempAccount()));
+            server.createUser(loader, stagingDatabase, replayUndo.uncancellableMonitor());
             // The logs can create a view on another view only if the latter's definer can read the
             // staging database.
-            for (String reader : server.readers(monitor, original)) {
+            for (String reader : server.readerAccounts(monitor, original)) {
                 String privilege =
-                        "SELECT, EXECUTE ON " + MariaDbClientRunner.inGrant(staging) + ".*";
-                server.sql(playing.lasting(), "", "GRANT " + privilege + " TO " + reader);
-                playing.atEnd(
+                        "SELECT, EXECUTE ON "
+                                + MariaDbClientRunner.grantPattern(stagingDatabase)
+                                + ".*";
+                server.sql(
+                        replayUndo.uncancellableMonitor(),
+                        "",
+                        "GRANT " + privilege + " TO " + reader);
+                replayUndo.onClose(
                         "A grant to " + reader,
-                        lasting ->
-                                server.sql(lasting, "", "REVOKE " + privilege + " FROM " + reader));
+                        uncancellable ->
+                                server.sql(
+                                        uncancellable,
+                                        "",
+                                        "REVOKE " + privilege + " FROM " + reader));
             }
             List<MariaDbCodeDefinition> before = stagedViews();
-            MariaDbBinlogs.play(server, guest, base, original, staging, until);
-            new MariaDbRestoreWarnings(server, staging, monitor).warnOfEventsAlteredInLogs();
+            MariaDbBinlogs.replay(server, loader, base, original, stagingDatabase, until);
+            new MariaDbRestoreWarnings(server, stagingDatabase, monitor)
+                    .warnOfEventsAlteredInLogs();
             return viewsAfterLogs(dumped, before);
         }
     }
 
     private List<MariaDbCodeDefinition> stagedViews() throws IOException {
-        MariaDbStoredCodeDao staged = new MariaDbStoredCodeDao(server, staging, monitor);
+        MariaDbStoredCodeDao staged = new MariaDbStoredCodeDao(server, stagingDatabase, monitor);
         return staged.read(staged.list().stream().filter(one -> one.kind() == Kind.VIEW).toList())
                 .definitions();
     }
@@ -212,7 +232,8 @@ final class MariaDbRestore {
     private List<MariaDbCodeDefinition> viewsAfterLogs(
             List<MariaDbCodeDefinition> dumped, List<MariaDbCodeDefinition> before)
             throws IOException {
-        List<String> invalid = new MariaDbRestoreWarnings(server, staging, monitor).invalidViews();
+        List<String> invalid =
+                new MariaDbRestoreWarnings(server, stagingDatabase, monitor).invalidViews();
         List<MariaDbCodeDefinition> views = new ArrayList<>();
         for (MariaDbCodeDefinition view : stagedViews()) {
             Optional<MariaDbCodeDefinition> unchanged =
@@ -235,9 +256,9 @@ final class MariaDbRestore {
      * Returns the staging database's stored code, rewritten for the target. {@code known} definitions are not read back from
      * the server.
      */
-    private List<MariaDbCodeDefinition> code(List<MariaDbCodeDefinition> known, Change events)
-            throws IOException {
-        MariaDbStoredCodeDao staged = new MariaDbStoredCodeDao(server, staging, monitor);
+    private List<MariaDbCodeDefinition> codeForTarget(
+            List<MariaDbCodeDefinition> known, Change events) throws IOException {
+        MariaDbStoredCodeDao staged = new MariaDbStoredCodeDao(server, stagingDatabase, monitor);
         List<MariaDbObject> unknown = new ArrayList<>(staged.list());
         List<MariaDbCodeDefinition> code = new ArrayList<>();
         for (MariaDbCodeDefinition one : known) {
@@ -249,11 +270,12 @@ final class MariaDbRestore {
         failures.add(read.failures());
         code.addAll(read.definitions());
         code.replaceAll(one ->
-                one.edited(sql ->
+                one.mapStatement(sql ->
                         one.kind() == Kind.EVENT
-                                ? MariaDbEventDisabler.changed(sql, events)
+                                ? MariaDbEventDisabler.rewriteStatus(sql, events)
                                 : sql.replace(
-                                        quoted(staging), LineFilterStream.raw(quoted(target)))));
+                                        quoted(stagingDatabase),
+                                        LineFilterStream.toRaw(quoted(target)))));
         return code;
     }
 
@@ -261,11 +283,11 @@ final class MariaDbRestore {
     private List<MariaDbCodeDefinition> liveObjectsToKeep(
             List<String> hidden, List<MariaDbCodeDefinition> restored) throws IOException {
         List<String> tables = new ArrayList<>(server.tables(monitor, target));
-        tables.removeAll(server.tables(monitor, staging));
+        tables.removeAll(server.tables(monitor, stagingDatabase));
         if (hidden.contains(MariaDbVisibilityCheck.TABLES) && !tables.isEmpty()) {
             throw new JobFailed(
                     "Database %s is unchanged: the backup's user could not see all tables, and replacing it would remove %s. Restore under another name, or drop these first"
-                            .formatted(target, NameListFormat.some(tables)));
+                            .formatted(target, NameListFormat.abbreviate(tables)));
         }
         MariaDbStoredCodeDao live = new MariaDbStoredCodeDao(server, target, monitor);
         List<MariaDbObject> kept = new ArrayList<>(live.list());
@@ -287,10 +309,10 @@ final class MariaDbRestore {
         return read.definitions();
     }
 
-    private String leftOut() {
-        failures.described()
+    private String reportSkipped() {
+        failures.descriptions()
                 .forEach(one -> monitor.warn("Skipped, because it cannot be created: " + one));
         List<String> names = failures.objects().stream().map(MariaDbObject::toString).toList();
-        return names.isEmpty() ? "" : ", without " + NameListFormat.some(names);
+        return names.isEmpty() ? "" : ", without " + NameListFormat.abbreviate(names);
     }
 }

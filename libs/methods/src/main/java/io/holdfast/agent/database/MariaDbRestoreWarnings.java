@@ -11,10 +11,10 @@ import java.util.regex.Pattern;
 
 /** Warns about ways in which a restored database may differ from what users expect. */
 record MariaDbRestoreWarnings(MariaDbClientRunner server, String database, JobMonitor monitor) {
-    private static final String EVENTS =
+    private static final String EVENTS_QUERY =
             "SELECT HEX(event_name) FROM information_schema.events WHERE event_schema = DATABASE() ORDER BY event_name";
 
-    private static final String CODE_THAT_MATCHES =
+    private static final String MATCHING_CODE_QUERY =
             """
             SELECT HEX(CONCAT(kind, ' ', name)) FROM (
               SELECT 'trigger' AS kind, trigger_name AS name, action_statement AS body FROM information_schema.triggers WHERE trigger_schema = DATABASE()
@@ -24,7 +24,7 @@ record MariaDbRestoreWarnings(MariaDbClientRunner server, String database, JobMo
             ) AS bodies WHERE CONVERT(body USING utf8mb4) REGEXP CONVERT(x'<hex>' USING utf8mb4) ORDER BY kind, name\
             """;
 
-    private static final String DEFINERS =
+    private static final String DEFINERS_QUERY =
             """
             SELECT HEX(definer) FROM information_schema.triggers WHERE trigger_schema = DATABASE()
             UNION SELECT HEX(definer) FROM information_schema.views WHERE table_schema = DATABASE() AND security_type = 'DEFINER'
@@ -32,25 +32,28 @@ record MariaDbRestoreWarnings(MariaDbClientRunner server, String database, JobMo
             UNION SELECT HEX(definer) FROM information_schema.routines WHERE routine_schema = DATABASE() AND security_type = 'DEFINER'\
             """;
 
-    private static final String ACCOUNTS = "SELECT HEX(CONCAT(user, '@', host)) FROM mysql.user";
+    private static final String ACCOUNTS_QUERY =
+            "SELECT HEX(CONCAT(user, '@', host)) FROM mysql.user";
 
     /**
      * Warns about definers that the server lacks.
      *
      * @return a suffix for the outcome message, or ""
      */
-    String missingDefiners() throws IOException {
-        List<String> definers = new ArrayList<>(server.names(monitor, database, DEFINERS));
+    String warnOfMissingDefiners() throws IOException {
+        List<String> definers =
+                new ArrayList<>(server.queryNames(monitor, database, DEFINERS_QUERY));
         if (definers.isEmpty()) {
             return "";
         }
-        if (server.ifPermitted(ACCOUNTS).isEmpty()) {
+        if (server.sqlIfPermitted(ACCOUNTS_QUERY).isEmpty()) {
             monitor.say(
                     "definers",
-                    "not checked without SELECT on mysql.user: " + NameListFormat.some(definers));
+                    "not checked without SELECT on mysql.user: "
+                            + NameListFormat.abbreviate(definers));
             return "";
         }
-        definers.removeAll(server.names(monitor, "", ACCOUNTS));
+        definers.removeAll(server.queryNames(monitor, "", ACCOUNTS_QUERY));
         return warn(
                 "This server lacks the definers %s. Their views, triggers, routines and events fail until you run CREATE USER and GRANT for them",
                 definers);
@@ -59,14 +62,14 @@ record MariaDbRestoreWarnings(MariaDbClientRunner server, String database, JobMo
     /** The views that the server cannot open, as when their definer has no privileges in the database. */
     List<String> invalidViews() throws IOException {
         List<String> views =
-                server.names(
+                server.queryNames(
                         monitor,
                         database,
                         "SELECT HEX(table_name) FROM information_schema.tables WHERE table_schema = DATABASE() AND table_type = 'VIEW' ORDER BY 1");
         // Preparing checks the definer's privileges, and runs nothing.
         return List.copyOf(
                 new MariaDbScriptRunner(server, database, monitor)
-                        .each(
+                        .runEach(
                                 views,
                                 view ->
                                         "SET @query = _utf8mb4 x'%s'; PREPARE probe FROM @query;"
@@ -86,7 +89,7 @@ record MariaDbRestoreWarnings(MariaDbClientRunner server, String database, JobMo
             return views.isEmpty()
                     ? ""
                     : ". These views work once their definers have privileges in this database: "
-                            + NameListFormat.some(views)
+                            + NameListFormat.abbreviate(views)
                             + (server.isMySql()
                                     ? ". If mysqldump then refuses one, create it again"
                                     : "");
@@ -97,11 +100,11 @@ record MariaDbRestoreWarnings(MariaDbClientRunner server, String database, JobMo
 
     /** Returns a suffix for the outcome message that lists the events as disabled, or "" if there are none. */
     String disabledEvents() throws IOException {
-        List<String> events = server.names(monitor, database, EVENTS);
+        List<String> events = server.queryNames(monitor, database, EVENTS_QUERY);
         return events.isEmpty()
                 ? ""
                 : ". Its events are disabled: %s. Read each before you start it with ALTER EVENT ... ENABLE"
-                        .formatted(NameListFormat.some(events));
+                        .formatted(NameListFormat.abbreviate(events));
     }
 
     /**
@@ -109,7 +112,7 @@ record MariaDbRestoreWarnings(MariaDbClientRunner server, String database, JobMo
      *
      * @return a suffix for the outcome message, or ""
      */
-    String codeThatNames(String original) throws IOException {
+    String warnOfReferencesTo(String original) throws IOException {
         String qualifier =
                 "(^|[^\\w$.`\"])[`\"]?"
                         + Pattern.quote(original.replace("`", "``"))
@@ -118,8 +121,8 @@ record MariaDbRestoreWarnings(MariaDbClientRunner server, String database, JobMo
                 "These seem to name the original database "
                         + original.replace("%", "%%")
                         + ", and would read or change it: %s. Correct them before you use the copy",
-                server.names(
-                        monitor, database, CODE_THAT_MATCHES.replace("<hex>", hex(qualifier))));
+                server.queryNames(
+                        monitor, database, MATCHING_CODE_QUERY.replace("<hex>", hex(qualifier))));
     }
 
     /** {@code ALTER EVENT} makes its user the definer, and the decoded log does not say who that was. */
@@ -127,7 +130,7 @@ record MariaDbRestoreWarnings(MariaDbClientRunner server, String database, JobMo
         NameListFormat.warn(
                 monitor,
                 "The logs altered these events, which has removed their definer: %s. They do not run until ALTER DEFINER = ... EVENT ... ENABLE",
-                server.names(
+                server.queryNames(
                         monitor,
                         database,
                         "SELECT HEX(event_name) FROM information_schema.events WHERE event_schema = DATABASE() AND definer LIKE 'holdfast_guest_%'"));
@@ -137,8 +140,8 @@ record MariaDbRestoreWarnings(MariaDbClientRunner server, String database, JobMo
         return HexFormat.of().formatHex(text.getBytes(UTF_8));
     }
 
-    private String warn(String sentence, List<String> names) {
-        NameListFormat.warn(monitor, sentence, names);
-        return names.isEmpty() ? "" : ". " + sentence.formatted(NameListFormat.some(names));
+    private String warn(String format, List<String> names) {
+        NameListFormat.warn(monitor, format, names);
+        return names.isEmpty() ? "" : ". " + format.formatted(NameListFormat.abbreviate(names));
     }
 }

@@ -26,45 +26,46 @@ import java.util.stream.Collectors;
  * held in memory. Not thread-safe.
  */
 final class MariaDbRowDumper extends BlockInputStream {
-    private static final int BLOCK = 1 << 16;
-    private static final int LONGEST_WORD = 1000;
-    private static final int MOST_STATUS = 10;
-    private static final String ROW = "row";
-    private static final String TABLE_ENDS = "end";
-    private static final String BEGUN = "begun";
+    private static final int BLOCK_BYTES = 1 << 16;
+    private static final int MAX_FIELD_LENGTH = 1000;
+    private static final int MAX_STATUS_ROWS = 10;
+    private static final String ROW_MARKER = "row";
+    private static final String TABLE_END_MARKER = "end";
+    private static final String SNAPSHOT_MARKER = "begun";
 
-    private static final String SESSION =
+    private static final String SESSION_SETUP =
             """
             SET time_zone = '+00:00', sql_mode = '', sql_select_limit = 18446744073709551615, sql_big_selects = 1, net_write_timeout = 86400;
             SET SESSION TRANSACTION ISOLATION LEVEL REPEATABLE READ;
             """;
 
-    private static final String BEFORE_ROWS =
+    private static final String ROWS_PREAMBLE =
             """
             SET NAMES utf8mb4;
             SET time_zone = '+00:00', sql_mode = 'NO_AUTO_VALUE_ON_ZERO', unique_checks = 0, foreign_key_checks = 0, autocommit = 0;
             """;
 
-    private final InputStream printed;
+    private final InputStream clientOutput;
     private final List<MariaDbTable> tables;
-    private final List<String> inserts;
-    private final byte[] buffer = new byte[BLOCK];
+    private final List<String> insertPrefixes;
+    private final byte[] buffer = new byte[BLOCK_BYTES];
     private final StringBuilder out = new StringBuilder();
-    private int at;
-    private int end;
-    private String last = "";
-    private int table;
+    private int bufferPosition;
+    private int bufferLimit;
+    private String trailer = "";
+    private int tableIndex;
 
     /** The index of the next column; -1 between rows. */
-    private int column = -1;
+    private int columnIndex = -1;
 
     private boolean inValue;
 
     /** @param clientOutput the client's output for {@link #script} */
-    MariaDbRowDumper(InputStream printed, List<MariaDbTable> tables) {
-        this.printed = printed;
+    MariaDbRowDumper(InputStream clientOutput, List<MariaDbTable> tables) {
+        this.clientOutput = clientOutput;
         this.tables = tables;
-        this.inserts = tables.stream().map(one -> chars(one.insert().getBytes(UTF_8))).toList();
+        this.insertPrefixes =
+                tables.stream().map(one -> toLatin1(one.insertPrefix().getBytes(UTF_8))).toList();
     }
 
     /**
@@ -76,7 +77,7 @@ final class MariaDbRowDumper extends BlockInputStream {
             MariaDbClientRunner server,
             String database,
             List<MariaDbTable> tables,
-            boolean locks,
+            boolean lockTables,
             JobMonitor monitor)
             throws IOException {
 
@@ -87,14 +88,14 @@ final class MariaDbRowDumper extends BlockInputStream {
                                 .output(
                                         monitor,
                                         new ByteArrayInputStream(
-                                                script(tables, locks).getBytes(UTF_8))),
+                                                script(tables, lockTables).getBytes(UTF_8))),
                         tables);
         try {
-            rows.out.append(rows.position());
+            rows.out.append(rows.readLogPosition());
             // Dumped after the snapshot began, so that no sequence lags behind the rows.
             rows.out.append(
                     definitions(server, database, monitor, "--routines", "--skip-triggers"));
-            rows.last =
+            rows.trailer =
                     "SET autocommit = 1;\n"
                             + definitions(
                                     server,
@@ -103,7 +104,7 @@ final class MariaDbRowDumper extends BlockInputStream {
                                     "--no-create-info",
                                     "--triggers",
                                     "--events");
-            if (!MariaDbTable.of(server, database, monitor).equals(tables)) {
+            if (!MariaDbTable.listAll(server, database, monitor).equals(tables)) {
                 throw new JobFailed(
                         "The tables of "
                                 + database
@@ -113,52 +114,59 @@ final class MariaDbRowDumper extends BlockInputStream {
             rows.close();
             throw e;
         }
-        rows.out.append(BEFORE_ROWS);
+        rows.out.append(ROWS_PREAMBLE);
         if (tables.stream().anyMatch(MariaDbTable::hasHistory)) {
             rows.out.append("SET system_versioning_insert_history = 1;\n");
         }
         if (tables.isEmpty()) {
-            rows.out.append(rows.last);
+            rows.out.append(rows.trailer);
         }
         return rows;
     }
 
     private static String definitions(
-            MariaDbClientRunner server, String database, JobMonitor monitor, String... which)
+            MariaDbClientRunner server, String database, JobMonitor monitor, String... options)
             throws IOException {
-        ExternalProgram dumper = server.dumper().and("--no-data", "--skip-lock-tables").and(which);
-        return chars(dumper.and("--", database).bytes(monitor, ""));
+        ExternalProgram dumper =
+                server.dumpCommand().and("--no-data", "--skip-lock-tables").and(options);
+        return toLatin1(dumper.and("--", database).bytes(monitor, ""));
     }
 
-    private static String script(List<MariaDbTable> tables, boolean locks) {
-        StringBuilder script = new StringBuilder(SESSION);
+    private static String script(List<MariaDbTable> tables, boolean lockTables) {
+        StringBuilder script = new StringBuilder(SESSION_SETUP);
         script.append(
                 "/*M!100100 SET max_statement_time = 0 */; /*!50708 SET max_execution_time = 0 */;\n");
         script.append(
-                locks && !tables.isEmpty()
+                lockTables && !tables.isEmpty()
                         ? tables.stream()
                                 .map(one -> MariaDbClientRunner.quoted(one.name()) + " READ")
                                 .collect(Collectors.joining(", ", "LOCK TABLES ", ";\n"))
                         : "START TRANSACTION WITH CONSISTENT SNAPSHOT; SAVEPOINT s;\n");
-        script.append("SHOW STATUS LIKE 'Binlog_snapshot_%'; SELECT '" + BEGUN + "', 0;\n");
+        script.append(
+                "SHOW STATUS LIKE 'Binlog_snapshot_%'; SELECT '" + SNAPSHOT_MARKER + "', 0;\n");
         for (MariaDbTable one : tables) {
-            script.append(one.select(ROW) + ";\nSELECT '" + TABLE_ENDS + "', @@error_count;\n");
-            script.append(locks ? "" : "ROLLBACK TO SAVEPOINT s;\n"); // releases the metadata lock
+            script.append(
+                    one.selectQuery(ROW_MARKER)
+                            + ";\nSELECT '"
+                            + TABLE_END_MARKER
+                            + "', @@error_count;\n");
+            script.append(
+                    lockTables ? "" : "ROLLBACK TO SAVEPOINT s;\n"); // releases the metadata lock
         }
         return script.toString();
     }
 
-    private static String chars(byte[] bytes) {
+    private static String toLatin1(byte[] bytes) {
         return new String(bytes, ISO_8859_1);
     }
 
     /** Waits until the snapshot has begun, and returns its log position as an SQL comment. */
-    String position() throws IOException {
+    String readLogPosition() throws IOException {
         Map<String, String> status = new HashMap<>();
-        while (!status.containsKey(BEGUN)) {
-            status.put(word(), word());
-            if (status.size() > MOST_STATUS) {
-                throw unasked();
+        while (!status.containsKey(SNAPSHOT_MARKER)) {
+            status.put(readField(), readField());
+            if (status.size() > MAX_STATUS_ROWS) {
+                throw unexpectedOutput();
             }
         }
         String file = status.getOrDefault("Binlog_snapshot_file", "");
@@ -169,14 +177,14 @@ final class MariaDbRowDumper extends BlockInputStream {
     }
 
     @Override
-    protected byte[] next() throws IOException {
-        while (out.length() < BLOCK && table < tables.size()) {
-            if (column < 0) {
+    protected byte[] nextBlock() throws IOException {
+        while (out.length() < BLOCK_BYTES && tableIndex < tables.size()) {
+            if (columnIndex < 0) {
                 beginRow();
             } else if (inValue) {
-                goOnWithValue(tables.get(table).columns().get(column).kind());
+                continueValue(tables.get(tableIndex).columns().get(columnIndex).kind());
             } else {
-                beginValue(tables.get(table).columns());
+                beginValue(tables.get(tableIndex).columns());
             }
         }
         byte[] block = out.toString().getBytes(ISO_8859_1);
@@ -185,37 +193,37 @@ final class MariaDbRowDumper extends BlockInputStream {
     }
 
     private void beginRow() throws IOException {
-        String kind = word();
-        if (kind.equals(ROW)) {
-            out.append(inserts.get(table));
-            column = 0;
+        String kind = readField();
+        if (kind.equals(ROW_MARKER)) {
+            out.append(insertPrefixes.get(tableIndex));
+            columnIndex = 0;
             return;
         }
         // The client may mistake an error in the middle of a table for its end.
-        if (!kind.equals(TABLE_ENDS) || !word().equals("0")) {
+        if (!kind.equals(TABLE_END_MARKER) || !readField().equals("0")) {
             throw new JobFailed(
-                    "The server did not return all rows of table " + tables.get(table).name());
+                    "The server did not return all rows of table " + tables.get(tableIndex).name());
         }
         out.append("COMMIT;\n");
-        table++;
-        if (table == tables.size()) {
-            var _ = printed.read(); // throws if the client failed
-            out.append(last);
+        tableIndex++;
+        if (tableIndex == tables.size()) {
+            var _ = clientOutput.read(); // throws if the client failed
+            out.append(trailer);
         }
     }
 
     private void beginValue(List<Column> columns) throws IOException {
-        if (column == columns.size()) {
+        if (columnIndex == columns.size()) {
             out.append(");\n");
-            column = -1;
+            columnIndex = -1;
             return;
         }
-        out.append(column == 0 ? "" : ",");
-        boolean isNull = word().equals("1");
-        Kind kind = columns.get(column).kind();
+        out.append(columnIndex == 0 ? "" : ",");
+        boolean isNull = readField().equals("1");
+        Kind kind = columns.get(columnIndex).kind();
         if (isNull || kind == Kind.BITS) {
-            out.append(word());
-            column++;
+            out.append(readField());
+            columnIndex++;
         } else {
             out.append(kind.isHex() ? "x'" : "'");
             inValue = true;
@@ -223,21 +231,21 @@ final class MariaDbRowDumper extends BlockInputStream {
     }
 
     /** The client already escapes NUL, tab, newline and backslash as SQL requires. */
-    private void goOnWithValue(Kind kind) throws IOException {
-        while (out.length() < BLOCK) {
-            int b = take();
+    private void continueValue(Kind kind) throws IOException {
+        while (out.length() < BLOCK_BYTES) {
+            int b = readByte();
             if (b == '\t' || b == '\n') {
                 out.append('\'');
                 inValue = false;
-                column++;
+                columnIndex++;
                 return;
             }
             if (kind.isHex()) {
-                HexFormat.of().toHexDigits(out, (byte) (b == '\\' ? unescaped(take()) : b));
+                HexFormat.of().toHexDigits(out, (byte) (b == '\\' ? unescaped(readByte()) : b));
                 continue;
             }
             switch (b) {
-                case '\\' -> out.append('\\').append((char) take());
+                case '\\' -> out.append('\\').append((char) readByte());
                 case '\'' -> out.append("\\'");
                 case '\r' -> out.append("\\r");
                 default -> out.append((char) b);
@@ -255,34 +263,34 @@ final class MariaDbRowDumper extends BlockInputStream {
         };
     }
 
-    private String word() throws IOException {
+    private String readField() throws IOException {
         StringBuilder word = new StringBuilder();
-        for (int b = take(); b != '\t' && b != '\n'; b = take()) {
-            if (word.length() == LONGEST_WORD) {
-                throw unasked();
+        for (int b = readByte(); b != '\t' && b != '\n'; b = readByte()) {
+            if (word.length() == MAX_FIELD_LENGTH) {
+                throw unexpectedOutput();
             }
             word.append((char) b);
         }
         return word.toString();
     }
 
-    private static JobFailed unasked() {
+    private static JobFailed unexpectedOutput() {
         return new JobFailed("The database's client program printed unexpected output");
     }
 
-    private int take() throws IOException {
-        while (at == end) {
-            at = 0;
-            end = printed.read(buffer);
-            if (end < 0) {
+    private int readByte() throws IOException {
+        while (bufferPosition == bufferLimit) {
+            bufferPosition = 0;
+            bufferLimit = clientOutput.read(buffer);
+            if (bufferLimit < 0) {
                 throw new JobFailed("The database's client program has ended before the last row");
             }
         }
-        return buffer[at++] & 0xff;
+        return buffer[bufferPosition++] & 0xff;
     }
 
     @Override
     public void close() throws IOException {
-        printed.close();
+        clientOutput.close();
     }
 }

@@ -22,13 +22,13 @@ import java.util.function.Function;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** Runs a script in one client session and reports which statements failed. Scripts and rows are {@linkplain LineFilterStream#raw raw}. */
+/** Runs a script in one client session and reports which statements failed. Scripts and rows are {@linkplain LineFilterStream#toRaw raw}. */
 record MariaDbScriptRunner(MariaDbClientRunner server, String database, JobMonitor monitor) {
     /** An open transaction on the old tables holds up a restore for a minute at most. */
-    static final String SESSION = "SET lock_wait_timeout = 60, foreign_key_checks = 0;\n";
+    static final String SESSION_SETUP = "SET lock_wait_timeout = 60, foreign_key_checks = 0;\n";
 
     private static final int MAX_LINE_BYTES = 16 << 20;
-    private static final Pattern ERROR =
+    private static final Pattern ERROR_PATTERN =
             Pattern.compile(
                     "ERROR(?: (\\d{1,5})(?: \\(\\w+\\))?)?(?: at line (\\d{1,18}))?: (.{0,500})",
                     Pattern.DOTALL);
@@ -42,7 +42,7 @@ record MariaDbScriptRunner(MariaDbClientRunner server, String database, JobMonit
     /** An error printed by the client; code and line are 0 if it gives none. */
     record Failure(int code, long line, String message) {
         /** Whether the statement is at fault, and not the connection or the state of the server. */
-        boolean isOfStatement() {
+        boolean isStatementError() {
             boolean ofClient = code == 0 || line == 0 || code / 1000 == 2;
             return !ofClient && !SERVER_ERRORS.contains(code) && !message.contains("No space left");
         }
@@ -55,7 +55,7 @@ record MariaDbScriptRunner(MariaDbClientRunner server, String database, JobMonit
 
     /** Receives each failure. May throw to end the session. */
     interface Handler {
-        void failed(Failure failure) throws JobFailed;
+        void onFailure(Failure failure) throws JobFailed;
     }
 
     /** @param rows the printed rows of more than one column, in order */
@@ -66,12 +66,12 @@ record MariaDbScriptRunner(MariaDbClientRunner server, String database, JobMonit
      *
      * @throws JobFailed if the connection or the server fails
      */
-    <T> Result<T> each(List<T> items, Function<T, String> statements) throws IOException {
+    <T> Result<T> runEach(List<T> items, Function<T, String> statements) throws IOException {
         Result<T> result = new Result<>(new LinkedHashMap<>(), new ArrayList<>());
         if (items.isEmpty()) {
             return result;
         }
-        StringBuilder script = new StringBuilder(SESSION);
+        StringBuilder script = new StringBuilder(SESSION_SETUP);
         NavigableMap<Long, T> byLine = new TreeMap<>();
         long line = 2;
         for (T item : items) {
@@ -96,7 +96,7 @@ record MariaDbScriptRunner(MariaDbClientRunner server, String database, JobMonit
         }
         for (Failure failure : failures) {
             Map.Entry<Long, T> item = byLine.floorEntry(failure.line());
-            if (item == null || !failure.isOfStatement()) {
+            if (item == null || !failure.isStatementError()) {
                 throw new JobFailed(
                         "The database server failed with "
                                 + failure
@@ -131,13 +131,13 @@ record MariaDbScriptRunner(MariaDbClientRunner server, String database, JobMonit
 
     private static void dispatch(String line, Handler handler, Consumer<String> rows)
             throws JobFailed {
-        Matcher error = ERROR.matcher(line);
+        Matcher error = ERROR_PATTERN.matcher(line);
         if (error.lookingAt()) {
-            handler.failed(
+            handler.onFailure(
                     new Failure(
                             Integer.parseInt(Objects.requireNonNullElse(error.group(1), "0")),
                             Long.parseLong(Objects.requireNonNullElse(error.group(2), "0")),
-                            LineFilterStream.text(error.group(3))));
+                            LineFilterStream.fromRaw(error.group(3))));
         } else if (line.contains("\t")) {
             rows.accept(line);
         }

@@ -23,7 +23,7 @@ import java.util.stream.Stream;
  */
 final class MariaDbStagingSwap {
     /** Names are compared as bytes: two databases may differ in case alone. */
-    private static final String KEYS_OF_OTHERS =
+    private static final String INBOUND_KEYS_QUERY =
             """
             SELECT HEX(CONCAT(constraint_schema, '.', table_name, ' (', constraint_name, ') to ', referenced_table_name))
             FROM information_schema.referential_constraints
@@ -32,16 +32,16 @@ final class MariaDbStagingSwap {
             """;
 
     private final MariaDbClientRunner server;
-    private final RestoreUndoLog restore;
-    private final JobMonitor lasting;
+    private final RestoreUndoLog undoLog;
+    private final JobMonitor uncancellable;
     private final JobMonitor monitor;
     private final String target;
-    private final String staging;
-    private final String old;
+    private final String stagingDatabase;
+    private final String oldDatabase;
 
     /** The renaming of a table or view; {@code from} and {@code to} are qualified and quoted. */
     private record Move(String name, String from, String to) {
-        Move back() {
+        Move reversed() {
             return new Move(name, to, from);
         }
 
@@ -52,35 +52,35 @@ final class MariaDbStagingSwap {
 
     MariaDbStagingSwap(
             MariaDbClientRunner server,
-            RestoreUndoLog restore,
+            RestoreUndoLog undoLog,
             String target,
-            String staging,
+            String stagingDatabase,
             JobMonitor monitor) {
         this.server = server;
-        this.restore = restore;
-        this.lasting = restore.lasting();
+        this.undoLog = undoLog;
+        this.uncancellable = undoLog.uncancellableMonitor();
         this.monitor = monitor;
         this.target = target;
-        this.staging = staging;
-        this.old = restore.name("old");
+        this.stagingDatabase = stagingDatabase;
+        this.oldDatabase = undoLog.temporaryName("old");
     }
 
     /** Refuses a database that other databases reference by foreign keys, because the keys would follow the renamed old tables. */
     static void requireReplaceable(MariaDbClientRunner server, String target, JobMonitor monitor)
             throws IOException {
-        List<String> keys = server.names(monitor, target, KEYS_OF_OTHERS);
+        List<String> keys = server.queryNames(monitor, target, INBOUND_KEYS_QUERY);
         if (!keys.isEmpty()) {
             throw new JobFailed(
                     ("Database %s is unchanged: replacing it would break foreign keys of other databases:"
                                     + " %s. Restore under another name; or drop these keys, restore, and add them again")
-                            .formatted(target, NameListFormat.some(keys)));
+                            .formatted(target, NameListFormat.abbreviate(keys)));
         }
     }
 
     /** Moves the staged tables into the target, creates the stored code, commits the restore and schedules the cleanup. */
     void replace(List<MariaDbCodeDefinition> code, MariaDbFailedObjects failures)
             throws IOException {
-        MariaDbStoredCodeDao live = new MariaDbStoredCodeDao(server, target, lasting);
+        MariaDbStoredCodeDao live = new MariaDbStoredCodeDao(server, target, uncancellable);
         List<MariaDbObject> dropped = new ArrayList<>(live.list());
         MariaDbStoredCodeDao.Read oldCode = live.read(dropped);
         List<MariaDbObject> oldViews =
@@ -94,80 +94,84 @@ final class MariaDbStagingSwap {
                 dropped.remove(one.object());
             }
         }
-        List<Move> out = moves(target, old);
-        Set<String> damaged = unreadable(out);
+        List<Move> out = planMoves(target, oldDatabase);
+        Set<String> damaged = unreadableTables(out);
         List<MariaDbObject> viewsAside = new ArrayList<>();
         for (MariaDbObject view : oldViews) {
-            String aside = old + "_" + viewsAside.size();
+            String aside = oldDatabase + "_" + viewsAside.size();
             viewsAside.add(new MariaDbObject(Kind.VIEW, aside));
-            out.add(new Move(view.name(), in(target, view.name()), in(target, aside)));
+            out.add(new Move(view.name(), qualify(target, view.name()), qualify(target, aside)));
             if (oldCode.failures().containsKey(view)) {
                 damaged.add(view.name());
             }
         }
-        List<Move> in = moves(staging, target);
-        List<List<String>> defaults = defaultsOfSequences(staging);
-        MariaDbStoredCodeDao staged = new MariaDbStoredCodeDao(server, staging, monitor);
+        List<Move> in = planMoves(stagingDatabase, target);
+        List<List<String>> defaults = sequenceDefaults(stagingDatabase);
+        MariaDbStoredCodeDao staged = new MariaDbStoredCodeDao(server, stagingDatabase, monitor);
         staged.drop(staged.list());
         requireReplaceable(server, target, monitor); // again: the load may have taken hours
         monitor.checkCancelled();
 
-        server.sql(lasting, "", "CREATE DATABASE " + old);
-        restore.unlessDone(
-                "Database " + old + ", with the tables that " + target + " had,",
+        server.sql(uncancellable, "", "CREATE DATABASE " + oldDatabase);
+        undoLog.onFailure(
+                "Database " + oldDatabase + ", with the tables that " + target + " had,",
                 _ -> dropOldIfEmpty());
-        restore.unlessDone(
+        undoLog.onFailure(
                 "Database " + target + ", without some of its triggers, routines or events,",
-                _ -> putBack(live, oldCode));
+                _ -> recreateOldCode(live, oldCode));
         live.drop(dropped);
-        exchange(out, in, damaged);
-        pointAtOwnSequences(defaults);
+        swapTables(out, in, damaged);
+        retargetSequenceDefaults(defaults);
         adoptCollation();
-        restore.unlessDone(
+        undoLog.onFailure(
                 "A part of the restore in " + target,
                 _ -> live.drop(added.stream().map(MariaDbCodeDefinition::object).toList()));
         live.create(added, failures);
 
-        restore.done();
-        restore.atEnd("Each replaced view, now " + old + "_N,", _ -> live.drop(viewsAside));
-        restore.atEnd(
-                "Database " + staging, _ -> server.sql(lasting, "", "DROP DATABASE " + staging));
-        restore.atEnd(
-                "The replaced database, now " + old + ",",
-                _ -> server.sql(lasting, "", "DROP DATABASE " + old));
+        undoLog.commit();
+        undoLog.onClose(
+                "Each replaced view, now " + oldDatabase + "_N,", _ -> live.drop(viewsAside));
+        undoLog.onClose(
+                "Database " + stagingDatabase,
+                _ -> server.sql(uncancellable, "", "DROP DATABASE " + stagingDatabase));
+        undoLog.onClose(
+                "The replaced database, now " + oldDatabase + ",",
+                _ -> server.sql(uncancellable, "", "DROP DATABASE " + oldDatabase));
     }
 
-    private static String in(String database, String table) {
+    private static String qualify(String database, String table) {
         return quoted(database) + "." + quoted(table);
     }
 
-    private List<Move> moves(String from, String to) throws IOException {
+    private List<Move> planMoves(String from, String to) throws IOException {
         return server.tables(monitor, from).stream()
-                .map(table -> new Move(table, in(from, table), in(to, table)))
+                .map(table -> new Move(table, qualify(from, table), qualify(to, table)))
                 .collect(Collectors.toCollection(ArrayList::new));
     }
 
-    private Set<String> unreadable(List<Move> tables) throws IOException {
-        return failing(tables, table -> "SELECT 1 FROM " + table.from() + " LIMIT 0").stream()
+    private Set<String> unreadableTables(List<Move> tables) throws IOException {
+        return runAndCollectFailures(tables, table -> "SELECT 1 FROM " + table.from() + " LIMIT 0")
+                .stream()
                 .map(Move::name)
                 .collect(Collectors.toCollection(HashSet::new));
     }
 
-    private Set<Move> failing(List<Move> moves, Function<Move, String> statement)
+    private Set<Move> runAndCollectFailures(List<Move> moves, Function<Move, String> statement)
             throws IOException {
-        return new MariaDbScriptRunner(server, target, lasting)
-                .each(moves, move -> LineFilterStream.raw(statement.apply(move)) + ";")
+        return new MariaDbScriptRunner(server, target, uncancellable)
+                .runEach(moves, move -> LineFilterStream.toRaw(statement.apply(move)) + ";")
                 .failures()
                 .keySet();
     }
 
     /** Damaged tables come last, one by one: a table that the server can neither read nor rename must be dropped, which is final. */
-    private void exchange(List<Move> out, List<Move> in, Set<String> damaged) throws IOException {
+    private void swapTables(List<Move> out, List<Move> in, Set<String> damaged) throws IOException {
         Predicate<Move> late = move -> damaged.contains(move.name());
         move(Stream.concat(out.stream(), in.stream()).filter(late.negate()).toList());
         for (Move one : out.stream().filter(late).toList()) {
-            if (failing(List.of(one), move -> "RENAME TABLE " + move.clause()).isEmpty()) {
-                moveBackUnlessDone(List.of(one));
+            if (runAndCollectFailures(List.of(one), move -> "RENAME TABLE " + move.clause())
+                    .isEmpty()) {
+                moveBackOnFailure(List.of(one));
             } else {
                 monitor.warn(
                         "The replaced "
@@ -175,7 +179,7 @@ final class MariaDbStagingSwap {
                                 + " is too damaged to be set aside, and is dropped at once");
                 // Where the .frm file is damaged, the first DROP TABLE removes only that, and the
                 // second one the data.
-                new MariaDbStoredCodeDao(server, target, lasting)
+                new MariaDbStoredCodeDao(server, target, uncancellable)
                         .drop(
                                 Stream.of(Kind.VIEW, Kind.TABLE, Kind.TABLE)
                                         .map(kind -> new MariaDbObject(kind, one.name()))
@@ -188,34 +192,38 @@ final class MariaDbStagingSwap {
     private void move(List<Move> moves) throws IOException {
         if (!moves.isEmpty()) {
             rename(moves.stream());
-            moveBackUnlessDone(moves);
+            moveBackOnFailure(moves);
         }
     }
 
-    private void moveBackUnlessDone(List<Move> moves) {
-        restore.unlessDone(
+    private void moveBackOnFailure(List<Move> moves) {
+        undoLog.onFailure(
                 "A part of the restore in " + target,
-                _ -> rename(moves.reversed().stream().map(Move::back)));
+                _ -> rename(moves.reversed().stream().map(Move::reversed)));
     }
 
     private void rename(Stream<Move> moves) throws IOException {
-        change("RENAME TABLE " + moves.map(Move::clause).collect(Collectors.joining(", ")));
+        executeInTarget(
+                "RENAME TABLE " + moves.map(Move::clause).collect(Collectors.joining(", ")));
     }
 
-    private void change(String statements) throws IOException {
-        server.sql(lasting, target, MariaDbScriptRunner.SESSION + statements);
+    private void executeInTarget(String statements) throws IOException {
+        server.sql(uncancellable, target, MariaDbScriptRunner.SESSION_SETUP + statements);
     }
 
     private void adoptCollation() throws IOException {
-        String was = server.collation(lasting, target);
-        change("ALTER DATABASE COLLATE '" + server.collation(lasting, staging) + "'");
-        restore.unlessDone(
+        String was = server.collation(uncancellable, target);
+        executeInTarget(
+                "ALTER DATABASE COLLATE '"
+                        + server.collation(uncancellable, stagingDatabase)
+                        + "'");
+        undoLog.onFailure(
                 "The backup's collation in " + target,
-                _ -> change("ALTER DATABASE COLLATE '" + was + "'"));
+                _ -> executeInTarget("ALTER DATABASE COLLATE '" + was + "'"));
     }
 
     /** Recreates the dropped objects of the original database. */
-    private void putBack(MariaDbStoredCodeDao live, MariaDbStoredCodeDao.Read oldCode)
+    private void recreateOldCode(MariaDbStoredCodeDao live, MariaDbStoredCodeDao.Read oldCode)
             throws IOException {
         Set<MariaDbObject> present = Set.copyOf(live.list());
         MariaDbFailedObjects lost = new MariaDbFailedObjects(target, true);
@@ -226,21 +234,21 @@ final class MariaDbStagingSwap {
                         .toList(),
                 lost);
         if (!lost.objects().isEmpty()) {
-            throw new JobFailed("cannot create " + NameListFormat.some(lost.described()));
+            throw new JobFailed("cannot create " + NameListFormat.abbreviate(lost.descriptions()));
         }
     }
 
     private void dropOldIfEmpty() throws IOException {
-        if (!server.tables(lasting, old).isEmpty()) {
+        if (!server.tables(uncancellable, oldDatabase).isEmpty()) {
             throw new JobFailed("they could not be moved back");
         }
-        server.sql(lasting, "", "DROP DATABASE " + old);
+        server.sql(uncancellable, "", "DROP DATABASE " + oldDatabase);
     }
 
     /** Table, column and default of each column that takes its values from a sequence. */
-    private List<List<String>> defaultsOfSequences(String database) throws IOException {
-        return server.rows(
-                lasting,
+    private List<List<String>> sequenceDefaults(String database) throws IOException {
+        return server.queryRows(
+                uncancellable,
                 database,
                 "SELECT HEX(table_name), HEX(column_name), HEX(column_default) FROM information_schema.columns"
                         + " WHERE table_schema = DATABASE() AND LOCATE('`"
@@ -250,26 +258,28 @@ final class MariaDbStagingSwap {
     }
 
     /** A table that has moved still names its sequences at their old place, and cannot be opened unless they are there. */
-    private void pointAtOwnSequences(List<List<String>> defaults) throws IOException {
+    private void retargetSequenceDefaults(List<List<String>> defaults) throws IOException {
         if (defaults.isEmpty()) {
             return;
         }
         List<String> sequences =
-                server.names(
-                        lasting,
+                server.queryNames(
+                        uncancellable,
                         target,
                         "SELECT HEX(table_name) FROM information_schema.tables WHERE table_schema = DATABASE() AND table_type = 'SEQUENCE'");
         List<String> steps = new ArrayList<>();
-        sequences.forEach(name -> steps.add("CREATE SEQUENCE " + staging + "." + quoted(name)));
+        sequences.forEach(
+                name -> steps.add("CREATE SEQUENCE " + stagingDatabase + "." + quoted(name)));
         for (List<String> column : defaults) {
             steps.add(
                     "ALTER TABLE %s ALTER %s SET DEFAULT (%s)"
                             .formatted(
                                     quoted(column.get(0)),
                                     quoted(column.get(1)),
-                                    column.get(2).replace(quoted(staging) + ".", "")));
+                                    column.get(2).replace(quoted(stagingDatabase) + ".", "")));
         }
-        sequences.forEach(name -> steps.add("DROP SEQUENCE " + staging + "." + quoted(name)));
-        change("SET system_versioning_alter_history = KEEP; " + String.join("; ", steps));
+        sequences.forEach(
+                name -> steps.add("DROP SEQUENCE " + stagingDatabase + "." + quoted(name)));
+        executeInTarget("SET system_versioning_alter_history = KEEP; " + String.join("; ", steps));
     }
 }

@@ -15,7 +15,7 @@ import java.util.function.UnaryOperator;
 
 /** Lists, reads, creates and drops the <em>code</em> of one database: its views, routines, triggers and events. */
 record MariaDbStoredCodeDao(MariaDbClientRunner server, String database, JobMonitor monitor) {
-    private static final String OBJECTS =
+    private static final String OBJECTS_QUERY =
             """
             SELECT HEX('TRIGGER'), HEX(trigger_name) FROM information_schema.triggers WHERE trigger_schema = DATABASE() ORDER BY action_order;
             SELECT HEX('VIEW'), HEX(table_name) FROM information_schema.tables WHERE table_schema = DATABASE() AND table_type = 'VIEW';
@@ -23,7 +23,7 @@ record MariaDbStoredCodeDao(MariaDbClientRunner server, String database, JobMoni
             SELECT HEX(CONCAT(routine_type)), HEX(routine_name) FROM information_schema.routines WHERE HEX(routine_schema) = HEX(DATABASE())\
             """;
 
-    private static final String DEFINER_FUNCTIONS =
+    private static final String DEFINER_FUNCTIONS_QUERY =
             """
             SELECT HEX(routine_name) FROM information_schema.routines
             WHERE HEX(routine_schema) = HEX(DATABASE()) AND routine_type = 'FUNCTION' AND security_type = 'DEFINER'\
@@ -32,13 +32,13 @@ record MariaDbStoredCodeDao(MariaDbClientRunner server, String database, JobMoni
     /** The definitions that could be read, and the errors for the others. */
     record Read(List<MariaDbCodeDefinition> definitions, Map<MariaDbObject, Failure> failures) {}
 
-    private MariaDbScriptRunner batch() {
+    private MariaDbScriptRunner scriptRunner() {
         return new MariaDbScriptRunner(server, database, monitor);
     }
 
     /** Returns the objects in the order in which they must be created. */
     List<MariaDbObject> list() throws IOException {
-        return server.rows(monitor, database, OBJECTS).stream()
+        return server.queryRows(monitor, database, OBJECTS_QUERY).stream()
                 .map(row -> new MariaDbObject(Kind.of(row.getFirst()), row.getLast()))
                 .sorted(Comparator.comparing(MariaDbObject::kind))
                 .toList();
@@ -46,7 +46,8 @@ record MariaDbStoredCodeDao(MariaDbClientRunner server, String database, JobMoni
 
     Read read(List<MariaDbObject> objects) throws IOException {
         var result =
-                batch().each(
+                scriptRunner()
+                        .runEach(
                                 objects,
                                 object ->
                                         object.statement(
@@ -78,19 +79,24 @@ record MariaDbStoredCodeDao(MariaDbClientRunner server, String database, JobMoni
 
     /** Drops the objects in reverse order, ignoring failures: a leftover object fails the later step that conflicts with it. */
     void drop(List<MariaDbObject> objects) throws IOException {
-        var _ = batch().each(objects.reversed(), MariaDbObject::drop);
+        var _ = scriptRunner().runEach(objects.reversed(), MariaDbObject::dropStatement);
     }
 
     /** Creates the objects kind by kind, events last, so that no event starts if an earlier step fails. */
     void create(List<MariaDbCodeDefinition> definitions, MariaDbFailedObjects failures)
             throws IOException {
-        failures.add(run(only(definitions, Kind::isRoutine), UnaryOperator.identity()));
-        failures.add(createViews(only(definitions, Kind.VIEW::equals)));
-        failures.add(run(only(definitions, Kind.TRIGGER::equals), UnaryOperator.identity()));
-        failures.add(run(only(definitions, Kind.EVENT::equals), UnaryOperator.identity()));
+        failures.add(
+                createEach(filterByKind(definitions, Kind::isRoutine), UnaryOperator.identity()));
+        failures.add(createViews(filterByKind(definitions, Kind.VIEW::equals)));
+        failures.add(
+                createEach(
+                        filterByKind(definitions, Kind.TRIGGER::equals), UnaryOperator.identity()));
+        failures.add(
+                createEach(
+                        filterByKind(definitions, Kind.EVENT::equals), UnaryOperator.identity()));
     }
 
-    private static List<MariaDbCodeDefinition> only(
+    private static List<MariaDbCodeDefinition> filterByKind(
             List<MariaDbCodeDefinition> all, Predicate<Kind> kind) {
         return all.stream().filter(one -> kind.test(one.kind())).toList();
     }
@@ -104,13 +110,13 @@ record MariaDbStoredCodeDao(MariaDbClientRunner server, String database, JobMoni
         if (views.isEmpty()) {
             return Map.of();
         }
-        List<String> functions = server.names(monitor, database, DEFINER_FUNCTIONS);
+        List<String> functions = server.queryNames(monitor, database, DEFINER_FUNCTIONS_QUERY);
         try {
             setSecurity(functions, "INVOKER");
             List<MariaDbCodeDefinition> created = new ArrayList<>();
             Map<MariaDbObject, Failure> failures = createAsInvoker(views, created);
             failures.putAll(
-                    run(
+                    createEach(
                             created.reversed(),
                             sql -> sql.replaceFirst("CREATE", "CREATE OR REPLACE")));
             drop(List.copyOf(failures.keySet()));
@@ -125,7 +131,7 @@ record MariaDbStoredCodeDao(MariaDbClientRunner server, String database, JobMoni
             List<MariaDbCodeDefinition> views, List<MariaDbCodeDefinition> created)
             throws IOException {
         Map<MariaDbObject, Failure> failures =
-                run(
+                createEach(
                         views,
                         sql -> sql.replaceFirst(" SQL SECURITY \\w+ ", " SQL SECURITY INVOKER "));
         List<MariaDbCodeDefinition> failed = new ArrayList<>();
@@ -146,17 +152,18 @@ record MariaDbStoredCodeDao(MariaDbClientRunner server, String database, JobMoni
             server.sql(
                     monitor,
                     database,
-                    MariaDbScriptRunner.SESSION + String.join(";\n", statements));
+                    MariaDbScriptRunner.SESSION_SETUP + String.join(";\n", statements));
         }
     }
 
-    private Map<MariaDbObject, Failure> run(
+    private Map<MariaDbObject, Failure> createEach(
             List<MariaDbCodeDefinition> definitions, UnaryOperator<String> edit)
             throws IOException {
         Map<MariaDbObject, Failure> failures = new LinkedHashMap<>();
         if (!definitions.isEmpty()) {
             String collation = server.collation(monitor, database);
-            batch().each(definitions, one -> one.edited(edit).script(collation))
+            scriptRunner()
+                    .runEach(definitions, one -> one.mapStatement(edit).createScript(collation))
                     .failures()
                     .forEach((one, failure) -> failures.put(one.object(), failure));
         }

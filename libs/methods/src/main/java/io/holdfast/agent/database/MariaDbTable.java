@@ -23,35 +23,35 @@ import java.util.stream.Collectors;
  */
 record MariaDbTable(String name, List<Column> columns, boolean isPlain, boolean hasHistory) {
     /** These engines show other tables' rows. The dump program skips them, too. */
-    private static final Set<String> FOREIGN =
+    private static final Set<String> PROXY_ENGINES =
             Set.of("MRG_MYISAM", "MRG_ISAM", "FEDERATED", "CONNECT", "OQGRAPH", "SPIDER", "VP");
 
-    private static final String TABLES =
+    private static final String TABLES_QUERY =
             """
             SELECT HEX(table_name), HEX(table_type), HEX(COALESCE(engine, '')) FROM information_schema.tables
             WHERE table_schema = DATABASE() AND table_type IN ('BASE TABLE', 'SYSTEM VERSIONED') ORDER BY 1\
             """;
 
     /** Matches text columns whose character set may not survive a round trip through UTF-8. */
-    private static final String IS_CODED =
+    private static final String LEGACY_CHARSET_CONDITION =
             """
             (data_type NOT IN ('enum', 'set') AND COALESCE(character_set_name, 'binary')
               NOT IN ('binary', 'latin1', 'utf8', 'utf8mb3', 'utf8mb4', 'ucs2', 'utf16', 'utf16le', 'utf32'))\
             """;
 
-    private static final String COLUMNS =
+    private static final String COLUMNS_QUERY =
             """
             SELECT HEX(table_name), HEX(column_name), HEX(data_type), HEX(CONCAT(numeric_scale IS NULL)), HEX(extra),
               HEX(COALESCE(generation_expression, '')), HEX(CONCAT(%s))
             FROM information_schema.columns WHERE table_schema = DATABASE() ORDER BY 1, ordinal_position\
             """
-                    .formatted(IS_CODED);
+                    .formatted(LEGACY_CHARSET_CONDITION);
 
-    private static final String ANY_INEXACT =
+    private static final String ANY_INEXACT_QUERY =
             "SELECT 1 FROM information_schema.columns WHERE table_schema = DATABASE() AND (data_type = 'float' OR %s) LIMIT 1"
-                    .formatted(IS_CODED);
+                    .formatted(LEGACY_CHARSET_CONDITION);
 
-    private static final Pattern BYTES =
+    private static final Pattern BINARY_TYPES =
             Pattern.compile(".*(binary|blob|geom.*|point|linestring|polygon|vector)");
 
     /** How a value is encoded in the dump. */
@@ -59,27 +59,27 @@ record MariaDbTable(String name, List<Column> columns, boolean isPlain, boolean 
         TEXT,
         BYTES,
         /** Text, as the bytes that the server keeps. */
-        CODED,
+        LEGACY_TEXT,
         /** Dumped as a number, because a string would be interpreted as its bytes. */
         BITS,
         /** As a DOUBLE, which holds it exactly. The server writes six digits of a FLOAT that has no scale. */
         FLOAT;
 
         boolean isHex() {
-            return this == BYTES || this == CODED;
+            return this == BYTES || this == LEGACY_TEXT;
         }
     }
 
     record Column(String name, Kind kind) {
         /** Selects a null flag and the value, because the client prints NULL and 'NULL' alike. */
-        private String selected() {
+        private String selectExpression() {
             String column = quoted(name);
             return column
                     + " IS NULL, "
                     + switch (kind) {
                         case FLOAT -> column + " * 1e0";
                         case BITS -> column + " + 0";
-                        case CODED -> "CAST(" + column + " AS BINARY)";
+                        case LEGACY_TEXT -> "CAST(" + column + " AS BINARY)";
                         case TEXT, BYTES -> column;
                     };
         }
@@ -88,21 +88,21 @@ record MariaDbTable(String name, List<Column> columns, boolean isPlain, boolean 
     /** A cheap check for whether the database may have an {@linkplain #isInexact inexact} table. */
     static boolean mayBeInexact(MariaDbClientRunner server, String database, JobMonitor monitor)
             throws IOException {
-        return !server.sql(monitor, database, ANY_INEXACT).isEmpty();
+        return !server.sql(monitor, database, ANY_INEXACT_QUERY).isEmpty();
     }
 
-    static List<MariaDbTable> of(MariaDbClientRunner server, String database, JobMonitor monitor)
-            throws IOException {
+    static List<MariaDbTable> listAll(
+            MariaDbClientRunner server, String database, JobMonitor monitor) throws IOException {
         boolean takesHistory =
                 !server.sql(monitor, "", "SHOW VARIABLES LIKE 'system_versioning_insert_history'")
                         .isEmpty();
         Map<String, List<List<String>>> columns = new LinkedHashMap<>();
-        for (List<String> column : server.rows(monitor, database, COLUMNS)) {
+        for (List<String> column : server.queryRows(monitor, database, COLUMNS_QUERY)) {
             columns.computeIfAbsent(column.getFirst(), _ -> new ArrayList<>()).add(column);
         }
         List<MariaDbTable> tables = new ArrayList<>();
-        for (List<String> table : server.rows(monitor, database, TABLES)) {
-            if (!FOREIGN.contains(table.get(2).toUpperCase(Locale.ROOT))) {
+        for (List<String> table : server.queryRows(monitor, database, TABLES_QUERY)) {
+            if (!PROXY_ENGINES.contains(table.get(2).toUpperCase(Locale.ROOT))) {
                 tables.add(
                         of(
                                 table.getFirst(),
@@ -135,7 +135,7 @@ record MariaDbTable(String name, List<Column> columns, boolean isPlain, boolean 
                 columns.add(
                         new Column(
                                 column.get(1),
-                                coded ? Kind.CODED : kind(type, column.get(3).equals("1"))));
+                                coded ? Kind.LEGACY_TEXT : kind(type, column.get(3).equals("1"))));
             }
         }
         if (hasHistory && !namesPeriod) {
@@ -149,29 +149,30 @@ record MariaDbTable(String name, List<Column> columns, boolean isPlain, boolean 
         return switch (type) {
             case "float" -> hasNoScale ? Kind.FLOAT : Kind.TEXT;
             case "bit" -> Kind.BITS;
-            default -> BYTES.matcher(type).matches() ? Kind.BYTES : Kind.TEXT;
+            default -> BINARY_TYPES.matcher(type).matches() ? Kind.BYTES : Kind.TEXT;
         };
     }
 
     /** Whether the dump program could change some of its values. */
     boolean isInexact() {
         return columns.stream()
-                .anyMatch(column -> column.kind() == Kind.FLOAT || column.kind() == Kind.CODED);
+                .anyMatch(
+                        column -> column.kind() == Kind.FLOAT || column.kind() == Kind.LEGACY_TEXT);
     }
 
     /** Returns a query for all rows, each prefixed with a marker field. */
-    String select(String first) {
+    String selectQuery(String marker) {
         return "SELECT '%s'%s FROM %s%s"
                 .formatted(
-                        first,
+                        marker,
                         columns.stream()
-                                .map(c -> ", " + c.selected())
+                                .map(c -> ", " + c.selectExpression())
                                 .collect(Collectors.joining()),
                         quoted(name),
                         hasHistory ? " FOR SYSTEM_TIME ALL" : "");
     }
 
-    String insert() {
+    String insertPrefix() {
         String names =
                 columns.stream()
                         .map(c -> quoted(c.name()))

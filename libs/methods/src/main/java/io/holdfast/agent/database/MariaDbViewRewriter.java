@@ -16,18 +16,18 @@ final class MariaDbViewRewriter {
     private MariaDbViewRewriter() {}
 
     /**
-     * @param create a {@linkplain LineFilterStream#raw raw} statement
+     * @param create a {@linkplain LineFilterStream#toRaw raw} statement
      * @param tables the database's tables and views, needed to distinguish {@code from shop.t} from {@code extract(year from shop.day)}
      */
-    static String moved(String create, String from, String to, Set<String> tables) {
-        String old = LineFilterStream.raw(MariaDbClientRunner.quoted(from));
+    static String renameDatabase(String create, String from, String to, Set<String> tables) {
+        String old = LineFilterStream.toRaw(MariaDbClientRunner.quoted(from));
         return TOKEN.matcher(create)
                 .replaceAll(token ->
                         Matcher.quoteReplacement(
                                 old.equals(token.group("first"))
                                                 && startsWithDatabase(token, tables)
                                         ? create.substring(token.start(), token.start("first"))
-                                                + LineFilterStream.raw(
+                                                + LineFilterStream.toRaw(
                                                         MariaDbClientRunner.quoted(to))
                                                 + create.substring(token.end("first"), token.end())
                                         : token.group()));
@@ -39,6 +39,6 @@ final class MariaDbViewRewriter {
                 || (name.group("from") != null
                         && second != null
                         && tables.contains(
-                                MariaDbClientRunner.unquoted(LineFilterStream.text(second))));
+                                MariaDbClientRunner.unquoted(LineFilterStream.fromRaw(second))));
     }
 }

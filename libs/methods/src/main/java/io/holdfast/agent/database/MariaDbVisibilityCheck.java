@@ -21,12 +21,13 @@ record MariaDbVisibilityCheck(
     static final String TRIGGERS = "triggers";
     static final String ROUTINES = "routines";
 
-    private static final String NOTE = "may-lack";
+    private static final String HIDDEN_KINDS_KEY = "may-lack";
 
     static MariaDbVisibilityCheck of(
             MariaDbClientRunner server, String database, JobMonitor monitor) throws IOException {
         List<String> session =
-                server.rows(monitor, "", "SELECT HEX(CURRENT_USER()), HEX(VERSION())").getFirst();
+                server.queryRows(monitor, "", "SELECT HEX(CURRENT_USER()), HEX(VERSION())")
+                        .getFirst();
         String user = session.getFirst();
         String shown =
                 user.startsWith("skip-grants user@") || user.equals("@")
@@ -46,19 +47,19 @@ record MariaDbVisibilityCheck(
     /** Warns of the kinds of objects that the dump may lack, and notes them for its restore. */
     void check(MariaDbClientRunner server, DumpWriter dump) throws IOException {
         List<String> hidden = new ArrayList<>();
-        if (!grants.onDatabase("SELECT", database)) {
+        if (!grants.hasOnDatabase("SELECT", database)) {
             hidden.add(TABLES);
         }
-        if (!grants.onDatabase("TRIGGER", database)
+        if (!grants.hasOnDatabase("TRIGGER", database)
                 && !server.tables(dump.monitor(), database).stream()
-                        .allMatch(table -> grants.onTable("TRIGGER", database, table))) {
+                        .allMatch(table -> grants.hasOnTable("TRIGGER", database, table))) {
             hidden.add(TRIGGERS);
         }
-        if (!listsRoutines()) {
+        if (!canListRoutines()) {
             hidden.add(ROUTINES);
         }
         if (!hidden.isEmpty()) {
-            dump.note(NOTE, String.join(",", hidden));
+            dump.addNote(HIDDEN_KINDS_KEY, String.join(",", hidden));
             dump.monitor()
                     .warn(
                             "The backup of database %s may lack %s: the server hides them from %s. %s"
@@ -66,35 +67,35 @@ record MariaDbVisibilityCheck(
                                             database,
                                             String.join(" and ", hidden),
                                             account,
-                                            advice()));
+                                            grantAdvice()));
         }
     }
 
     /** Returns the kinds of objects that {@link #check} recorded as possibly missing. */
-    static List<String> hiddenFrom(StoredDump dump) {
+    static List<String> hiddenKinds(StoredDump dump) {
         return Stream.of(TABLES, TRIGGERS, ROUTINES)
-                .filter(dump.note(NOTE).orElse("")::contains)
+                .filter(dump.note(HIDDEN_KINDS_KEY).orElse("")::contains)
                 .toList();
     }
 
-    private boolean listsRoutines() {
+    private boolean canListRoutines() {
         return Stream.of(
                                 "EXECUTE",
                                 "ALTER ROUTINE",
                                 "CREATE ROUTINE",
                                 "SHOW CREATE ROUTINE",
                                 "SHOW_ROUTINE")
-                        .anyMatch(privilege -> grants.onDatabase(privilege, database))
+                        .anyMatch(privilege -> grants.hasOnDatabase(privilege, database))
                 || (onMariaDb
-                        ? grants.onTable("SELECT", "mysql", "proc")
-                        : grants.global("SELECT", database));
+                        ? grants.hasOnTable("SELECT", "mysql", "proc")
+                        : grants.hasGlobal("SELECT", database));
     }
 
     /** Returns advice with the GRANT statements that this user needs for a dump. */
-    String advice() {
+    String grantAdvice() {
         return "As an administrator, run: GRANT SELECT, SHOW VIEW, TRIGGER, EVENT, LOCK TABLES, EXECUTE ON %s.* TO %s; GRANT %s TO %2$s;"
                 .formatted(
-                        grants.spelling(database),
+                        grants.grantPattern(database),
                         account,
                         onMariaDb ? "SELECT ON mysql.proc" : "SHOW_ROUTINE ON *.*");
     }

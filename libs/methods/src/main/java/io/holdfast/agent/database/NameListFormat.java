@@ -7,14 +7,14 @@ import java.util.stream.Stream;
 
 /** Formats any number of database or table names for a message. */
 final class NameListFormat {
-    private static final int IN_A_LINE = 10;
+    private static final int NAMES_PER_LINE = 10;
 
     private NameListFormat() {}
 
     /** Lists the first names and counts the rest. */
-    static String some(List<String> names) {
-        int more = names.size() - IN_A_LINE;
-        return String.join(", ", names.stream().limit(IN_A_LINE).toList())
+    static String abbreviate(List<String> names) {
+        int more = names.size() - NAMES_PER_LINE;
+        return String.join(", ", names.stream().limit(NAMES_PER_LINE).toList())
                 + (more > 0 ? " and " + more + " more" : "");
     }
 
@@ -23,17 +23,17 @@ final class NameListFormat {
      *
      * @param format has one {@code %s} for the names
      */
-    static void warn(JobMonitor monitor, String sentence, List<String> names) {
-        lines(sentence, names).forEach(monitor::warn);
+    static void warn(JobMonitor monitor, String format, List<String> names) {
+        lines(format, names).forEach(monitor::warn);
     }
 
     /** Like {@link #warn}, for items missing from a backup. Each restore repeats the warning. */
-    static void lacks(JobMonitor monitor, String sentence, List<String> names) {
-        lines(sentence, names).forEach(monitor::lacks);
+    static void warnMissing(JobMonitor monitor, String format, List<String> names) {
+        lines(format, names).forEach(monitor::lacks);
     }
 
-    private static Stream<String> lines(String sentence, List<String> names) {
-        return Lists.partition(names, IN_A_LINE).stream()
-                .map(part -> sentence.formatted(some(part)));
+    private static Stream<String> lines(String format, List<String> names) {
+        return Lists.partition(names, NAMES_PER_LINE).stream()
+                .map(part -> format.formatted(abbreviate(part)));
     }
 }

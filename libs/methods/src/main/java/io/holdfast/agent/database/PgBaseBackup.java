@@ -18,7 +18,7 @@ import java.util.regex.Pattern;
 /** Takes a base backup of a PostgreSQL server, and adds the WAL that it has archived since the previous one. */
 final class PgBaseBackup {
     /** The data folder of a server without tablespaces. */
-    static final String BASE = "base.tar";
+    static final String BASE_ARCHIVE = "base.tar";
 
     /**
      * The data folder of a server with tablespaces. The name hides it from 0.2 agents, whose recovery would write into the
@@ -27,22 +27,22 @@ final class PgBaseBackup {
     static final String BASE_WITH_TABLESPACES = "data.tar";
 
     /** The stream of a tablespace, by its oid. */
-    static final Pattern TABLESPACE = Pattern.compile("(\\d+)\\.tar");
+    static final Pattern TABLESPACE_ARCHIVE = Pattern.compile("(\\d+)\\.tar");
 
-    private static final Duration POLL = Duration.ofMillis(200);
+    private static final Duration POLL_INTERVAL = Duration.ofMillis(200);
 
     /** Gives the server two minutes to archive its last segment. */
-    private static final int ARCHIVE_POLLS = 600;
+    private static final int MAX_ARCHIVE_POLLS = 600;
 
     /** Writes a commit record: recovery stops at a target time only if it finds a later commit. */
-    private static final String COMMIT = "DO $$ BEGIN PERFORM txid_current(); END $$; ";
+    private static final String FORCE_COMMIT_SQL = "DO $$ BEGIN PERFORM txid_current(); END $$; ";
 
     private PgBaseBackup() {}
 
-    static void add(DatabaseConnectionConfig server, DumpWriter dump) throws IOException {
+    static void backUp(DatabaseConnectionConfig server, DumpWriter dump) throws IOException {
         JobMonitor monitor = dump.monitor();
         PgClientRunner postgres =
-                PgClientRunner.connect(server, monitor, PgClientRunner.MAINTENANCE);
+                PgClientRunner.connect(server, monitor, PgClientRunner.MAINTENANCE_DATABASES);
         Optional<Path> archive =
                 dump.shipsWal() && server.get("logs").isEmpty()
                         ? Optional.empty()
@@ -52,7 +52,7 @@ final class PgBaseBackup {
                         ? ""
                         : postgres.sql(
                                 monitor,
-                                COMMIT
+                                FORCE_COMMIT_SQL
                                         + "SELECT system_identifier || ',' || pg_walfile_name(pg_current_wal_lsn()) FROM pg_control_system()");
         Optional<PgWalSlot> slot =
                 dump.shipsWal() ? prepareShipping(postgres, dump) : Optional.empty();
@@ -67,14 +67,14 @@ final class PgBaseBackup {
             throw new JobFailed(
                     "A tablespace was created or dropped during the backup. Run it again");
         }
-        dump.note(PgDumpArchive.SERVER_VERSION, postgres.version().toString());
+        dump.addNote(PgDumpArchive.SERVER_VERSION_KEY, postgres.version().toString());
         PgRestoredConfig.reportRestore(postgres, monitor);
-        PgExternalConfigFiles.add(postgres, dump);
-        PgDatabaseCheck.note(postgres, dump);
+        PgExternalConfigFiles.backUp(postgres, dump);
+        PgDatabaseCheck.recordLocales(postgres, dump);
         PitrLogs.Clock clock =
                 () -> postgres.sql(monitor, "SELECT floor(extract(epoch FROM clock_timestamp()))");
         if (slot.isPresent()) {
-            PitrLogs.noteEnd(dump, clock);
+            PitrLogs.recordEndTime(dump, clock);
         }
         if (archive.isPresent()) {
             PitrLogs.add(
@@ -82,7 +82,7 @@ final class PgBaseBackup {
                     position,
                     clock,
                     (from, logs) -> {
-                        if (!dump.before()
+                        if (!dump.previousDump()
                                 .orElseThrow()
                                 .names()
                                 .containsAll(tablespaceStreams(postgres, monitor))) {
@@ -101,8 +101,8 @@ final class PgBaseBackup {
     private static Optional<PgWalSlot> prepareShipping(PgClientRunner postgres, DumpWriter dump)
             throws IOException {
         try {
-            PgWalSlot slot = PgWalSlot.check(postgres, dump.client(), dump.monitor());
-            slot.create(postgres, dump.monitor());
+            PgWalSlot slot = PgWalSlot.forClient(postgres, dump.client(), dump.monitor());
+            slot.createIfAbsent(postgres, dump.monitor());
             return Optional.of(slot);
         } catch (JobFailed e) {
             dump.monitor().warn("No WAL is shipped after this base backup. " + e.getMessage());
@@ -149,7 +149,7 @@ final class PgBaseBackup {
         JobMonitor monitor = dump.monitor();
         ExternalProgram tool = postgres.programs("pg_basebackup").getFirst();
         ExternalProgram backup =
-                postgres.connecting(tool, postgres.maintenance())
+                postgres.withConnection(tool, postgres.maintenance())
                         .with("PGOPTIONS", "-c client_min_messages=warning")
                         .and("--format=tar", "--checkpoint=fast")
                         .and(
@@ -161,7 +161,7 @@ final class PgBaseBackup {
                                         ? List.of("--no-manifest", "--no-sync")
                                         : List.of());
         if (tablespaces.isEmpty()) {
-            addDataFolder(BASE, backup.and("--pgdata=-"), wal, dump);
+            addDataFolder(BASE_ARCHIVE, backup.and("--pgdata=-"), wal, dump);
         } else {
             copyThroughDisk(postgres, backup, tablespaces, wal, dump);
         }
@@ -181,10 +181,10 @@ final class PgBaseBackup {
     private static void copyForShipping(
             PgClientRunner postgres, PgWalSlot slot, List<String> tablespaces, DumpWriter dump)
             throws IOException {
-        PgWalRange start = PgWalRange.now(postgres, dump.monitor());
+        PgWalRange start = PgWalRange.current(postgres, dump.monitor());
         PgWalFingerprint end;
         try (PgBaseWalStream wal = new PgBaseWalStream(postgres, slot, start, dump)) {
-            wal.maintain();
+            wal.keepAlive();
             copy(postgres, tablespaces, Optional.of(wal), dump);
             end = wal.backupEnd();
         } catch (JobFailed e) {
@@ -196,7 +196,7 @@ final class PgBaseBackup {
             return;
         }
         end.noteAsBackupEnd(dump);
-        dump.note(PgWalRange.NOTE, start.beginningAt(end.from()).text());
+        dump.addNote(PgWalRange.NOTE_KEY, start.beginningAt(end.from()).text());
     }
 
     /** The WAL that makes the copy consistent is fetched at its end: a slot keeps it until then. */
@@ -204,11 +204,11 @@ final class PgBaseBackup {
             PgClientRunner postgres, List<String> tablespaces, DumpWriter dump) throws IOException {
         try (RunningProgram slot = postgres.psql(postgres.maintenance()).start(dump.monitor())) {
             if (postgres.version().atLeast(10)) {
-                slot.tell(
+                slot.send(
                         "SELECT 1 FROM pg_create_physical_replication_slot('holdfast_"
                                 + dump.job().toString().substring(24)
                                 + "', true, true);\n");
-                var _ = slot.line();
+                var _ = slot.readLine();
             }
             copy(postgres, tablespaces, Optional.empty(), dump);
             slot.finish();
@@ -232,13 +232,13 @@ final class PgBaseBackup {
             while (copying.isAlive()) {
                 folder.requireSpace();
                 if (wal.isPresent()) {
-                    wal.get().maintain();
+                    wal.get().keepAlive();
                 }
-                PitrLogs.pause(POLL, monitor);
+                PitrLogs.sleep(POLL_INTERVAL, monitor);
             }
             copying.finish();
             ExternalProgram cat = postgres.programs("cat").getLast().in(folder.path());
-            addDataFolder(BASE_WITH_TABLESPACES, cat.and(BASE), wal, dump);
+            addDataFolder(BASE_WITH_TABLESPACES, cat.and(BASE_ARCHIVE), wal, dump);
             for (String tablespace : tablespaces) {
                 dump.add(tablespace, cat.and(tablespace));
             }
@@ -252,7 +252,7 @@ final class PgBaseBackup {
         String[] now =
                 postgres.sql(
                                 monitor,
-                                COMMIT
+                                FORCE_COMMIT_SQL
                                         + "SELECT system_identifier, pg_walfile_name(pg_switch_wal()), bytes_per_wal_segment FROM pg_control_system(), pg_control_init()")
                         .split("\\|", -1);
         String last = now[1];
@@ -261,15 +261,22 @@ final class PgBaseBackup {
             throw new JobFailed("that backup came from another server or timeline");
         }
         for (int i = 0; archive.resolve(last).toFile().length() != segmentBytes; i++) {
-            if (i == ARCHIVE_POLLS) {
+            if (i == MAX_ARCHIVE_POLLS) {
                 throw new JobFailed(
                         "the server does not archive its WAL to " + archive + ", uncompressed");
             }
-            PitrLogs.pause(POLL, monitor);
+            PitrLogs.sleep(POLL_INTERVAL, monitor);
         }
-        long perId = (1L << 32) / segmentBytes;
-        for (long n = number(position.split(",", -1)[1], perId); n <= number(last, perId); n++) {
-            String name = "%s%08X%08X".formatted(last.substring(0, 8), n / perId, n % perId);
+        long segmentsPerLogId = (1L << 32) / segmentBytes;
+        for (long n = segmentNumber(position.split(",", -1)[1], segmentsPerLogId);
+                n <= segmentNumber(last, segmentsPerLogId);
+                n++) {
+            String name =
+                    "%s%08X%08X"
+                            .formatted(
+                                    last.substring(0, 8),
+                                    n / segmentsPerLogId,
+                                    n % segmentsPerLogId);
             if (archive.resolve(name).toFile().length() != segmentBytes) {
                 throw new JobFailed(
                         archive
@@ -284,7 +291,8 @@ final class PgBaseBackup {
         }
     }
 
-    private static long number(String segment, long perId) {
-        return Long.parseLong(segment, 8, 16, 16) * perId + Long.parseLong(segment, 16, 24, 16);
+    private static long segmentNumber(String segment, long segmentsPerLogId) {
+        return Long.parseLong(segment, 8, 16, 16) * segmentsPerLogId
+                + Long.parseLong(segment, 16, 24, 16);
     }
 }

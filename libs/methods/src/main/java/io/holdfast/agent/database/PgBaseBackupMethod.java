@@ -27,26 +27,27 @@ record PgBaseBackupMethod(String version, Path home) implements StreamMethod {
 
     @Override
     public Parameters targetParameters() {
-        return StreamMethod.restoring(
+        return StreamMethod.restoreParameters(
                 List.of(RestoreUndoLog.SKIP_FAILED),
                 List.of(
                         "server",
-                        PitrLogs.UNTIL,
-                        PgBaseRestore.TABLESPACES,
-                        PgBaseRestore.PRELOAD));
+                        PitrLogs.UNTIL_PARAM,
+                        PgBaseRestore.TABLESPACES_PARAM,
+                        PgBaseRestore.PRELOAD_PARAM));
     }
 
     @Override
     public Dumper dump(Identifier input) {
         return dump ->
-                PgBaseBackup.add(
-                        DatabaseConnectionConfig.named(home, PgClientRunner.KIND, input.location()),
+                PgBaseBackup.backUp(
+                        DatabaseConnectionConfig.forServer(
+                                home, PgClientRunner.KIND, input.location()),
                         dump);
     }
 
     @Override
     public Loader load(Identifier output) {
-        var _ = PitrLogs.until(output);
+        var _ = PitrLogs.targetTime(output);
         if (!output.location().matches("/[^\\p{Cntrl}]+")) {
             throw RpcErrors.refused(
                     "Refused output " + output + ": a whole server is restored into a new folder",

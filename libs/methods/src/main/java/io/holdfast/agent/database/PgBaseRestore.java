@@ -19,41 +19,43 @@ import java.util.stream.Stream;
 /** One restore of a base backup, with its shipped or archived WAL, into a new data folder. */
 final class PgBaseRestore {
     /** The parameter that names the tablespace folder; also that folder's default name. */
-    static final String TABLESPACES = "tablespaces";
+    static final String TABLESPACES_PARAM = "tablespaces";
 
     /** The parameter that names the library of an extension which replays WAL records of its own. */
-    static final String PRELOAD = "preload";
+    static final String PRELOAD_PARAM = "preload";
 
     private final Identifier output;
     private final StoredDump stored;
     private final StoredDump base;
     private final Optional<Instant> until;
-    private final boolean isShipped;
+    private final boolean hasShippedWal;
     private final PgDataFolder folder;
     private final Path tablespaces;
-    private final String archive;
+    private final String archiveName;
     private boolean hasTablespaces;
 
     PgBaseRestore(DatabaseConnectionConfig server, Identifier output, StoredDump stored)
             throws IOException {
         this.output = output;
         this.stored = stored;
-        this.until = PitrLogs.until(output);
-        this.base = PitrLogs.base(stored, until);
-        this.isShipped = stored.folder(PgWalShipper.BASE).isPresent();
+        this.until = PitrLogs.targetTime(output);
+        this.base = PitrLogs.baseDump(stored, until);
+        this.hasShippedWal = stored.folder(PgWalShipper.BASE_FOLDER).isPresent();
         this.folder = new PgDataFolder(server, Path.of(output.location()), stored.monitor());
-        this.tablespaces = folder.path().resolve(output.param(TABLESPACES).orElse(TABLESPACES));
+        this.tablespaces =
+                folder.path().resolve(output.param(TABLESPACES_PARAM).orElse(TABLESPACES_PARAM));
         this.hasTablespaces = base.names().contains(PgBaseBackup.BASE_WITH_TABLESPACES);
-        this.archive = hasTablespaces ? PgBaseBackup.BASE_WITH_TABLESPACES : PgBaseBackup.BASE;
+        this.archiveName =
+                hasTablespaces ? PgBaseBackup.BASE_WITH_TABLESPACES : PgBaseBackup.BASE_ARCHIVE;
     }
 
     /** @return the outcome message */
     String run() throws IOException {
-        checkMachine();
+        checkPrerequisites();
         long backupStart =
-                PgWalScan.backupStart(base.peek(archive).readNBytes(PgWalScan.LABEL_BYTES));
+                PgWalScan.backupStart(base.peek(archiveName).readNBytes(PgWalScan.LABEL_BYTES));
         Optional<PgWalScan> logs =
-                isShipped || until.isPresent()
+                hasShippedWal || until.isPresent()
                         ? Optional.of(scanLogs(backupStart))
                         : Optional.empty();
         PgWalScan baseWal = new PgWalScan(backupStart, Instant.MAX);
@@ -65,7 +67,7 @@ final class PgBaseRestore {
             // A real restore checks this after unpacking, so as to read the archive only once.
             baseWal.read(
                     tar().and("--to-stdout", "--wildcards", "pg_wal/" + "[0-9A-F]".repeat(24))
-                            .output(stored.monitor(), base.peek(archive)));
+                            .output(stored.monitor(), base.peek(archiveName)));
             requireSameHistory(logs, baseWal.backupEnd());
         }
         if (stored.dryRun()) {
@@ -82,18 +84,18 @@ final class PgBaseRestore {
                     "--file-system",
                     folder.path(),
                     hasTablespaces ? tablespaces : folder.path());
-            undo.done();
+            undo.commit();
             return summary(logs) + ", and stopped" + next;
         }
     }
 
     private String summary(Optional<PgWalScan> logs) throws JobFailed {
-        return RestoreUndoLog.told(stored, false, "The server in " + folder.path())
+        return RestoreUndoLog.outcomeMessage(stored, false, "The server in " + folder.path())
                 + until.map(moment -> " as it was before " + moment)
                         .orElse(
-                                isShipped
+                                hasShippedWal
                                         ? " with all of its stored WAL, which reaches at least to "
-                                                + PitrLogs.taken(stored)
+                                                + PitrLogs.endTime(stored)
                                         : "")
                 + logs.flatMap(PgWalScan::lastTransaction)
                         .map(time -> " (last transaction: " + time + ")")
@@ -102,7 +104,7 @@ final class PgBaseRestore {
     }
 
     /** Refuses if this machine lacks the folder, the space, the programs or a locale. */
-    void checkMachine() throws IOException {
+    void checkPrerequisites() throws IOException {
         Path dataDisk = requireNewFolder(folder.path());
         Path tablespaceDisk = requireNewFolder(tablespaces);
         long tablespaceBytes = 0;
@@ -113,10 +115,12 @@ final class PgBaseRestore {
                 Files.getAttribute(dataDisk, "unix:dev")
                         .equals(Files.getAttribute(tablespaceDisk, "unix:dev"));
         FreeSpaceCheck.require(
-                dataDisk, base.size(archive) + (isOneDisk ? tablespaceBytes : 0), stored.monitor());
+                dataDisk,
+                base.size(archiveName) + (isOneDisk ? tablespaceBytes : 0),
+                stored.monitor());
         FreeSpaceCheck.require(tablespaceDisk, isOneDisk ? 0 : tablespaceBytes, stored.monitor());
         Optional<PgVersion> noted =
-                base.note(PgDumpArchive.SERVER_VERSION).flatMap(PgVersion::find);
+                base.note(PgDumpArchive.SERVER_VERSION_KEY).flatMap(PgVersion::find);
         if (noted.isPresent()) {
             var _ = PgRecovery.serverProgram(folder.server(), noted.get(), stored.monitor());
         }
@@ -179,18 +183,18 @@ final class PgBaseRestore {
     private PgWalScan scanLogs(long backupStart) throws IOException {
         stored.monitor().phase("check WAL");
         PgWalScan scan = new PgWalScan(backupStart, until.orElse(Instant.MAX));
-        if (isShipped) {
+        if (hasShippedWal) {
             try (PgWalExtractor wal = new PgWalExtractor(stored)) {
                 wal.scan(scan);
             }
         } else {
-            StoredDump logs = PitrLogs.after(base);
+            StoredDump logs = PitrLogs.logsAfter(base);
             for (String name : logs.names()) {
                 scan.read(logs.peek(name));
             }
         }
         if (scan.backupEnd().isEmpty()) {
-            throw otherHistory();
+            throw divergedHistoryError();
         }
         if (scan.fault().isPresent()) {
             throw new JobFailed(
@@ -205,7 +209,7 @@ final class PgBaseRestore {
                                             .orElse("Omit --until for the newest base backup")));
         }
         requireExtension(scan);
-        hasTablespaces |= !replayed(scan.newTablespaces(), scan.target()).isEmpty();
+        hasTablespaces |= !recordsBefore(scan.newTablespaces(), scan.target()).isEmpty();
         stored.monitor().phase("restore");
         return scan;
     }
@@ -213,24 +217,24 @@ final class PgBaseRestore {
     private static void requireSameHistory(
             Optional<PgWalScan> logs, Optional<PgWalFingerprint> backupEnd) throws JobFailed {
         if (logs.isPresent() && !logs.get().backupEnd().equals(backupEnd)) {
-            throw otherHistory();
+            throw divergedHistoryError();
         }
     }
 
-    private static JobFailed otherHistory() {
+    private static JobFailed divergedHistoryError() {
         return new JobFailed(
                 "The WAL of this backup does not continue its base backup: it is of another history of the server, which was restored or reset. Nothing was restored. Omit --until for the newest base backup");
     }
 
     private void requireExtension(PgWalScan scan) throws JobFailed {
-        if (scan.needsExtension() && output.param(PRELOAD).isEmpty()) {
+        if (scan.needsExtension() && output.param(PRELOAD_PARAM).isEmpty()) {
             throw new JobFailed(
                     "The WAL has records that only an extension can replay; nothing was restored. Add '?%s:LIBRARY' to the target, with its name from shared_preload_libraries"
-                            .formatted(PRELOAD));
+                            .formatted(PRELOAD_PARAM));
         }
     }
 
-    private static List<PgWalRecord> replayed(
+    private static List<PgWalRecord> recordsBefore(
             List<PgWalRecord> records, Optional<PgWalRecord> target) {
         return records.stream()
                 .filter(record -> target.isEmpty() || record.start() < target.get().start())
@@ -239,7 +243,7 @@ final class PgBaseRestore {
 
     private List<String> tablespaceOids() {
         return base.names().stream()
-                .map(PgBaseBackup.TABLESPACE::matcher)
+                .map(PgBaseBackup.TABLESPACE_ARCHIVE::matcher)
                 .filter(Matcher::matches)
                 .map(name -> name.group(1))
                 .toList();
@@ -254,22 +258,22 @@ final class PgBaseRestore {
         if (!tablespaces.normalize().startsWith(folder.path().normalize())) {
             createUndoably(tablespaces, undo);
         }
-        base.feed(archive, tar().and("--directory=" + folder.path()));
+        base.pipeTo(archiveName, tar().and("--directory=" + folder.path()));
         // With this file, the server would link the original's tablespaces.
         folder.run("rm", "--force", folder.path().resolve("tablespace_map"));
         for (String oid : tablespaceOids()) {
-            base.feed(oid + ".tar", tar().and("--directory=" + linkTablespace(oid)));
+            base.pipeTo(oid + ".tar", tar().and("--directory=" + linkTablespace(oid)));
         }
     }
 
     /** Creates a folder, and reverts it if the restore fails. */
     private void createUndoably(Path path, RestoreUndoLog undo) throws IOException {
         String depth = Files.exists(path) ? "1" : "0";
-        folder.with(undo.lasting()).createFolder(path);
-        undo.unlessDone(
+        folder.withMonitor(undo.uncancellableMonitor()).createFolder(path);
+        undo.onFailure(
                 "Folder " + path,
-                lasting ->
-                        folder.with(lasting)
+                uncancellable ->
+                        folder.withMonitor(uncancellable)
                                 .run("find", path + "/", "-mindepth", depth, "-delete"));
     }
 
@@ -290,13 +294,13 @@ final class PgBaseRestore {
         }
         PgVersion version = folder.version();
         PgRecovery recovery = new PgRecovery(folder, version);
-        PgDataFolder.Control control = folder.control(version);
+        PgDataFolder.Control control = folder.readControlData(version);
         PgServerLimits limits = control.limits();
         for (PgWalScan scan : Stream.concat(Stream.of(baseWal), logs.stream()).toList()) {
             limits = limits.max(scan.limits());
             // CREATE TABLESPACE names the original's folder, so it is done here and not replayed.
-            for (PgWalRecord record : replayed(scan.newTablespaces(), target)) {
-                folder.disable(record, control.segmentBytes());
+            for (PgWalRecord record : recordsBefore(scan.newTablespaces(), target)) {
+                folder.disableRecord(record, control.segmentBytes());
                 folder.createFolder(
                         linkTablespace(record.tablespace())
                                 .resolve(
@@ -309,7 +313,7 @@ final class PgBaseRestore {
         List<String> required = PgRecovery.requiredSettings(limits, control.segmentBytes());
         stored.monitor().phase("replay WAL");
         refuseUnlessSkipped(
-                recovery.run(target, required, output.param(PRELOAD), undo),
+                recovery.run(target, required, output.param(PRELOAD_PARAM), undo),
                 logs.isPresent()
                         ? "If it was being dropped, choose an earlier moment"
                         : "Choose another backup");
@@ -337,15 +341,15 @@ final class PgBaseRestore {
                 + folder.path();
     }
 
-    private void extractLogs(long needed) throws IOException {
-        if (isShipped) {
+    private void extractLogs(long endLsn) throws IOException {
+        if (hasShippedWal) {
             try (PgWalExtractor wal = new PgWalExtractor(stored)) {
-                wal.extract(folder, needed);
+                wal.extract(folder, endLsn);
             }
         } else {
-            StoredDump logs = PitrLogs.after(base);
+            StoredDump logs = PitrLogs.logsAfter(base);
             for (String name : logs.names()) {
-                logs.feed(name, folder.writer(folder.wal().resolve(name)));
+                logs.pipeTo(name, folder.writer(folder.walFolder().resolve(name)));
             }
         }
     }

@@ -21,12 +21,12 @@ import org.jspecify.annotations.Nullable;
  * writes to a pipe, and at its end the server has only {@code max_slot_wal_keep_size} of it.
  */
 final class PgBaseWalStream implements AutoCloseable {
-    private static final Duration CHECK_EVERY = Duration.ofSeconds(1);
+    private static final Duration CHECK_INTERVAL = Duration.ofSeconds(1);
     private static final int TAR_TRAILER_BYTES = 1024;
     private static final int BLOCK_BYTES = 1 << 16;
 
     /** A copy without WAL ends only when the server has archived that WAL, if it archives any. */
-    private static final String ARCHIVER_IS_OFF_OR_WORKS =
+    private static final String ARCHIVER_HEALTHY_QUERY =
             """
             SELECT current_setting('archive_mode') = 'off' OR (last_archived_time > coalesce(last_failed_time, '-infinity')
               AND concat(current_setting('archive_command'), current_setting('archive_library', true)) <> '') FROM pg_stat_archiver\
@@ -38,7 +38,7 @@ final class PgBaseWalStream implements AutoCloseable {
     private final PgWalRange start;
     private final boolean suppliesWal;
     private final PgWalReceiver receiver;
-    private long checkedNanos;
+    private long lastCheckNanos;
     private Optional<PgWalFingerprint> backupEnd = Optional.empty();
 
     /** @param start the WAL position before the copy */
@@ -48,9 +48,9 @@ final class PgBaseWalStream implements AutoCloseable {
         this.slot = slot;
         this.dump = dump;
         this.start = start;
-        this.suppliesWal = postgres.sql(dump.monitor(), ARCHIVER_IS_OFF_OR_WORKS).equals("t");
+        this.suppliesWal = postgres.sql(dump.monitor(), ARCHIVER_HEALTHY_QUERY).equals("t");
         this.receiver = new PgWalReceiver(postgres, start, dump.job(), dump.monitor());
-        this.checkedNanos = System.nanoTime() - CHECK_EVERY.toNanos();
+        this.lastCheckNanos = System.nanoTime() - CHECK_INTERVAL.toNanos();
     }
 
     /** False where {@code pg_basebackup} must fetch the WAL itself. The stream then only gives the backup its fingerprint. */
@@ -59,11 +59,11 @@ final class PgBaseWalStream implements AutoCloseable {
     }
 
     /** Keeps the receiver and the slot alive. To be called before the copy, and often during it. */
-    void maintain() throws IOException {
-        if (System.nanoTime() - checkedNanos >= CHECK_EVERY.toNanos()) {
-            checkedNanos = System.nanoTime();
-            var _ = receiver.ask(slot.renew());
-            var _ = receiver.poll(receiver.received());
+    void keepAlive() throws IOException {
+        if (System.nanoTime() - lastCheckNanos >= CHECK_INTERVAL.toNanos()) {
+            lastCheckNanos = System.nanoTime();
+            var _ = receiver.queryLine(slot.renewSql());
+            var _ = receiver.poll(receiver.receivedLsn());
         }
     }
 
@@ -86,18 +86,18 @@ final class PgBaseWalStream implements AutoCloseable {
      * @return the names of its segments
      */
     private List<String> finish(long backupStart) throws IOException {
-        long end = start.segmentStart(receiver.poll(receiver.received()).flushed());
-        while (receiver.received() < end) {
-            receiver.awaitMore(receiver.received());
+        long end = start.segmentStart(receiver.poll(receiver.receivedLsn()).flushed());
+        while (receiver.receivedLsn() < end) {
+            receiver.awaitMore(receiver.receivedLsn());
         }
-        var _ = receiver.ask(slot.renew());
+        var _ = receiver.queryLine(slot.renewSql());
         PgWalScan scan = new PgWalScan(backupStart, Instant.MAX);
         List<String> segments = new ArrayList<>();
         for (long at = start.segmentStart(backupStart);
                 at < end && scan.backupEnd().isEmpty();
                 at = start.segmentEnd(at)) {
             scan.read(receiver.open(at, start.segmentEnd(at)));
-            segments.add(start.segment(at));
+            segments.add(start.segmentFileName(at));
         }
         backupEnd = scan.backupEnd();
         if (backupEnd.isEmpty()) {
@@ -135,9 +135,9 @@ final class PgBaseWalStream implements AutoCloseable {
         }
 
         @Override
-        protected byte[] next() throws IOException {
+        protected byte[] nextBlock() throws IOException {
             if (rest == null) {
-                maintain();
+                keepAlive();
                 byte[] block = Arrays.copyOf(heldBack, TAR_TRAILER_BYTES + BLOCK_BYTES);
                 int count = copy.readNBytes(block, TAR_TRAILER_BYTES, BLOCK_BYTES);
                 heldBack = Arrays.copyOfRange(block, count, count + TAR_TRAILER_BYTES);

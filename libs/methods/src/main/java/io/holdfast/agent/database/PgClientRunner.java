@@ -24,12 +24,12 @@ import java.util.stream.Stream;
  */
 record PgClientRunner(DatabaseConnectionConfig server, PgVersion version, String maintenance) {
     /** The databases that most servers let everybody connect to. */
-    static final List<String> MAINTENANCE = List.of("postgres", "template1");
+    static final List<String> MAINTENANCE_DATABASES = List.of("postgres", "template1");
 
     /** The base name of the settings file. */
     static final String KIND = "postgres";
 
-    private static final Map<String, String> VARIABLES =
+    private static final Map<String, String> ENV_BY_SETTING =
             Map.of(
                     "host", "PGHOST",
                     "port", "PGPORT",
@@ -62,14 +62,14 @@ record PgClientRunner(DatabaseConnectionConfig server, PgVersion version, String
     }
 
     ExternalProgram client(String name, String database) throws IOException {
-        return connecting(programs(name).getFirst(), database);
+        return withConnection(programs(name).getFirst(), database);
     }
 
     /**
      * Adds the connection settings. The database is passed in the environment, because an argument could be read as a
      * connection string.
      */
-    ExternalProgram connecting(ExternalProgram client, String database) {
+    ExternalProgram withConnection(ExternalProgram client, String database) {
         ExternalProgram program =
                 client.with("PGDATABASE", database)
                         .with("PGAPPNAME", "holdfast")
@@ -79,7 +79,7 @@ record PgClientRunner(DatabaseConnectionConfig server, PgVersion version, String
         if (server.get("socket").isPresent()) {
             program = program.with("PGHOST", server.get("socket").get());
         }
-        for (Map.Entry<String, String> variable : VARIABLES.entrySet()) {
+        for (Map.Entry<String, String> variable : ENV_BY_SETTING.entrySet()) {
             if (server.get(variable.getKey()).isPresent()) {
                 program = program.with(variable.getValue(), server.get(variable.getKey()).get());
             }
@@ -105,7 +105,7 @@ record PgClientRunner(DatabaseConnectionConfig server, PgVersion version, String
     }
 
     /** Like {@link #sql}, for output of any size. The caller closes the stream. */
-    InputStream answer(JobMonitor monitor, String statements) throws IOException {
+    InputStream streamSql(JobMonitor monitor, String statements) throws IOException {
         return psql(maintenance)
                 .output(
                         monitor,
@@ -113,7 +113,7 @@ record PgClientRunner(DatabaseConnectionConfig server, PgVersion version, String
                                 script(statements).getBytes(StandardCharsets.UTF_8)));
     }
 
-    JsonView json(JobMonitor monitor, String query) throws IOException {
+    JsonView queryJson(JobMonitor monitor, String query) throws IOException {
         return Json.parse(sql(monitor, query)).view();
     }
 
@@ -122,23 +122,23 @@ record PgClientRunner(DatabaseConnectionConfig server, PgVersion version, String
      *
      * @param variables {@code psql} variables, such as {@code ON_ERROR_STOP=0}
      */
-    List<String> attempt(JobMonitor monitor, InputStream statements, String... variables)
-            throws IOException {
+    List<String> runCollectingErrors(
+            JobMonitor monitor, InputStream statements, String... variables) throws IOException {
         ExternalProgram psql =
                 psql(maintenance)
                         .mergingErrors()
                         .and("--set=VERBOSITY=terse")
                         .and(Stream.of(variables).map(variable -> "--set=" + variable).toList());
         List<String> errors = new ArrayList<>();
-        ProgramOutput said = new ProgramOutput(errors::add);
+        ProgramOutput messages = new ProgramOutput(errors::add);
         InputStream quiet =
                 new ByteArrayInputStream(
                         script("SET client_min_messages = error").getBytes(StandardCharsets.UTF_8));
         try (InputStream output =
                 psql.output(monitor, new SequenceInputStream(quiet, statements))) {
-            said.read(output);
+            messages.read(output);
         } catch (JobFailed e) {
-            throw new JobFailed(e.getMessage() + ": " + said.lastLine());
+            throw new JobFailed(e.getMessage() + ": " + messages.lastLine());
         }
         // Drop libpq's connection warnings, such as those after a C library upgrade.
         return errors.stream().filter(line -> !line.matches("(WARNING|DETAIL|HINT):.*")).toList();
@@ -180,7 +180,7 @@ record PgClientRunner(DatabaseConnectionConfig server, PgVersion version, String
     }
 
     /** Returns an SQL expression for a string with arbitrary characters. */
-    static String text(String value) {
+    static String textExpression(String value) {
         return "convert_from(decode('%s', 'hex'), 'UTF8')"
                 .formatted(HexFormat.of().formatHex(value.getBytes(StandardCharsets.UTF_8)));
     }

@@ -71,7 +71,7 @@ record PgDataFolder(DatabaseConnectionConfig server, Path path, JobMonitor monit
     }
 
     /** Returns this folder with another monitor, for steps that must not be cancelled. */
-    PgDataFolder with(JobMonitor other) {
+    PgDataFolder withMonitor(JobMonitor other) {
         return new PgDataFolder(server, path, other);
     }
 
@@ -79,7 +79,7 @@ record PgDataFolder(DatabaseConnectionConfig server, Path path, JobMonitor monit
         return PgVersion.parse(run("cat", path.resolve("PG_VERSION")));
     }
 
-    Control control(PgVersion version) throws IOException {
+    Control readControlData(PgVersion version) throws IOException {
         return new Control(
                 PgProgramLocator.best(server, "pg_controldata", version)
                         .and("-D", path.toString())
@@ -87,14 +87,14 @@ record PgDataFolder(DatabaseConnectionConfig server, Path path, JobMonitor monit
     }
 
     /** The folder of the WAL, which had another name before version 10. */
-    Path wal() {
+    Path walFolder() {
         return path.resolve(Files.exists(path.resolve("pg_wal")) ? "pg_wal" : "pg_xlog");
     }
 
     /** Returns the segment files, keyed by name without the timeline. The latest timeline wins. */
     SortedMap<String, String> segments() throws IOException {
         SortedMap<String, String> segments = new TreeMap<>();
-        try (Stream<Path> files = Files.list(wal())) {
+        try (Stream<Path> files = Files.list(walFolder())) {
             files.map(file -> String.valueOf(file.getFileName()))
                     .filter(name -> name.matches("[0-9A-F]{24}"))
                     .sorted()
@@ -107,7 +107,7 @@ record PgDataFolder(DatabaseConnectionConfig server, Path path, JobMonitor monit
     InputStream readWal() throws IOException {
         String files =
                 segments().values().stream()
-                        .map(name -> wal().resolve(name) + "\0")
+                        .map(name -> walFolder().resolve(name) + "\0")
                         .collect(Collectors.joining());
         return tool("xargs")
                 .and("--null", "cat")
@@ -115,14 +115,14 @@ record PgDataFolder(DatabaseConnectionConfig server, Path path, JobMonitor monit
     }
 
     /** Rewrites a record of the folder's WAL so that the server skips it. */
-    void disable(PgWalRecord record, long segmentBytes) throws IOException {
+    void disableRecord(PgWalRecord record, long segmentBytes) throws IOException {
         String segment =
                 Objects.requireNonNull(
                         segments()
                                 .get(
                                         PgWalRange.segmentNumber(
                                                 record.kindPosition(), segmentBytes)));
-        writer(wal().resolve(segment))
+        writer(walFolder().resolve(segment))
                 .and(
                         "conv=notrunc",
                         "oflag=seek_bytes",

@@ -9,7 +9,7 @@ import java.util.List;
 /** Creates, replaces and drops a database from outside, so that none of this depends on its health. */
 record PgDatabaseAdmin(PgClientRunner postgres, String name) {
     /** Autovacuum's sessions may be beyond this user's rights; the server ends those itself. */
-    private static final String END_SESSIONS =
+    private static final String END_SESSIONS_SQL =
             """
             DECLARE other int; BEGIN
               PERFORM pg_stat_clear_snapshot();
@@ -20,7 +20,7 @@ record PgDatabaseAdmin(PgClientRunner postgres, String name) {
             """;
 
     /** One transaction. A rename bars new sessions while it waits for the old ones; one may slip in just before. */
-    private static final String SWAP =
+    private static final String SWAP_SQL =
             """
             SET lock_timeout = '60s';
             DO $$ BEGIN
@@ -38,7 +38,7 @@ record PgDatabaseAdmin(PgClientRunner postgres, String name) {
             """;
 
     /** Clears the template flag first, because a template cannot be dropped. */
-    private static final String DROP =
+    private static final String DROP_SQL =
             """
             DO $$ BEGIN
               IF EXISTS (SELECT FROM pg_database WHERE datname = $name AND datistemplate) THEN
@@ -49,7 +49,7 @@ record PgDatabaseAdmin(PgClientRunner postgres, String name) {
             DROP DATABASE IF EXISTS
             """;
 
-    private static final String MISSING_RIGHTS =
+    private static final String MISSING_PRIVILEGES_QUERY =
             """
             SELECT statement FROM pg_roles, LATERAL (
               SELECT format('ALTER ROLE %I CREATEDB', rolname) WHERE NOT rolcreatedb
@@ -59,28 +59,28 @@ record PgDatabaseAdmin(PgClientRunner postgres, String name) {
             WHERE rolname = current_user AND NOT rolsuper\
             """;
 
-    private static final String ATTACHED =
+    private static final String BLOCKERS_QUERY =
             """
             SELECT format('SELECT pg_drop_replication_slot(%L)', slot_name) FROM pg_replication_slots WHERE database = $name
             UNION ALL SELECT format('ROLLBACK PREPARED %L', gid) FROM pg_prepared_xacts WHERE database = $name\
             """;
 
-    private String filled(String template) {
-        return template.replace("$endSessions", END_SESSIONS)
-                .replace("$name", PgClientRunner.text(name));
+    private String expand(String template) {
+        return template.replace("$endSessions", END_SESSIONS_SQL)
+                .replace("$name", PgClientRunner.textExpression(name));
     }
 
-    private List<String> rows(JobMonitor monitor, String query) throws IOException {
-        return postgres.sql(monitor, filled(query)).lines().toList();
+    private List<String> queryRows(JobMonitor monitor, String query) throws IOException {
+        return postgres.sql(monitor, expand(query)).lines().toList();
     }
 
     boolean exists(JobMonitor monitor) throws IOException {
-        return !rows(monitor, "SELECT 1 FROM pg_database WHERE datname = $name").isEmpty();
+        return !queryRows(monitor, "SELECT 1 FROM pg_database WHERE datname = $name").isEmpty();
     }
 
     List<String> subscriptions(JobMonitor monitor) throws IOException {
         return postgres.version().atLeast(10)
-                ? rows(
+                ? queryRows(
                         monitor,
                         "SELECT quote_ident(subname) FROM pg_subscription, pg_database d WHERE subdbid = d.oid AND datname = $name")
                 : List.of();
@@ -93,15 +93,16 @@ record PgDatabaseAdmin(PgClientRunner postgres, String name) {
                     "Nothing was restored: this server is a standby. Restore on its primary, or promote it first");
         }
         List<String> rights =
-                rows(
+                queryRows(
                         monitor,
-                        MISSING_RIGHTS.replace("$createsRoles", Boolean.toString(createsRoles)));
+                        MISSING_PRIVILEGES_QUERY.replace(
+                                "$createsRoles", Boolean.toString(createsRoles)));
         if (!rights.isEmpty()) {
             throw new JobFailed(
                     "Nothing was restored: the user in %s lacks privileges. Name an administrator there, or run: %s"
                             .formatted(postgres.server().file(), String.join("; ", rights)));
         }
-        List<String> attached = new ArrayList<>(rows(monitor, ATTACHED));
+        List<String> attached = new ArrayList<>(queryRows(monitor, BLOCKERS_QUERY));
         subscriptions(monitor)
                 .forEach(subscription -> attached.add("DROP SUBSCRIPTION " + subscription));
         if (!attached.isEmpty()) {
@@ -138,11 +139,11 @@ record PgDatabaseAdmin(PgClientRunner postgres, String name) {
      * Ends this database's sessions, renames it to {@code old}, and gives its name to {@code staging}. Neither name may need
      * quoting.
      */
-    void swap(JobMonitor monitor, PgDatabaseAdmin fresh, PgDatabaseAdmin old) throws IOException {
+    void swap(JobMonitor monitor, PgDatabaseAdmin staging, PgDatabaseAdmin old) throws IOException {
         try {
             postgres.sql(
                     monitor,
-                    filled(SWAP.replace("$old", old.name()).replace("$new", fresh.name())));
+                    expand(SWAP_SQL.replace("$old", old.name()).replace("$new", staging.name())));
         } catch (JobFailed e) {
             throw new JobFailed(
                     "Database "
@@ -153,7 +154,7 @@ record PgDatabaseAdmin(PgClientRunner postgres, String name) {
     }
 
     void drop(JobMonitor monitor) throws IOException {
-        postgres.sql(monitor, filled(DROP) + PgClientRunner.quoted(name));
+        postgres.sql(monitor, expand(DROP_SQL) + PgClientRunner.quoted(name));
     }
 
     /**

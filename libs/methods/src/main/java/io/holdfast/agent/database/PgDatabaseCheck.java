@@ -18,14 +18,14 @@ import java.util.stream.Collectors;
 /** Finds the databases of a base backup that would not open: before a restore by their locales, and after it by opening each. */
 final class PgDatabaseCheck {
     /** The note that lists a base backup's locales, as many as fit in a file name. */
-    private static final String LOCALES = "locales";
+    private static final String LOCALES_KEY = "locales";
 
     private static final int MAX_LOCALES = 5;
-    private static final String LOCALE = "[\\w.@-]{1,45}";
+    private static final String LOCALE_REGEX = "[\\w.@-]{1,45}";
     private static final Pattern ROW = Pattern.compile("hex = \"([0-9a-f]+)\"");
 
     /** Appends the database's name to a command. The name comes as octal escapes, because it need not be UTF-8. */
-    private static final String WITH_DATABASE =
+    private static final String APPEND_DATABASE_SCRIPT =
             "name=$(printf \"$1\"x); shift; exec \"$@\" -- \"${name%x}\"";
 
     private final PgDataFolder folder;
@@ -38,18 +38,18 @@ final class PgDatabaseCheck {
     }
 
     /** Records the locales, and logs what the backup cannot restore. */
-    static void note(PgClientRunner postgres, DumpWriter dump) throws IOException {
+    static void recordLocales(PgClientRunner postgres, DumpWriter dump) throws IOException {
         JobMonitor monitor = dump.monitor();
         monitor.say(
                 "pg_basebackup",
                 "the rows of unlogged tables, if there are any, are not in a base backup");
-        dump.note(
-                LOCALES,
+        dump.addNote(
+                LOCALES_KEY,
                 postgres.sql(
                                 monitor,
                                 "SELECT DISTINCT unnest(ARRAY[datcollate::text, datctype::text]) FROM pg_database WHERE datallowconn ORDER BY 1")
                         .lines()
-                        .filter(locale -> locale.matches(LOCALE))
+                        .filter(locale -> locale.matches(LOCALE_REGEX))
                         .limit(MAX_LOCALES)
                         .collect(Collectors.joining(",")));
         postgres.sql(monitor, "SELECT datname FROM pg_database WHERE datconnlimit = -2")
@@ -63,10 +63,10 @@ final class PgDatabaseCheck {
     /** The locales of a base backup that this machine lacks; none if it cannot tell. */
     static List<String> missingLocales(PgDataFolder folder, StoredDump base) throws IOException {
         List<String> missing = new ArrayList<>();
-        for (String locale : base.note(LOCALES).orElse("").split(",", MAX_LOCALES)) {
+        for (String locale : base.note(LOCALES_KEY).orElse("").split(",", MAX_LOCALES)) {
             try {
                 // If the locale is missing, warnings precede the single line of output.
-                if (locale.matches(LOCALE)
+                if (locale.matches(LOCALE_REGEX)
                         && folder.tool("locale")
                                 .with("LC_ALL", locale)
                                 .and("charmap")
@@ -117,7 +117,7 @@ final class PgDatabaseCheck {
         try {
             return Optional.of(
                     folder.tool("sh")
-                            .and("-c", WITH_DATABASE, "sh", escaped.toString())
+                            .and("-c", APPEND_DATABASE_SCRIPT, "sh", escaped.toString())
                             .and(command)
                             .text(
                                     new JobMonitor((_, _, line) -> errors.add(line)),

@@ -19,13 +19,14 @@ import java.util.Optional;
  */
 final class PgDatabaseSettings {
     /** Run with {@code psql --set db=NAME} after the load. */
-    private static final String SCRIPT = "database.sql";
+    private static final String SCRIPT_FILE = "database.sql";
 
     /** Holds the options of {@code CREATE DATABASE}. Release 0.2 writes and reads only the {@link #LEGACY_NOTE_KEYS}. */
-    private static final String DEFINITION = "database.json";
+    private static final String DEFINITION_FILE = "database.json";
 
-    private static final List<String> NOTES = List.of("encoding", "collate", "ctype", "icu");
-    private static final int MOST_BYTES = 1 << 20;
+    private static final List<String> LEGACY_NOTE_KEYS =
+            List.of("encoding", "collate", "ctype", "icu");
+    private static final int MAX_DEFINITION_BYTES = 1 << 20;
 
     /** Reads the columns through JSON, because they differ by version. */
     private static final String DEFINITION_QUERY =
@@ -52,10 +53,10 @@ final class PgDatabaseSettings {
             """;
 
     /** Caps the size of other roles' settings: any role can store its own in any database, even without access to it. */
-    private static final String KEPT_SETTING =
+    private static final String SETTING_SIZE_FILTER =
             "(setrole IN (0, datdba) OR octet_length(setconfig::text) <= 65536)";
 
-    private static final String ROLES_LEFT_OUT =
+    private static final String SKIPPED_ROLES_QUERY =
             """
             SELECT quote_ident(pg_get_userbyid(setrole)) FROM pg_db_role_setting, pg_database d
             WHERE setdatabase = d.oid AND datname = $name AND NOT $kept\
@@ -91,40 +92,49 @@ final class PgDatabaseSettings {
 
     PgDatabaseSettings(StoredDump stored) throws IOException {
         this.stored = stored;
-        if (stored.names().contains(DEFINITION)) {
-            definition = Json.parse(new String(stored.bytes(DEFINITION, MOST_BYTES), UTF_8)).view();
+        if (stored.names().contains(DEFINITION_FILE)) {
+            definition =
+                    Json.parse(
+                                    new String(
+                                            stored.readBytes(DEFINITION_FILE, MAX_DEFINITION_BYTES),
+                                            UTF_8))
+                            .view();
         } else {
-            var _ = RestoreUndoLog.word(stored, "encoding");
+            var _ = RestoreUndoLog.requireSafeNote(stored, "encoding");
             Json.Builder notes = Json.object();
-            NOTES.forEach(key -> notes.put(key, stored.note(key)));
+            LEGACY_NOTE_KEYS.forEach(key -> notes.put(key, stored.note(key)));
             definition = notes.build().view();
         }
     }
 
     /** Fills {@code $kept}, {@code $value} and {@code $name} into a query. */
-    static String query(String template, String database) {
-        return template.replace("$kept", KEPT_SETTING)
+    static String expandQuery(String template, String database) {
+        return template.replace("$kept", SETTING_SIZE_FILTER)
                 .replace("$value", SETTING_VALUE)
-                .replace("$name", PgClientRunner.text(database));
+                .replace("$name", PgClientRunner.textExpression(database));
     }
 
-    static void add(PgClientRunner postgres, String database, DumpWriter dump) throws IOException {
+    static void backUp(PgClientRunner postgres, String database, DumpWriter dump)
+            throws IOException {
         JobMonitor monitor = dump.monitor();
         JsonView definition =
                 new PgClientRunner(postgres.server(), postgres.version(), database)
-                        .json(monitor, DEFINITION_QUERY);
-        dump.add(DEFINITION, definition.value().print().getBytes(UTF_8));
-        NOTES.forEach(
-                key -> definition.optional(key).ifPresent(value -> dump.note(key, value.string())));
+                        .queryJson(monitor, DEFINITION_QUERY);
+        dump.add(DEFINITION_FILE, definition.value().print().getBytes(UTF_8));
+        LEGACY_NOTE_KEYS.forEach(key ->
+                definition.optional(key).ifPresent(value -> dump.addNote(key, value.string())));
         for (String role :
-                postgres.sql(monitor, query(ROLES_LEFT_OUT, database)).lines().toList()) {
+                postgres.sql(monitor, expandQuery(SKIPPED_ROLES_QUERY, database))
+                        .lines()
+                        .toList()) {
             monitor.lacks(
                     "The settings of role %s are skipped: they have more than 64 KiB. To remove them: ALTER ROLE %s IN DATABASE %s RESET ALL"
                             .formatted(role, role, PgClientRunner.quoted(database)));
         }
         // Streamed: the database's owner chooses how long its settings are.
-        try (InputStream script = postgres.answer(monitor, query(PROPERTY_STATEMENTS, database))) {
-            dump.add(SCRIPT, script);
+        try (InputStream script =
+                postgres.streamSql(monitor, expandQuery(PROPERTY_STATEMENTS, database))) {
+            dump.add(SCRIPT_FILE, script);
         }
     }
 
@@ -144,7 +154,7 @@ final class PgDatabaseSettings {
                                 PgClientRunner.literal(definition.string("encoding")),
                                 PgClientRunner.literal(definition.string("collate")),
                                 PgClientRunner.literal(definition.string("ctype")))
-                + provider(postgres.version())
+                + localeProviderClause(postgres.version())
                 + get("owner").map(owner -> " OWNER " + PgClientRunner.quoted(owner)).orElse("")
                 + tablespace(postgres, target)
                         .map(name -> " TABLESPACE " + PgClientRunner.quoted(name))
@@ -152,7 +162,7 @@ final class PgDatabaseSettings {
     }
 
     /** Always stated where the server knows providers: else the database would take the template's, and sort differently. */
-    private String provider(PgVersion server) throws JobFailed {
+    private String localeProviderClause(PgVersion server) throws JobFailed {
         int needed =
                 definition.has("builtin")
                         ? 17
@@ -185,14 +195,14 @@ final class PgDatabaseSettings {
         for (JsonView used :
                 definition.optional("tablespaces").map(JsonView::list).orElse(List.of())) {
             if (!existing.contains(used.string())) {
-                monitor.warn(missingTablespace(used.string()));
+                monitor.warn(missingTablespaceWarning(used.string()));
             }
         }
         String replaced =
                 postgres.sql(
                         monitor,
                         "SELECT spcname FROM pg_tablespace t, pg_database WHERE t.oid = dattablespace AND datname = "
-                                + PgClientRunner.text(target));
+                                + PgClientRunner.textExpression(target));
         // Naming the default tablespace requires a privilege that few users have.
         return get("tablespace")
                 .filter(existing::contains)
@@ -200,7 +210,7 @@ final class PgDatabaseSettings {
                 .filter(name -> !name.equals("pg_default"));
     }
 
-    static String missingTablespace(String name) {
+    static String missingTablespaceWarning(String name) {
         return "Tablespace "
                 + name
                 + " is not on this server, so its data goes into another one. To keep it apart, run CREATE TABLESPACE and restore again";
@@ -209,9 +219,9 @@ final class PgDatabaseSettings {
     /** Gives a loaded database its owner, rights and settings. */
     void apply(PgClientRunner postgres, String database, boolean skipFailed) throws IOException {
         try {
-            postgres.attempt(
+            postgres.runCollectingErrors(
                             stored.monitor(),
-                            stored.open(SCRIPT),
+                            stored.open(SCRIPT_FILE),
                             "db=" + database,
                             "ON_ERROR_STOP=" + !skipFailed)
                     .forEach(why ->
@@ -220,7 +230,7 @@ final class PgDatabaseSettings {
         } catch (JobFailed e) {
             throw skipFailed
                     ? e
-                    : PgDumpArchive.notCreated(
+                    : PgDumpArchive.objectFailure(
                             "A privilege or setting of the database",
                             String.valueOf(e.getMessage()));
         }

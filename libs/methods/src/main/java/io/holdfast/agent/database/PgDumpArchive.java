@@ -22,17 +22,17 @@ import java.util.regex.Pattern;
  */
 final class PgDumpArchive {
     /** The note with the major version of the server that was dumped. Backups of 0.2 have none. */
-    static final String SERVER_VERSION = "server-version";
+    static final String SERVER_VERSION_KEY = "server-version";
 
-    private static final String DUMP_VERSION = "pg_dump-version";
-    private static final String STREAM = "dump.pgdump";
-    private static final Pattern SUBSCRIPTION =
+    private static final String DUMP_VERSION_KEY = "pg_dump-version";
+    private static final String ARCHIVE_FILE = "dump.pgdump";
+    private static final Pattern SUBSCRIPTION_ENTRY =
             Pattern.compile("\\d+; \\d+ \\d+ SUBSCRIPTION - (.*) \\S*");
     private static final Pattern NO_TABLESPACE =
             Pattern.compile("could not set \"?default_tablespace\"? to (.*?): ");
 
     /** Errors that lose no data: timeouts unknown to an older server, and objects that a new database already has. */
-    private static final Pattern HARMLESS =
+    private static final Pattern HARMLESS_ERROR =
             Pattern.compile(
                     "Command was: (SET \\w+_timeout = 0;$|CREATE SCHEMA public;$|COMMENT ON EXTENSION |COMMENT ON SCHEMA public IS 'standard public schema';$)");
 
@@ -57,22 +57,23 @@ final class PgDumpArchive {
         this.subscriptions = subscriptions;
     }
 
-    static void add(PgClientRunner postgres, String database, DumpWriter dump) throws IOException {
+    static void backUp(PgClientRunner postgres, String database, DumpWriter dump)
+            throws IOException {
         JobMonitor monitor = dump.monitor();
         ExternalProgram pgDump = postgres.programs("pg_dump").getFirst();
         PgVersion version = PgVersion.of(pgDump, monitor);
         dump.add(
-                STREAM,
-                postgres.connecting(pgDump, database).and("--format=custom", "--compress=0"));
-        dump.note(SERVER_VERSION, postgres.version().toString());
-        dump.note(DUMP_VERSION, version.toString());
+                ARCHIVE_FILE,
+                postgres.withConnection(pgDump, database).and("--format=custom", "--compress=0"));
+        dump.addNote(SERVER_VERSION_KEY, postgres.version().toString());
+        dump.addNote(DUMP_VERSION_KEY, version.toString());
         if (version.compareTo(postgres.version()) > 0) {
             monitor.warn(
                     "pg_dump %1$s is newer than the server, so a restore needs pg_restore %1$s or later. Install the client programs of PostgreSQL %2$s, or name their folder as 'programs' in %3$s"
                             .formatted(version, postgres.version(), postgres.server().file()));
         }
         if (!postgres.isSuperuser(monitor)) {
-            NameListFormat.lacks(
+            NameListFormat.warnMissing(
                     monitor,
                     "This backup lacks subscription %s: only a superuser can dump subscriptions",
                     new PgDatabaseAdmin(postgres, database).subscriptions(monitor));
@@ -88,12 +89,12 @@ final class PgDumpArchive {
                     candidate
                             .and("--list")
                             .mayStopReading()
-                            .output(stored.monitor(), stored.peek(STREAM))) {
+                            .output(stored.monitor(), stored.peek(ARCHIVE_FILE))) {
                 new ProgramOutput(_ -> {})
                         .read(
                                 contents,
                                 line -> {
-                                    Matcher subscription = SUBSCRIPTION.matcher(line);
+                                    Matcher subscription = SUBSCRIPTION_ENTRY.matcher(line);
                                     if (subscription.matches()) {
                                         subscriptions.add(subscription.group(1));
                                     }
@@ -106,11 +107,11 @@ final class PgDumpArchive {
         throw new JobFailed(
                 "Nothing was restored: no pg_restore on this client can read the dump. Install the client programs of PostgreSQL %s. %s"
                         .formatted(
-                                stored.note(DUMP_VERSION).orElse("in the version that made it"),
+                                stored.note(DUMP_VERSION_KEY).orElse("in the version that made it"),
                                 failures.getFirst().getMessage()));
     }
 
-    void report() {
+    void warnOfDisabledSubscriptions() {
         NameListFormat.warn(
                 stored.monitor(),
                 "Subscription %s is restored disabled. To resume it, check its slot at the publisher, then: ALTER SUBSCRIPTION ... ENABLE, and ALTER SUBSCRIPTION ... REFRESH PUBLICATION",
@@ -136,14 +137,16 @@ final class PgDumpArchive {
                     } else if (tablespace.lookingAt()) {
                         if (!properties.listsTablespaces()
                                 && tablespaces.add(tablespace.group(1))) {
-                            monitor.warn(PgDatabaseSettings.missingTablespace(tablespace.group(1)));
+                            monitor.warn(
+                                    PgDatabaseSettings.missingTablespaceWarning(
+                                            tablespace.group(1)));
                         }
-                    } else if (!HARMLESS.matcher(error).find()) {
+                    } else if (!HARMLESS_ERROR.matcher(error).find()) {
                         if (object.isEmpty() || !skipFailed) {
                             fatal.add(
                                     object.isEmpty()
                                             ? serverFailure(error)
-                                            : notCreated(object, error));
+                                            : objectFailure(object, error));
                         } else if (skipped.add(object)) {
                             monitor.warn(object + " is not restored, or only in part: " + error);
                         }
@@ -153,16 +156,18 @@ final class PgDumpArchive {
                     }
                 });
         ExternalProgram program =
-                postgres.connecting(pgRestore, database)
+                postgres.withConnection(pgRestore, database)
                         .and("--verbose", "--dbname=" + database)
                         .mergingErrors();
-        ProgramOutput said = new ProgramOutput(_ -> {});
-        try (InputStream output = program.output(monitor, stored.open(STREAM))) {
-            said.read(output, messages);
+        ProgramOutput programOutput = new ProgramOutput(_ -> {});
+        try (InputStream output = program.output(monitor, stored.open(ARCHIVE_FILE))) {
+            programOutput.read(output, messages);
         } catch (JobFailed e) {
             // The exit code is 1 after any error, also a harmless one.
             if (!messages.allErrorsHandled()) {
-                throw fatal.isEmpty() ? serverFailure(e.getMessage() + ": " + said.lastLines()) : e;
+                throw fatal.isEmpty()
+                        ? serverFailure(e.getMessage() + ": " + programOutput.lastLines())
+                        : e;
             }
         }
         postgres.psql(database)
@@ -178,7 +183,7 @@ final class PgDumpArchive {
                         + error);
     }
 
-    static JobFailed notCreated(String object, String error) {
+    static JobFailed objectFailure(String object, String error) {
         return new JobFailed(
                 "%s cannot be restored: %s. The target is unchanged. Remove the cause, or restore without it: add '%s' to the target, as in --target 'postgres://NAME?%3$s'"
                         .formatted(object, error, RestoreUndoLog.SKIP_FAILED));

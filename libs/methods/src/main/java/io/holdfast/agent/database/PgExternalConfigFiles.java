@@ -17,10 +17,10 @@ import java.util.Set;
  * leaves them out. The server reads them itself, so it may be on another machine.
  */
 final class PgExternalConfigFiles {
-    static final String PREFIX = "config-";
+    static final String STREAM_PREFIX = "config-";
 
     /** Name and content of the three main files, and then of those that {@code config_file} includes. OFFSET keeps the planner from testing other settings as files. */
-    private static final String FILES =
+    private static final String FILES_QUERY =
             """
             SELECT encode(convert_to(regexp_replace(path, '.*/', ''), 'UTF8'), 'hex'), encode(pg_read_binary_file(path), 'hex')
             FROM (SELECT setting AS path, 0 AS rank FROM pg_settings WHERE name IN ('config_file', 'hba_file', 'ident_file')
@@ -32,7 +32,7 @@ final class PgExternalConfigFiles {
     private PgExternalConfigFiles() {}
 
     /** A failure is only a warning, because the backup is usable without these files. */
-    static void add(PgClientRunner postgres, DumpWriter dump) throws IOException {
+    static void backUp(PgClientRunner postgres, DumpWriter dump) throws IOException {
         JobMonitor monitor = dump.monitor();
         if (!postgres.isSuperuser(monitor)) {
             monitor.say(
@@ -42,7 +42,7 @@ final class PgExternalConfigFiles {
         }
         String files;
         try {
-            files = postgres.sql(monitor, FILES);
+            files = postgres.sql(monitor, FILES_QUERY);
         } catch (JobFailed e) {
             monitor.lacks(
                     "The server's configuration outside its data folder is not in this backup. Add its folder as a source. "
@@ -60,14 +60,14 @@ final class PgExternalConfigFiles {
             for (int n = 2; !taken.add(name); n++) {
                 name = plain + "." + n;
             }
-            dump.add(PREFIX + name, HexFormat.of().parseHex(file[1]));
+            dump.add(STREAM_PREFIX + name, HexFormat.of().parseHex(file[1]));
         }
     }
 
-    static List<String> names(StoredDump stored) {
+    static List<String> storedFileNames(StoredDump stored) {
         return stored.names().stream()
-                .filter(name -> name.matches(PREFIX + "[\\w.-]+"))
-                .map(name -> name.substring(PREFIX.length()))
+                .filter(name -> name.matches(STREAM_PREFIX + "[\\w.-]+"))
+                .map(name -> name.substring(STREAM_PREFIX.length()))
                 .toList();
     }
 }

@@ -13,7 +13,7 @@ import java.util.TreeMap;
 /** Chooses among the installed versions of a PostgreSQL program. The one on the path is often the newest, whatever the server is. */
 final class PgProgramLocator {
     /** Maps a parent folder to the glob of its per-version folders, for Debian, Red Hat and SUSE. */
-    private static final Map<String, String> PLACES =
+    private static final Map<String, String> INSTALL_LOCATIONS =
             Map.of(
                     "usr/lib/postgresql",
                     "[1-9]*",
@@ -26,20 +26,20 @@ final class PgProgramLocator {
 
     /** Returns the candidates in order of preference: the configured folder, this version, later versions, then the PATH. */
     static List<ExternalProgram> candidates(
-            DatabaseConnectionConfig server, String name, PgVersion version, String usualUser)
+            DatabaseConnectionConfig server, String name, PgVersion version, String defaultUser)
             throws IOException {
         List<ExternalProgram> found = new ArrayList<>();
         List<Path> folders =
                 new ArrayList<>(server.get("programs").map(Path::of).stream().toList());
-        folders.addAll(installed(Path.of("/"), version));
+        folders.addAll(installedFolders(Path.of("/"), version));
         for (Path folder : folders) {
             if (Files.isExecutable(folder.resolve(name))) {
                 found.add(
-                        server.program(name, usualUser)
+                        server.program(name, defaultUser)
                                 .with("PATH", folder + ":" + ExternalProgram.PATH));
             }
         }
-        found.add(server.program(name, usualUser));
+        found.add(server.program(name, defaultUser));
         return found;
     }
 
@@ -50,9 +50,9 @@ final class PgProgramLocator {
     }
 
     /** The program folders below a root that have this version or a later one, oldest first. */
-    static List<Path> installed(Path root, PgVersion version) throws IOException {
+    static List<Path> installedFolders(Path root, PgVersion version) throws IOException {
         TreeMap<PgVersion, Path> folders = new TreeMap<>();
-        for (Map.Entry<String, String> place : PLACES.entrySet()) {
+        for (Map.Entry<String, String> place : INSTALL_LOCATIONS.entrySet()) {
             Path parent = root.resolve(place.getKey());
             if (Files.isDirectory(parent)) {
                 try (DirectoryStream<Path> children =

@@ -16,7 +16,7 @@ import java.util.stream.Stream;
 
 /** Lets a private server replay the WAL of a restored data folder, stops it, and checks the result. */
 final class PgRecovery {
-    private static final Duration POLL = Duration.ofMillis(200);
+    private static final Duration POLL_INTERVAL = Duration.ofMillis(200);
     private static final int DEFAULT_MIN_WAL_MEGABYTES = 80;
     private static final int DEFAULT_MAX_WAL_MEGABYTES = 1024;
 
@@ -24,7 +24,7 @@ final class PgRecovery {
     private static final int MAX_ORIGINS = 2_000;
 
     /** Keeps the temporary server off the network and disables its background work. */
-    private static final List<String> PRIVATE =
+    private static final List<String> ISOLATION_SETTINGS =
             List.of(
                     "config_file=/dev/null",
                     "ident_file=/dev/null",
@@ -35,8 +35,8 @@ final class PgRecovery {
                     "lc_messages=C");
 
     /** A line of a timeline's history file: the parent timeline, and the position at which it was left. */
-    private static final Pattern BRANCH =
-            Pattern.compile("(?m)^\\d+\\t(" + PgWalRange.LSN + ")\\t");
+    private static final Pattern HISTORY_LINE =
+            Pattern.compile("(?m)^\\d+\\t(" + PgWalRange.LSN_REGEX + ")\\t");
 
     private final PgDataFolder folder;
     private final PgVersion version;
@@ -92,12 +92,12 @@ final class PgRecovery {
      */
     List<String> run(
             Optional<PgWalRecord> target,
-            List<String> required,
+            List<String> requiredSettings,
             Optional<String> preload,
             RestoreUndoLog undo)
             throws IOException {
-        List<String> settings = new ArrayList<>(PRIVATE);
-        settings.addAll(required);
+        List<String> settings = new ArrayList<>(ISOLATION_SETTINGS);
+        settings.addAll(requiredSettings);
         settings.add("data_directory=" + folder.path());
         settings.add(
                 (version.atLeast(18) ? "max_active_replication_origins=" : "max_replication_slots=")
@@ -117,14 +117,14 @@ final class PgRecovery {
             folder.run("mv", automatic, automatic + ".holdfast");
         }
         replay(target, settings, undo);
-        long timeline = folder.control(version).number("Latest checkpoint's TimeLineID");
+        long timeline = folder.readControlData(version).number("Latest checkpoint's TimeLineID");
         if (target.isPresent()) {
             requireReached(target.get(), timeline);
         }
         // The copy would archive its truncated segments over those of the original.
         folder.run(
                 "find",
-                folder.wal(),
+                folder.walFolder(),
                 "-type",
                 "f",
                 "-name",
@@ -161,35 +161,40 @@ final class PgRecovery {
     /** The new timeline's history file records where the replay ended. */
     private void requireReached(PgWalRecord target, long timeline) throws IOException {
         long reached =
-                BRANCH.matcher(
+                HISTORY_LINE
+                        .matcher(
                                 folder.run(
                                         "cat",
-                                        folder.wal().resolve(PgWalRange.historyFile(timeline))))
+                                        folder.walFolder()
+                                                .resolve(PgWalRange.historyFile(timeline))))
                         .results()
                         .map(branch -> PgWalRange.parseLsn(branch.group(1)))
                         .reduce(0L, (_, later) -> later);
         if (reached != target.end()) {
             throw new JobFailed(
                     "The server has replayed the WAL up to %s instead of %s; nothing was restored. The job's log says why"
-                            .formatted(PgWalRange.lsn(reached), PgWalRange.lsn(target.end())));
+                            .formatted(
+                                    PgWalRange.formatLsn(reached),
+                                    PgWalRange.formatLsn(target.end())));
         }
     }
 
     private void replay(Optional<PgWalRecord> target, List<String> common, RestoreUndoLog undo)
             throws IOException {
         // Not in the data folder, whose path may be too long for a socket.
-        String sockets = folder.run("mktemp", "--directory");
-        undo.atEnd(
-                "Folder " + sockets,
-                lasting -> folder.with(lasting).run("rm", "--recursive", sockets));
-        Path access = Path.of(sockets, "pg_hba.conf");
+        String socketFolder = folder.run("mktemp", "--directory");
+        undo.onClose(
+                "Folder " + socketFolder,
+                uncancellable ->
+                        folder.withMonitor(uncancellable).run("rm", "--recursive", socketFolder));
+        Path access = Path.of(socketFolder, "pg_hba.conf");
         folder.write(access, "local all all peer\n");
         List<String> settings = new ArrayList<>(common);
-        settings.addAll(List.of("hba_file=" + access, "unix_socket_directories=" + sockets));
+        settings.addAll(List.of("hba_file=" + access, "unix_socket_directories=" + socketFolder));
         List<String> recovery =
                 new ArrayList<>(List.of("restore_command=false", "recovery_target_action=promote"));
-        target.ifPresent(
-                record -> recovery.add("recovery_target_lsn=" + PgWalRange.lsn(record.start())));
+        target.ifPresent(record ->
+                recovery.add("recovery_target_lsn=" + PgWalRange.formatLsn(record.start())));
         // The server removes this file when it has recovered. Before 12, it holds the target.
         Path signal =
                 folder.path().resolve(version.atLeast(12) ? "recovery.signal" : "recovery.conf");
@@ -203,13 +208,13 @@ final class PgRecovery {
         folder.write(signal, content.toString());
         folder.run("rm", "--force", folder.path().resolve("standby.signal"));
         try (RunningProgram running = postgres.and(arguments(settings)).start(monitor)) {
-            while (Files.exists(signal) || !accepts(sockets)) {
+            while (Files.exists(signal) || !acceptsConnections(socketFolder)) {
                 if (!running.isAlive()) {
                     running.finish();
                     throw new JobFailed(
                             "The server has stopped before it had recovered; the job's log says why");
                 }
-                PitrLogs.pause(POLL, monitor);
+                PitrLogs.sleep(POLL_INTERVAL, monitor);
             }
             PgProgramLocator.best(folder.server(), "pg_ctl", version)
                     .and("stop", "--mode=fast", "-W", "-D", folder.path().toString())
@@ -218,11 +223,11 @@ final class PgRecovery {
         }
     }
 
-    private boolean accepts(String sockets) throws IOException {
+    private boolean acceptsConnections(String socketFolder) throws IOException {
         ExternalProgram probe = PgProgramLocator.best(folder.server(), "pg_isready", version);
         var _ = probe.file(); // a missing program must not count as "not yet"
         try {
-            probe.and("--host=" + sockets, "--port=5432").text(monitor, "");
+            probe.and("--host=" + socketFolder, "--port=5432").text(monitor, "");
             return true;
         } catch (JobFailed notYet) {
             return false;

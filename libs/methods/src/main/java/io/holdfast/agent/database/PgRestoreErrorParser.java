@@ -11,56 +11,56 @@ import java.util.regex.Pattern;
  */
 final class PgRestoreErrorParser implements ProgramOutput.Listener {
     private static final String PREFIX = "pg_restore: ";
-    private static final Pattern ENTRY =
+    private static final Pattern TOC_ENTRY_LINE =
             Pattern.compile(
                     PREFIX
                             + "(?:\\[archiver(?: \\(db\\))?] Error )?from TOC entry \\d+; \\d+ \\d+ (.*) \\S*");
-    private static final Pattern ERROR =
+    private static final Pattern ERROR_LINE =
             Pattern.compile(
                     PREFIX
                             + "(?:error:|\\[archiver(?: \\(db\\))?](?! Error while)) (?:could not execute query: )?(.*)",
                     Pattern.DOTALL);
-    private static final Pattern SUMMARY =
+    private static final Pattern SUMMARY_LINE =
             Pattern.compile("(?:" + PREFIX + "warning|WARNING): errors ignored on restore: (\\d+)");
-    private static final int MOST_CHARS = 600;
+    private static final int MAX_ERROR_CHARS = 600;
 
     /** Handles an error; throwing aborts the restore. */
     interface Handler {
         /** @param object for example {@code INDEX by_name}; empty for an error before the first object */
-        void failed(String object, String error) throws JobFailed;
+        void onError(String object, String error) throws JobFailed;
     }
 
     private final Handler handler;
     private final StringBuilder error = new StringBuilder();
-    private String object = "";
-    private long errors;
-    private boolean accounted;
+    private String currentObject = "";
+    private long errorCount;
+    private boolean allErrorsHandled;
 
     PgRestoreErrorParser(Handler handler) {
         this.handler = handler;
     }
 
     @Override
-    public void line(String line) throws JobFailed {
-        accounted = false;
-        Matcher summary = SUMMARY.matcher(line);
+    public void onLine(String line) throws JobFailed {
+        allErrorsHandled = false;
+        Matcher summary = SUMMARY_LINE.matcher(line);
         if (!line.startsWith(PREFIX) && !summary.matches()) {
-            if (!error.isEmpty() && error.length() < MOST_CHARS) {
+            if (!error.isEmpty() && error.length() < MAX_ERROR_CHARS) {
                 error.append(' ').append(line.strip());
             }
             return;
         }
         if (!error.isEmpty()) {
-            errors++;
-            handler.failed(object, error.toString());
+            errorCount++;
+            handler.onError(currentObject, error.toString());
             error.setLength(0);
         }
-        Matcher entry = ENTRY.matcher(line);
-        Matcher begun = ERROR.matcher(line);
+        Matcher entry = TOC_ENTRY_LINE.matcher(line);
+        Matcher begun = ERROR_LINE.matcher(line);
         if (summary.matches()) {
-            accounted = summary.group(1).equals(Long.toString(errors));
+            allErrorsHandled = summary.group(1).equals(Long.toString(errorCount));
         } else if (entry.matches()) {
-            object = entry.group(1);
+            currentObject = entry.group(1);
         } else if (begun.matches()) {
             error.append(begun.group(1));
         }
@@ -68,6 +68,6 @@ final class PgRestoreErrorParser implements ProgramOutput.Listener {
 
     /** Whether {@code pg_restore} reached the archive's end, and the handler has seen every error that it counted. */
     boolean allErrorsHandled() {
-        return accounted;
+        return allErrorsHandled;
     }
 }

@@ -13,20 +13,20 @@ import java.util.List;
 /** Adds the configuration files that a restored data folder needs to start. */
 final class PgRestoredConfig {
     /** Where the files of {@link PgExternalConfigFiles} go. No server reads them there: they name the original's data folder, port and archive. */
-    private static final String ORIGINAL_CONFIG = "original-config";
+    private static final String ORIGINAL_CONFIG_FOLDER = "original-config";
 
     /** The port in a generated configuration. Not the default, where clients expect the original server. */
     private static final int SPARE_PORT = 15432;
 
     /** The setting that names the restore. A later base backup reports it, which shows that the server has the restored data. */
-    private static final String RESTORED_BY = "holdfast.restored_by";
+    private static final String RESTORED_BY_SETTING = "holdfast.restored_by";
 
     private PgRestoredConfig() {}
 
     /** Reports the restore that made a server's data folder, if any. */
     static void reportRestore(PgClientRunner postgres, JobMonitor monitor) throws IOException {
         if (postgres.version().atLeast(10)) {
-            postgres.sql(monitor, "SELECT current_setting('" + RESTORED_BY + "', true)")
+            postgres.sql(monitor, "SELECT current_setting('" + RESTORED_BY_SETTING + "', true)")
                     .lines()
                     .limit(1)
                     .forEach(monitor::reportRestoredBy);
@@ -37,26 +37,27 @@ final class PgRestoredConfig {
      * @param requiredSettings the settings that the data needs
      * @return a suffix for the outcome message
      */
-    static String write(PgDataFolder folder, StoredDump base, List<String> required)
+    static String write(PgDataFolder folder, StoredDump base, List<String> requiredSettings)
             throws IOException {
         List<String> settings = new ArrayList<>(List.of("port = " + SPARE_PORT));
-        required.forEach(setting -> settings.add(setting.replace("=", " = ")));
+        requiredSettings.forEach(setting -> settings.add(setting.replace("=", " = ")));
         String summary = "";
-        if (addMissing(folder, "postgresql.conf", String.join("\n", settings) + "\n")) {
+        if (writeIfAbsent(folder, "postgresql.conf", String.join("\n", settings) + "\n")) {
             summary += ". Its postgresql.conf is new, and says only " + String.join(", ", settings);
         }
-        if (addMissing(folder, "pg_hba.conf", "local all all peer\nlocal replication all peer\n")) {
+        if (writeIfAbsent(
+                folder, "pg_hba.conf", "local all all peer\nlocal replication all peer\n")) {
             summary += ". Its pg_hba.conf is new, and lets in local users only";
         }
-        addMissing(folder, "pg_ident.conf", "");
+        writeIfAbsent(folder, "pg_ident.conf", "");
         folder.run(
                 "sh",
                 "-c",
                 "umask 077; printf '\\n%s\\n' \"$1\" >>\"$2\"",
                 "sh",
-                RESTORED_BY + " = '" + base.job() + "'",
+                RESTORED_BY_SETTING + " = '" + base.job() + "'",
                 folder.path().resolve("postgresql.auto.conf"));
-        List<String> names = PgExternalConfigFiles.names(base);
+        List<String> names = PgExternalConfigFiles.storedFileNames(base);
         if (names.isEmpty()) {
             if (!summary.isEmpty()) {
                 folder.monitor()
@@ -65,10 +66,11 @@ final class PgRestoredConfig {
             }
             return summary;
         }
-        Path aside = folder.path().resolve(ORIGINAL_CONFIG);
+        Path aside = folder.path().resolve(ORIGINAL_CONFIG_FOLDER);
         folder.createFolder(aside);
         for (String name : names) {
-            base.feed(PgExternalConfigFiles.PREFIX + name, folder.writer(aside.resolve(name)));
+            base.pipeTo(
+                    PgExternalConfigFiles.STREAM_PREFIX + name, folder.writer(aside.resolve(name)));
         }
         return summary
                 + ". The original's %s are in %s, and not in use: copy what you need, but not data_directory or other paths of the original"
@@ -96,7 +98,7 @@ final class PgRestoredConfig {
     }
 
     /** Returns whether the file was written. */
-    private static boolean addMissing(PgDataFolder folder, String name, String content)
+    private static boolean writeIfAbsent(PgDataFolder folder, String name, String content)
             throws IOException {
         boolean missing = !Files.exists(folder.path().resolve(name));
         if (missing) {

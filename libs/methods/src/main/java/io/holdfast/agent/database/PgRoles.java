@@ -18,15 +18,15 @@ import java.util.List;
  */
 final class PgRoles {
     /** Holds only the role names, for compatibility with release 0.2. */
-    private static final String NAMES = "roles.json";
+    private static final String NAMES_FILE = "roles.json";
 
-    private static final String DETAILS = "role-details.json";
+    private static final String DETAILS_FILE = "role-details.json";
 
     /**
      * The server records no dependency on its first user, whose oid is 10. Each attribute has a statement of its own, since an
      * administrator may be allowed to set only some.
      */
-    private static final String QUERY =
+    private static final String ROLES_QUERY =
             """
             WITH RECURSIVE users(oid) AS (
               SELECT r.oid FROM pg_roles r, pg_database d
@@ -58,14 +58,14 @@ final class PgRoles {
             FROM pg_roles r WHERE oid IN (SELECT oid FROM needed) AND (oid >= 16384 OR rolname !~ '^pg_')\
             """;
 
-    private static final String EXISTING =
+    private static final String EXISTING_ROLES_QUERY =
             """
             SELECT json_object_agg(rolname, ARRAY(SELECT pg_get_userbyid(roleid) FROM pg_auth_members WHERE member = r.oid)) FROM pg_roles r\
             """;
 
     private final PgClientRunner postgres;
     private final JobMonitor monitor;
-    private final List<String> missing = new ArrayList<>();
+    private final List<String> missingRoles = new ArrayList<>();
     private final List<String> statements = new ArrayList<>();
     private final List<String> warnings = new ArrayList<>();
 
@@ -73,36 +73,41 @@ final class PgRoles {
     PgRoles(PgClientRunner postgres, StoredDump stored) throws IOException {
         this.postgres = postgres;
         this.monitor = stored.monitor();
-        JsonView existing = postgres.json(monitor, EXISTING);
-        boolean detailed = stored.names().contains(DETAILS);
+        JsonView existing = postgres.queryJson(monitor, EXISTING_ROLES_QUERY);
+        boolean detailed = stored.names().contains(DETAILS_FILE);
         for (JsonView role :
                 Json.parse(
                                 new String(
-                                        stored.bytes(detailed ? DETAILS : NAMES, Json.MAX_CHARS),
+                                        stored.readBytes(
+                                                detailed ? DETAILS_FILE : NAMES_FILE,
+                                                Json.MAX_CHARS),
                                         UTF_8))
                         .view()
                         .list()) {
             if (detailed) {
-                plan(role, existing);
+                planRole(role, existing);
             } else if (!existing.has(role.string())) {
-                missing.add(PgClientRunner.quoted(role.string()));
+                missingRoles.add(PgClientRunner.quoted(role.string()));
                 warnings.add(
                         "Role "
-                                + shown(role.string())
+                                + quoteIfNeeded(role.string())
                                 + " is created without login, password, memberships and settings: this backup has only its name. Add them with ALTER ROLE and GRANT");
             }
         }
     }
 
-    static void add(PgClientRunner postgres, String database, DumpWriter dump) throws IOException {
-        JsonView roles = postgres.json(dump.monitor(), PgDatabaseSettings.query(QUERY, database));
-        dump.add(DETAILS, roles.value().print().getBytes(UTF_8));
+    static void backUp(PgClientRunner postgres, String database, DumpWriter dump)
+            throws IOException {
+        JsonView roles =
+                postgres.queryJson(
+                        dump.monitor(), PgDatabaseSettings.expandQuery(ROLES_QUERY, database));
+        dump.add(DETAILS_FILE, roles.value().print().getBytes(UTF_8));
         dump.add(
-                NAMES,
+                NAMES_FILE,
                 Json.strings(roles.list().stream().map(role -> role.string("name")).toList())
                         .print()
                         .getBytes(UTF_8));
-        NameListFormat.lacks(
+        NameListFormat.warnMissing(
                 dump.monitor(),
                 "The server-wide settings of these roles are skipped, as they have more than 64 KiB: %s",
                 roles.list().stream()
@@ -111,18 +116,18 @@ final class PgRoles {
                         .toList());
     }
 
-    private void plan(JsonView role, JsonView existing) {
+    private void planRole(JsonView role, JsonView existing) {
         String name = role.string("name");
         if (!existing.has(name)) {
-            missing.add(PgClientRunner.quoted(name));
+            missingRoles.add(PgClientRunner.quoted(name));
             role.list("statements").forEach(statement -> statements.add(statement.string()));
             warnings.add(
                     "Role "
-                            + shown(name)
+                            + quoteIfNeeded(name)
                             + " is missing on this server: the restore creates it with its attributes, memberships and settings"
                             + (role.bool("login")
                                     ? ", but without a password. To set one: ALTER ROLE "
-                                            + shown(name)
+                                            + quoteIfNeeded(name)
                                             + " PASSWORD '...'"
                                     : ""));
         }
@@ -134,18 +139,18 @@ final class PgRoles {
                                 + PgClientRunner.quoted(group)
                                 + " TO "
                                 + PgClientRunner.quoted(name)
-                                + options(membership));
+                                + grantOptions(membership));
             } else if (existing.list(name).stream()
                     .noneMatch(held -> held.string().equals(group))) {
                 // It may have been revoked on purpose.
                 warnings.add(
                         "Role %1$s was a member of %2$s, and is not on this server. If it should be: GRANT %2$s TO %1$s"
-                                .formatted(shown(name), shown(group)));
+                                .formatted(quoteIfNeeded(name), quoteIfNeeded(group)));
             }
         }
     }
 
-    private String options(JsonView membership) {
+    private String grantOptions(JsonView membership) {
         if (membership.has("inherit") && postgres.version().atLeast(16)) {
             return " WITH ADMIN %s, INHERIT %s, SET %s"
                     .formatted(
@@ -156,39 +161,39 @@ final class PgRoles {
         return membership.bool("admin") ? " WITH ADMIN OPTION" : "";
     }
 
-    private static String shown(String name) {
+    private static String quoteIfNeeded(String name) {
         return name.matches("[a-z_][a-z0-9_]*") ? name : PgClientRunner.quoted(name);
     }
 
-    boolean areMissing() {
-        return !missing.isEmpty();
+    boolean hasMissingRoles() {
+        return !missingRoles.isEmpty();
     }
 
-    void report() {
+    void logWarnings() {
         warnings.forEach(monitor::warn);
     }
 
     /** Creates the missing roles. They are dropped again unless the restore succeeds. */
-    void create(RestoreUndoLog restore) throws IOException {
-        if (areMissing()) {
-            String all = String.join(", ", missing);
+    void create(RestoreUndoLog undoLog) throws IOException {
+        if (hasMissingRoles()) {
+            String all = String.join(", ", missingRoles);
             // Only a superuser, or a member of a role, can make it the owner of an object.
             postgres.sql(
-                    restore.lasting(),
+                    undoLog.uncancellableMonitor(),
                     "BEGIN; CREATE ROLE "
-                            + String.join("; CREATE ROLE ", missing)
+                            + String.join("; CREATE ROLE ", missingRoles)
                             + (postgres.isSuperuser(monitor)
                                     ? ""
                                     : "; GRANT " + all + " TO CURRENT_USER")
                             + "; COMMIT");
-            restore.unlessDone(
-                    "Role " + NameListFormat.some(missing),
-                    lasting -> postgres.sql(lasting, "DROP ROLE " + all));
+            undoLog.onFailure(
+                    "Role " + NameListFormat.abbreviate(missingRoles),
+                    uncancellable -> postgres.sql(uncancellable, "DROP ROLE " + all));
         }
         if (!statements.isEmpty()) {
             byte[] script = (String.join(";\n", statements) + ";\n").getBytes(UTF_8);
             List<String> errors =
-                    postgres.attempt(
+                    postgres.runCollectingErrors(
                             monitor,
                             new ByteArrayInputStream(script),
                             "ON_ERROR_STOP=0",

@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
 final class PgWalExtractor implements AutoCloseable {
     private final StoredDump shipped;
     private final PgWalRange range;
-    private @Nullable RunningProgram segment;
+    private @Nullable RunningProgram segmentWriter;
 
     private interface FileVisitor {
         void visit(StoredDump group, String name, long from, long to) throws IOException;
@@ -19,12 +19,13 @@ final class PgWalExtractor implements AutoCloseable {
 
     PgWalExtractor(StoredDump shipped) throws JobFailed {
         this.shipped = shipped;
-        this.range = PgWalRange.of(shipped).orElseThrow(() -> broken("it has no range"));
+        this.range =
+                PgWalRange.of(shipped).orElseThrow(() -> incompleteWalError("it has no range"));
     }
 
-    private static JobFailed broken(String why) {
+    private static JobFailed incompleteWalError(String reason) {
         return new JobFailed(
-                "The WAL of this backup is incomplete: " + why + ". Choose another backup");
+                "The WAL of this backup is incomplete: " + reason + ". Choose another backup");
     }
 
     void scan(PgWalScan scan) throws IOException {
@@ -33,37 +34,39 @@ final class PgWalExtractor implements AutoCloseable {
     }
 
     /** Writes the WAL at least up to a position. */
-    void extract(PgDataFolder folder, long needed) throws IOException {
+    void extract(PgDataFolder folder, long endLsn) throws IOException {
         long end =
                 visitUntil(
-                        Math.min(needed, range.to()),
+                        Math.min(endLsn, range.to()),
                         (group, name, from, to) -> append(folder, group.open(name), from, to));
-        if (segment != null) {
-            segment.finish();
+        if (segmentWriter != null) {
+            segmentWriter.finish();
             // The server reads whole segments only.
             folder.run(
                     "truncate",
                     "--size=" + range.segmentBytes(),
-                    folder.wal().resolve(range.segment(end)));
+                    folder.walFolder().resolve(range.segmentFileName(end)));
         }
     }
 
     /** @return the position after the last file that was visited */
     private long visitUntil(long end, FileVisitor visitor) throws IOException {
         long position = range.from();
-        StoredDump jobs = shipped.folder(PgWalShipper.WAL).orElseThrow(() -> broken("it has none"));
+        StoredDump jobs =
+                shipped.folder(PgWalShipper.WAL_FOLDER)
+                        .orElseThrow(() -> incompleteWalError("it has none"));
         for (String job : jobs.folderNames()) {
             StoredDump groups = jobs.folder(job).orElseThrow();
             for (String groupName : groups.folderNames()) {
                 StoredDump group = groups.folder(groupName).orElseThrow();
                 for (String name : group.names()) {
-                    long from = PgWalRange.position(name);
+                    long from = PgWalRange.parseFileName(name);
                     long to = from + group.size(name);
                     if (from >= 0 && to <= range.from()) {
                         continue; // older than the base backup; no file spans two segments
                     }
                     if (from != position || to > Math.min(range.to(), range.segmentEnd(from))) {
-                        throw broken("it lacks " + PgWalRange.lsn(position));
+                        throw incompleteWalError("it lacks " + PgWalRange.formatLsn(position));
                     }
                     visitor.visit(group, name, from, to);
                     position = to;
@@ -73,30 +76,30 @@ final class PgWalExtractor implements AutoCloseable {
                 }
             }
         }
-        throw broken("it ends at " + PgWalRange.lsn(position));
+        throw incompleteWalError("it ends at " + PgWalRange.formatLsn(position));
     }
 
     private void append(PgDataFolder folder, InputStream bytes, long from, long to)
             throws IOException {
-        RunningProgram file = segment;
+        RunningProgram file = segmentWriter;
         if (file == null) {
             file =
-                    folder.writer(folder.wal().resolve(range.segment(from)))
+                    folder.writer(folder.walFolder().resolve(range.segmentFileName(from)))
                             .start(shipped.monitor());
-            segment = file;
+            segmentWriter = file;
         }
         bytes.transferTo(file.stdin());
         file.stdin().flush();
         if (to == range.segmentEnd(from)) {
             file.finish();
-            segment = null;
+            segmentWriter = null;
         }
     }
 
     @Override
     public void close() {
-        if (segment != null) {
-            segment.close();
+        if (segmentWriter != null) {
+            segmentWriter.close();
         }
     }
 }

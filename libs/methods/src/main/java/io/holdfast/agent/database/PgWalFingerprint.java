@@ -17,12 +17,13 @@ import java.util.regex.Pattern;
  */
 record PgWalFingerprint(long from, long to, String digest) {
     /** The note with the fingerprint at the end of the shipped WAL. */
-    static final String TAIL = "wal-tail";
+    static final String TAIL_KEY = "wal-tail";
 
-    private static final Pattern TEXT = Pattern.compile("(\\d{1,18}),(\\d{1,18}),([0-9a-f]{32})");
+    private static final Pattern TEXT_PATTERN =
+            Pattern.compile("(\\d{1,18}),(\\d{1,18}),([0-9a-f]{32})");
 
     static Optional<PgWalFingerprint> tailOf(StoredDump wal) {
-        return wal.note(TAIL).flatMap(PgWalFingerprint::parse);
+        return wal.note(TAIL_KEY).flatMap(PgWalFingerprint::parse);
     }
 
     /** The end of a base backup, or the ends of all base backups that shipped WAL passes through. Release 0.3 noted none. */
@@ -34,7 +35,7 @@ record PgWalFingerprint(long from, long to, String digest) {
     }
 
     private static Optional<PgWalFingerprint> parse(String text) {
-        return Optional.of(TEXT.matcher(text))
+        return Optional.of(TEXT_PATTERN.matcher(text))
                 .filter(Matcher::matches)
                 .map(parts ->
                         new PgWalFingerprint(
@@ -45,7 +46,7 @@ record PgWalFingerprint(long from, long to, String digest) {
     }
 
     void noteAsBackupEnd(DumpWriter dump) {
-        dump.note(WalSource.BACKUP_END + PgWalRange.name(to), text());
+        dump.addNote(WalSource.BACKUP_END + PgWalRange.toFileName(to), text());
     }
 
     String text() {

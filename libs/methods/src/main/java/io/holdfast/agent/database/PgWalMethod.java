@@ -44,7 +44,8 @@ record PgWalMethod(String version, Path home) implements StreamMethod {
     public Dumper dump(Identifier input) {
         return dump ->
                 PgWalShipper.ship(
-                        DatabaseConnectionConfig.named(home, PgClientRunner.KIND, input.location()),
+                        DatabaseConnectionConfig.forServer(
+                                home, PgClientRunner.KIND, input.location()),
                         Source.place(input),
                         dump);
     }

@@ -89,7 +89,7 @@ final class PgWalParser extends OutputStream {
                 count = Math.min(count, leadingBytes);
                 leadingBytes -= count;
                 position += count;
-                paddingEnd = leadingBytes == 0 ? roundedUp(ALIGNMENT) : paddingEnd;
+                paddingEnd = leadingBytes == 0 ? alignedPosition(ALIGNMENT) : paddingEnd;
             } else {
                 count = readRecord(bytes, at, count);
             }
@@ -101,7 +101,7 @@ final class PgWalParser extends OutputStream {
     void finish() throws IOException {
         int missing = record.getInt(0) - recordBytesRead;
         if (recordBytesRead >= PgWalRecord.HEADER_BYTES
-                && missing <= roundedUp(pageBytes) - position) {
+                && missing <= alignedPosition(pageBytes) - position) {
             try {
                 write(new byte[missing]);
             } catch (InvalidWal incomplete) {
@@ -124,7 +124,7 @@ final class PgWalParser extends OutputStream {
                 digestStart, position, HexFormat.of().formatHex(digest.digest(), 0, 16));
     }
 
-    private long roundedUp(long unit) {
+    private long alignedPosition(long unit) {
         return Math.ceilDiv(position, unit) * unit;
     }
 
@@ -222,7 +222,7 @@ final class PgWalParser extends OutputStream {
         headerDigest.update(recordBytes, 0, PgWalRecord.HEADER_BYTES);
         previousStart = recordStart;
         recordBytesRead = 0;
-        paddingEnd = roundedUp(kind == PgWalRecord.Kind.SWITCH ? segmentBytes : ALIGNMENT);
+        paddingEnd = alignedPosition(kind == PgWalRecord.Kind.SWITCH ? segmentBytes : ALIGNMENT);
         if (kind != PgWalRecord.Kind.OTHER) {
             listener.accept(
                     new PgWalRecord(
@@ -233,9 +233,9 @@ final class PgWalParser extends OutputStream {
         }
     }
 
-    private void require(boolean valid, String found) throws InvalidWal {
+    private void require(boolean valid, String problem) throws InvalidWal {
         if (!valid) {
-            throw new InvalidWal(found + " near " + PgWalRange.lsn(position));
+            throw new InvalidWal(problem + " near " + PgWalRange.formatLsn(position));
         }
     }
 }

@@ -14,25 +14,25 @@ import java.util.Optional;
  */
 record PgWalRange(String system, long timeline, long segmentBytes, long from, long to) {
     /** The note with the range of shipped WAL. In a base backup it is the empty range where the WAL must begin. */
-    static final String NOTE = "wal-range";
+    static final String NOTE_KEY = "wal-range";
 
     /** Yields the server's current segment, in the format of {@link #parse}. */
-    private static final String NOW =
+    private static final String CURRENT_SEGMENT_QUERY =
             """
             SELECT concat_ws(',', system_identifier, ('x' || left(pg_walfile_name(lsn), 8))::bit(32)::bigint, size, at - at % size, at - at % size)
             FROM pg_control_system(), (SELECT bytes_per_wal_segment AS size FROM pg_control_init()) i,
                  (SELECT lsn, (lsn - '0/0')::bigint AS at FROM pg_current_wal_flush_lsn() lsn) l\
             """;
 
-    static final String LSN = "[0-9A-F]{1,8}/[0-9A-F]{1,8}";
+    static final String LSN_REGEX = "[0-9A-F]{1,8}/[0-9A-F]{1,8}";
 
     /** Returns the empty range at the start of the server's current segment. */
-    static PgWalRange now(PgClientRunner postgres, JobMonitor monitor) throws IOException {
-        return parse(postgres.sql(monitor, NOW)).orElseThrow();
+    static PgWalRange current(PgClientRunner postgres, JobMonitor monitor) throws IOException {
+        return parse(postgres.sql(monitor, CURRENT_SEGMENT_QUERY)).orElseThrow();
     }
 
     static Optional<PgWalRange> of(StoredDump dump) {
-        return dump.note(NOTE).flatMap(PgWalRange::parse);
+        return dump.note(NOTE_KEY).flatMap(PgWalRange::parse);
     }
 
     /** Returns empty for an invalid range; the text comes from an untrusted backup. */
@@ -57,7 +57,7 @@ record PgWalRange(String system, long timeline, long segmentBytes, long from, lo
         return system + "," + timeline + "," + segmentBytes + "," + from + "," + to;
     }
 
-    PgWalRange until(long end) {
+    PgWalRange withEnd(long end) {
         return new PgWalRange(system, timeline, segmentBytes, from, end);
     }
 
@@ -67,7 +67,7 @@ record PgWalRange(String system, long timeline, long segmentBytes, long from, lo
                 system, timeline, segmentBytes, segmentStart(position), segmentStart(position));
     }
 
-    String segment(long position) {
+    String segmentFileName(long position) {
         return "%08X".formatted(timeline) + segmentNumber(position, segmentBytes);
     }
 
@@ -80,7 +80,7 @@ record PgWalRange(String system, long timeline, long segmentBytes, long from, lo
         return "%08X.history".formatted(timeline);
     }
 
-    static String lsn(long position) {
+    static String formatLsn(long position) {
         return "%X/%X".formatted(position >>> 32, position & 0xffffffffL);
     }
 
@@ -98,12 +98,12 @@ record PgWalRange(String system, long timeline, long segmentBytes, long from, lo
     }
 
     /** Returns the name for a file or folder of shipped WAL that begins at a position. Names sort by position. */
-    static String name(long position) {
+    static String toFileName(long position) {
         return "%016X".formatted(position);
     }
 
     /** The reverse of {@link #toFileName}; -1 for an invalid name. */
-    static long position(String name) {
+    static long parseFileName(String name) {
         return name.matches("[0-7][0-9A-F]{15}") ? Long.parseLong(name, 16) : -1;
     }
 }

@@ -24,21 +24,21 @@ import org.jspecify.annotations.Nullable;
  */
 final class PgWalReceiver implements AutoCloseable {
     /** The receiver pauses when more than this is received but not yet stored. */
-    private static final long MOST_WAITING_BYTES = 1L << 30;
+    private static final long MAX_BACKLOG_BYTES = 1L << 30;
 
-    private static final Duration STALLED = Duration.ofMinutes(2);
-    private static final Duration POLL = Duration.ofMillis(100);
-    private static final int LAST_POLLS = 100;
-    private static final String PARTIAL = ".partial";
+    private static final Duration STALL_TIMEOUT = Duration.ofMinutes(2);
+    private static final Duration POLL_INTERVAL = Duration.ofMillis(100);
+    private static final int MAX_DRAIN_POLLS = 100;
+    private static final String PARTIAL_SUFFIX = ".partial";
 
     private final PgClientRunner postgres;
     private final PgWalRange wal;
     private final JobMonitor monitor;
-    private final String application;
+    private final String applicationName;
     private final ScratchFolder folder;
     private @Nullable RunningProgram session;
     private @Nullable RunningProgram receiver;
-    private long received;
+    private long receivedLsn;
 
     /**
      * A server's state at one moment.
@@ -53,24 +53,24 @@ final class PgWalReceiver implements AutoCloseable {
         this.postgres = postgres;
         this.wal = wal;
         this.monitor = monitor;
-        this.application = "holdfast_wal_" + job;
-        this.received = wal.to();
+        this.applicationName = "holdfast_wal_" + job;
+        this.receivedLsn = wal.to();
         this.folder =
                 new ScratchFolder(postgres.server(), postgres.programs("sh").getLast(), monitor);
     }
 
     /** Runs a statement that prints one line, in a persistent session. */
-    String ask(String statement) throws IOException {
+    String queryLine(String statement) throws IOException {
         if (session == null) {
             session = postgres.psql(postgres.maintenance()).start(monitor);
-            session.tell(
+            session.send(
                     "SET search_path = pg_catalog; SET statement_timeout = 0;"
                             + (postgres.version().atLeast(14)
                                     ? " SET idle_session_timeout = 0;\n"
                                     : "\n"));
         }
-        session.tell(statement + ";\n");
-        return session.line();
+        session.send(statement + ";\n");
+        return session.readLine();
     }
 
     /**
@@ -78,38 +78,40 @@ final class PgWalReceiver implements AutoCloseable {
      *
      * @param storedLsn the position up to which WAL was consumed
      */
-    Moment poll(long stored) throws IOException {
+    Moment poll(long storedLsn) throws IOException {
         if (receiver != null && !receiver.isAlive()) {
             receiver.finish();
             throw new JobFailed("The server has closed the WAL stream");
         }
-        if (receiver != null && received - stored > MOST_WAITING_BYTES) {
+        if (receiver != null && receivedLsn - storedLsn > MAX_BACKLOG_BYTES) {
             receiver.close();
             receiver = null;
-        } else if (receiver == null && received == stored) {
-            receiver = start(stored);
+        } else if (receiver == null && receivedLsn == storedLsn) {
+            receiver = start(storedLsn);
         }
         folder.requireSpace();
         String[] now =
-                ask("SELECT floor(extract(epoch FROM statement_timestamp())), pg_current_wal_flush_lsn() - '0/0',"
-                                + " (SELECT coalesce(max(write_lsn - '0/0'), 0) FROM pg_stat_replication WHERE application_name = '"
-                                + application
-                                + "')")
+                queryLine(
+                                "SELECT floor(extract(epoch FROM statement_timestamp())), pg_current_wal_flush_lsn() - '0/0',"
+                                        + " (SELECT coalesce(max(write_lsn - '0/0'), 0) FROM pg_stat_replication WHERE application_name = '"
+                                        + applicationName
+                                        + "')")
                         .split("\\|", -1);
-        received = Math.max(received, Long.parseLong(now[2]));
+        receivedLsn = Math.max(receivedLsn, Long.parseLong(now[2]));
         return new Moment(Instant.ofEpochSecond(Long.parseLong(now[0])), Long.parseLong(now[1]));
     }
 
     /** Waits until WAL beyond the given position has arrived. */
-    void awaitMore(long stored) throws IOException {
+    void awaitMore(long storedLsn) throws IOException {
         long began = System.nanoTime();
-        var _ = poll(stored);
-        while (received <= stored) {
-            if (System.nanoTime() - began > STALLED.toNanos()) {
-                throw new JobFailed("No WAL has arrived for " + STALLED.toMinutes() + " minutes");
+        var _ = poll(storedLsn);
+        while (receivedLsn <= storedLsn) {
+            if (System.nanoTime() - began > STALL_TIMEOUT.toNanos()) {
+                throw new JobFailed(
+                        "No WAL has arrived for " + STALL_TIMEOUT.toMinutes() + " minutes");
             }
-            PitrLogs.pause(POLL, monitor);
-            var _ = poll(stored);
+            PitrLogs.sleep(POLL_INTERVAL, monitor);
+            var _ = poll(storedLsn);
         }
     }
 
@@ -123,8 +125,8 @@ final class PgWalReceiver implements AutoCloseable {
     }
 
     /** The position up to which {@link #open} can read, as of the last {@link #poll}. */
-    long received() {
-        return received;
+    long receivedLsn() {
+        return receivedLsn;
     }
 
     /**
@@ -132,20 +134,20 @@ final class PgWalReceiver implements AutoCloseable {
      *
      * @return the position up to which {@link #open} can read, excluding trailing zeros, which a restore adds back
      */
-    long drain(long stored) throws IOException {
+    long drain(long storedLsn) throws IOException {
         RunningProgram running = receiver;
         if (running != null) {
             // A server that shuts down sends the rest of its WAL last.
-            for (int poll = 0; running.isAlive() && poll < LAST_POLLS; poll++) {
-                PitrLogs.pause(POLL, monitor);
+            for (int poll = 0; running.isAlive() && poll < MAX_DRAIN_POLLS; poll++) {
+                PitrLogs.sleep(POLL_INTERVAL, monitor);
             }
             running.close();
         }
-        long end = stored;
-        while (Files.exists(file(end))) {
+        long end = storedLsn;
+        while (Files.exists(segmentFile(end))) {
             end = wal.segmentEnd(end);
         }
-        if (Files.notExists(Path.of(file(end) + PARTIAL))) {
+        if (Files.notExists(Path.of(segmentFile(end) + PARTIAL_SUFFIX))) {
             return end;
         }
         try (InputStream in = new BufferedInputStream(open(end, wal.segmentEnd(end)))) {
@@ -162,9 +164,12 @@ final class PgWalReceiver implements AutoCloseable {
 
     private RunningProgram start(long position) throws IOException {
         // pg_receivewal begins with the newest partial segment of its folder.
-        postgres.programs("touch").getLast().and(file(position) + PARTIAL).text(monitor, "");
+        postgres.programs("touch")
+                .getLast()
+                .and(segmentFile(position) + PARTIAL_SUFFIX)
+                .text(monitor, "");
         return postgres.client("pg_receivewal", postgres.maintenance())
-                .with("PGAPPNAME", application)
+                .with("PGAPPNAME", applicationName)
                 .and(
                         "--no-sync",
                         "--status-interval=1",
@@ -173,17 +178,19 @@ final class PgWalReceiver implements AutoCloseable {
                 .start(monitor);
     }
 
-    private Path file(long position) {
-        return folder.path().resolve(wal.segment(position));
+    private Path segmentFile(long position) {
+        return folder.path().resolve(wal.segmentFileName(position));
     }
 
     /** The bytes between two positions of one segment. */
     InputStream open(long from, long to) throws IOException {
         InputStream in;
         try {
-            in = Files.newInputStream(Path.of(file(from) + PARTIAL), LinkOption.NOFOLLOW_LINKS);
+            in =
+                    Files.newInputStream(
+                            Path.of(segmentFile(from) + PARTIAL_SUFFIX), LinkOption.NOFOLLOW_LINKS);
         } catch (NoSuchFileException complete) {
-            in = Files.newInputStream(file(from), LinkOption.NOFOLLOW_LINKS);
+            in = Files.newInputStream(segmentFile(from), LinkOption.NOFOLLOW_LINKS);
         }
         in.skipNBytes(from % wal.segmentBytes());
         return ByteStreams.limit(in, to - from);
@@ -194,7 +201,8 @@ final class PgWalReceiver implements AutoCloseable {
         try (Stream<Path> files = Files.list(folder.path())) {
             for (Path file : files.toList()) {
                 String name = String.valueOf(file.getFileName());
-                if (name.matches("[0-9A-F]{24}") && name.compareTo(wal.segment(position)) < 0) {
+                if (name.matches("[0-9A-F]{24}")
+                        && name.compareTo(wal.segmentFileName(position)) < 0) {
                     Files.delete(file);
                 }
             }

@@ -16,8 +16,8 @@ final class PgWalScan {
     /** The backup label is the first file of a base backup's archive, and its first line lies within these bytes. */
     static final int LABEL_BYTES = 1024;
 
-    private static final Pattern LABEL =
-            Pattern.compile("START WAL LOCATION: (" + PgWalRange.LSN + ")");
+    private static final Pattern LABEL_PATTERN =
+            Pattern.compile("START WAL LOCATION: (" + PgWalRange.LSN_REGEX + ")");
 
     private final long backupStart;
     private final Instant until;
@@ -28,7 +28,7 @@ final class PgWalScan {
     private Optional<String> fault = Optional.empty();
     private PgServerLimits limits = PgServerLimits.DEFAULTS;
     private boolean needsExtension;
-    private boolean passedMoment;
+    private boolean passedTargetTime;
 
     PgWalScan(long backupStart, Instant until) {
         this.backupStart = backupStart;
@@ -37,7 +37,7 @@ final class PgWalScan {
 
     /** The position at which a base backup begins, from the first bytes of its archive. */
     static long backupStart(byte[] archive) throws JobFailed {
-        Matcher label = LABEL.matcher(new String(archive, StandardCharsets.ISO_8859_1));
+        Matcher label = LABEL_PATTERN.matcher(new String(archive, StandardCharsets.ISO_8859_1));
         if (!label.find()) {
             throw new JobFailed(
                     "The base backup does not begin with a backup label, so pg_basebackup has not made it");
@@ -48,23 +48,23 @@ final class PgWalScan {
     /** Reads and closes the next part of the WAL. Reads nothing once the target time or a fault is reached. */
     void read(InputStream wal) throws IOException {
         try (wal) {
-            if (!passedMoment && fault.isEmpty()) {
+            if (!passedTargetTime && fault.isEmpty()) {
                 wal.transferTo(parser);
             }
         } catch (PgWalParser.InvalidWal e) {
-            fault = Optional.ofNullable(e.getMessage()).filter(_ -> !passedMoment);
+            fault = Optional.ofNullable(e.getMessage()).filter(_ -> !passedTargetTime);
         }
     }
 
     /** Called after the last part of shipped WAL. */
     void finish() throws IOException {
-        if (!passedMoment && fault.isEmpty()) {
+        if (!passedTargetTime && fault.isEmpty()) {
             parser.finish();
         }
     }
 
     private void accept(PgWalRecord record) {
-        if (passedMoment || record.start() < backupStart) {
+        if (passedTargetTime || record.start() < backupStart) {
             return;
         }
         switch (record.kind()) {
@@ -76,8 +76,8 @@ final class PgWalScan {
             }
             case TRANSACTION_END, PREPARE -> {
                 if (backupEnd.isPresent()) {
-                    passedMoment = !record.time().isBefore(until);
-                    target = passedMoment ? target : Optional.of(record);
+                    passedTargetTime = !record.time().isBefore(until);
+                    target = passedTargetTime ? target : Optional.of(record);
                 }
             }
             case TABLESPACE_CREATE -> newTablespaces.add(record);

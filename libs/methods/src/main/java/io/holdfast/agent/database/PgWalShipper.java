@@ -24,22 +24,22 @@ import java.util.Optional;
  * the same. Otherwise it asks for a new base backup.
  */
 final class PgWalShipper {
-    static final String BASE = "base";
-    static final String WAL = "wal";
+    static final String BASE_FOLDER = "base";
+    static final String WAL_FOLDER = "wal";
 
-    private static final Duration LENGTH = Duration.ofHours(1);
-    private static final Duration CHECKPOINT_EVERY = Duration.ofSeconds(4);
+    private static final Duration JOB_DURATION = Duration.ofHours(1);
+    private static final Duration CHECKPOINT_INTERVAL = Duration.ofSeconds(4);
 
     /** Without new WAL, a checkpoint only extends the recoverable time range. */
-    private static final Duration IDLE_CHECKPOINT_EVERY = Duration.ofMinutes(1);
+    private static final Duration IDLE_CHECKPOINT_INTERVAL = Duration.ofMinutes(1);
 
     /** The slot retains stored WAL this long, so that DR can resume from its own position after a failover. */
-    private static final Duration KEPT = Duration.ofMinutes(5);
+    private static final Duration SLOT_RETENTION = Duration.ofMinutes(5);
 
-    private static final Duration POLL = Duration.ofMillis(50);
+    private static final Duration POLL_INTERVAL = Duration.ofMillis(50);
     private static final int FILES_PER_GROUP = 32;
 
-    private static final String RESET =
+    private static final String RESET_MESSAGE =
             "The server was restored or reset, so its WAL does not continue what is stored";
 
     /** @param position the oldest WAL position needed to resume from this checkpoint */
@@ -48,11 +48,11 @@ final class PgWalShipper {
     private final DumpWriter dump;
     private final JobMonitor monitor;
     private final PgWalSlot slot;
-    private final Instant baseEnded;
+    private final Instant baseEndTime;
     private final String jobFolder;
     private final Deque<Stored> unreleased = new ArrayDeque<>();
     private final PgWalParser parser = new PgWalParser(this::inspect);
-    private final List<PgWalFingerprint> unnotedBackupEnds = new ArrayList<>();
+    private final List<PgWalFingerprint> pendingBackupEnds = new ArrayList<>();
     private PgWalRange wal;
 
     /** The fingerprint at the end of what is stored, in shipped WAL or in the base backup. */
@@ -61,24 +61,24 @@ final class PgWalShipper {
     /** The position up to which the server's WAL was read. */
     private long position;
 
-    private Optional<Instant> covered = Optional.empty();
-    private String group = "";
-    private int files;
+    private Optional<Instant> coveredUntil = Optional.empty();
+    private String groupFolder = "";
+    private int fileCount;
 
     private PgWalShipper(
             DumpWriter dump,
             PgWalSlot slot,
             PgWalRange wal,
             PgWalFingerprint tail,
-            Instant baseEnded) {
+            Instant baseEndTime) {
         this.dump = dump;
         this.monitor = dump.monitor();
         this.slot = slot;
         this.wal = wal;
         this.tail = tail;
         this.position = wal.segmentStart(tail.from());
-        this.baseEnded = baseEnded;
-        this.jobFolder = PgWalRange.name(wal.to());
+        this.baseEndTime = baseEndTime;
+        this.jobFolder = PgWalRange.toFileName(wal.to());
         unreleased.add(new Stored(System.nanoTime(), position));
     }
 
@@ -87,45 +87,45 @@ final class PgWalShipper {
             throws IOException {
         JobMonitor monitor = dump.monitor();
         PgClientRunner postgres =
-                PgClientRunner.connect(server, monitor, PgClientRunner.MAINTENANCE);
-        PgWalSlot slot = PgWalSlot.check(postgres, dump.client(), monitor);
-        Optional<StoredDump> earlier = dump.before();
+                PgClientRunner.connect(server, monitor, PgClientRunner.MAINTENANCE_DATABASES);
+        PgWalSlot slot = PgWalSlot.forClient(postgres, dump.client(), monitor);
+        Optional<StoredDump> earlier = dump.previousDump();
         StoredDump base = newestBase(source, earlier, dump);
         PgWalRange wal = PgWalRange.of(base).orElseThrow();
-        requireSameTimeline(wal, PgWalRange.now(postgres, monitor), monitor);
+        requireSameTimeline(wal, PgWalRange.current(postgres, monitor), monitor);
         PgWalFingerprint baseEnd =
                 PgWalFingerprint.backupEndsOf(base).stream()
                         .findFirst()
                         .orElseThrow(() ->
-                                needsBase(
+                                requestBaseBackup(
                                         "The last base backup is of release 0.3, which cannot show that the WAL continues it",
                                         monitor));
         if (!slot.exists()) {
             warnOfLostSlot(slot, monitor);
-            slot.create(postgres, monitor);
+            slot.createIfAbsent(postgres, monitor);
         }
-        dump.keepFolder(BASE, base);
-        dump.note(PgDumpArchive.SERVER_VERSION, postgres.version().toString());
+        dump.reuseFolder(BASE_FOLDER, base);
+        dump.addNote(PgDumpArchive.SERVER_VERSION_KEY, postgres.version().toString());
         Optional<PgWalFingerprint> earlierTail =
                 earlier.filter(stored -> PgWalFingerprint.backupEndsOf(stored).contains(baseEnd))
                         .flatMap(PgWalFingerprint::tailOf);
         if (earlierTail.isPresent()) {
-            keep(earlier.orElseThrow(), wal.from(), dump);
-            wal = wal.until(earlierTail.get().to());
+            carryOverWal(earlier.orElseThrow(), wal.from(), dump);
+            wal = wal.withEnd(earlierTail.get().to());
         }
-        new PgWalShipper(dump, slot, wal, earlierTail.orElse(baseEnd), PitrLogs.taken(base))
+        new PgWalShipper(dump, slot, wal, earlierTail.orElse(baseEnd), PitrLogs.endTime(base))
                 .run(postgres);
     }
 
     private static StoredDump newestBase(
             String source, Optional<StoredDump> earlier, DumpWriter dump) throws IOException {
-        Optional<StoredDump> base = dump.newest(WalSource.baseOf(source));
+        Optional<StoredDump> base = dump.latestDump(WalSource.baseOf(source));
         if (base.flatMap(PgWalRange::of).isEmpty() && earlier.isPresent()) {
-            base = earlier.get().folder(BASE);
+            base = earlier.get().folder(BASE_FOLDER);
         }
         return base.filter(found -> PgWalRange.of(found).isPresent())
                 .orElseThrow(() ->
-                        needsBase(
+                        requestBaseBackup(
                                 "This machine has no base backup that was made for shipping and with its current keys",
                                 dump.monitor()));
     }
@@ -139,14 +139,14 @@ final class PgWalShipper {
                     "This is not the server of the last base backup: it was reinitialised, or upgraded. If it has the right data, back up this client");
         }
         if (base.timeline() != now.timeline() || base.segmentBytes() != now.segmentBytes()) {
-            throw needsBase(
+            throw requestBaseBackup(
                     "The server was restored or promoted, and has another timeline", monitor);
         }
     }
 
-    private static JobFailed needsBase(String why, JobMonitor monitor) {
+    private static JobFailed requestBaseBackup(String reason, JobMonitor monitor) {
         monitor.requestBaseBackup();
-        return new JobFailed(why + ". WAL is shipped again after a new base backup");
+        return new JobFailed(reason + ". WAL is shipped again after a new base backup");
     }
 
     private static void warnOfLostSlot(PgWalSlot slot, JobMonitor monitor) {
@@ -156,12 +156,14 @@ final class PgWalShipper {
     }
 
     /** Carries over an earlier piece's WAL from the given position on. */
-    private static void keep(StoredDump earlier, long from, DumpWriter dump) throws IOException {
-        StoredDump jobs = earlier.folder(WAL).orElseThrow();
+    private static void carryOverWal(StoredDump earlier, long from, DumpWriter dump)
+            throws IOException {
+        StoredDump jobs = earlier.folder(WAL_FOLDER).orElseThrow();
         List<String> names = jobs.folderNames();
         for (int i = 0; i < names.size(); i++) {
-            if (i + 1 == names.size() || PgWalRange.position(names.get(i + 1)) > from) {
-                dump.folder(WAL).keepFolder(names.get(i), jobs.folder(names.get(i)).orElseThrow());
+            if (i + 1 == names.size() || PgWalRange.parseFileName(names.get(i + 1)) > from) {
+                dump.folder(WAL_FOLDER)
+                        .reuseFolder(names.get(i), jobs.folder(names.get(i)).orElseThrow());
             }
         }
         PgWalFingerprint.backupEndsOf(earlier).stream()
@@ -176,12 +178,12 @@ final class PgWalShipper {
                 requireSameHistory(receiver);
                 follow(receiver);
             } catch (PgWalParser.InvalidWal e) {
-                throw needsBase("The server's WAL has " + e.getMessage(), monitor);
+                throw requestBaseBackup("The server's WAL has " + e.getMessage(), monitor);
             } catch (IOException e) {
-                if (covered.isEmpty()) {
+                if (coveredUntil.isEmpty()) {
                     // The server's own message may be in any language.
-                    throw receiver.hasEnded() && !slot.keeps(wal, position, postgres, monitor)
-                            ? needsBase(
+                    throw receiver.hasEnded() && !slot.retains(wal, position, postgres, monitor)
+                            ? requestBaseBackup(
                                     "The server no longer has the WAL that follows what is stored, so there is a gap",
                                     monitor)
                             : e;
@@ -193,18 +195,18 @@ final class PgWalShipper {
                     read(receiver, Math.min(end, wal.segmentEnd(position)));
                 }
             }
-            describe();
+            writeNotes();
         }
     }
 
     private void requireSameHistory(PgWalReceiver receiver) throws IOException {
         PgWalFingerprint expected = tail;
         if (receiver.poll(position).flushed() < expected.to()) {
-            throw needsBase(RESET, monitor);
+            throw requestBaseBackup(RESET_MESSAGE, monitor);
         }
         readUntil(receiver, expected.to());
         if (!parser.fingerprint().equals(expected)) {
-            throw needsBase(RESET, monitor);
+            throw requestBaseBackup(RESET_MESSAGE, monitor);
         }
     }
 
@@ -214,29 +216,29 @@ final class PgWalShipper {
         long committedAt = began;
         while (true) {
             long roundBegan = System.nanoTime();
-            boolean last = monitor.isFinishing() || since(began, LENGTH);
+            boolean last = monitor.isFinishing() || hasElapsed(began, JOB_DURATION);
             catchUp(receiver);
             if (last) {
                 return;
             }
-            if (wal.to() != committed || since(committedAt, IDLE_CHECKPOINT_EVERY)) {
-                describe();
+            if (wal.to() != committed || hasElapsed(committedAt, IDLE_CHECKPOINT_INTERVAL)) {
+                writeNotes();
                 dump.checkpoint();
                 committed = wal.to();
                 committedAt = System.nanoTime();
-                release(receiver);
+                advanceSlot(receiver);
             }
-            monitor.covers(covered.orElseThrow());
-            if (!receiver.ask(slot.renew()).equals("0")) {
+            monitor.covers(coveredUntil.orElseThrow());
+            if (!receiver.queryLine(slot.renewSql()).equals("0")) {
                 warnOfLostSlot(slot, monitor);
             }
-            while (!monitor.isFinishing() && !since(roundBegan, CHECKPOINT_EVERY)) {
-                PitrLogs.pause(POLL, monitor);
+            while (!monitor.isFinishing() && !hasElapsed(roundBegan, CHECKPOINT_INTERVAL)) {
+                PitrLogs.sleep(POLL_INTERVAL, monitor);
             }
         }
     }
 
-    private static boolean since(long nanos, Duration span) {
+    private static boolean hasElapsed(long nanos, Duration span) {
         return System.nanoTime() - nanos >= span.toNanos();
     }
 
@@ -244,13 +246,15 @@ final class PgWalShipper {
     private void catchUp(PgWalReceiver receiver) throws IOException {
         PgWalReceiver.Moment goal = receiver.poll(position);
         readUntil(receiver, goal.flushed());
-        covered = Optional.of(goal.time());
+        coveredUntil = Optional.of(goal.time());
     }
 
     private void readUntil(PgWalReceiver receiver, long goal) throws IOException {
         while (position < goal) {
             receiver.awaitMore(position);
-            read(receiver, Math.min(Math.min(goal, receiver.received()), wal.segmentEnd(position)));
+            read(
+                    receiver,
+                    Math.min(Math.min(goal, receiver.receivedLsn()), wal.segmentEnd(position)));
         }
     }
 
@@ -262,16 +266,16 @@ final class PgWalShipper {
         if (end > wal.to()) {
             append(receiver, end);
             tail = parser.fingerprint();
-            unnotedBackupEnds.forEach(backupEnd -> backupEnd.noteAsBackupEnd(dump));
+            pendingBackupEnds.forEach(backupEnd -> backupEnd.noteAsBackupEnd(dump));
         }
-        unnotedBackupEnds.clear();
+        pendingBackupEnds.clear();
         position = end;
         receiver.removeBefore(end);
     }
 
     private void inspect(PgWalRecord record) throws PgWalParser.InvalidWal {
         if (record.kind() == PgWalRecord.Kind.BACKUP_END) {
-            unnotedBackupEnds.add(parser.fingerprint());
+            pendingBackupEnds.add(parser.fingerprint());
         } else if (record.kind() == PgWalRecord.Kind.PARAMETER_CHANGE
                 && record.setsMinimalLevel()) {
             throw new PgWalParser.InvalidWal(
@@ -280,37 +284,37 @@ final class PgWalShipper {
     }
 
     private void append(PgWalReceiver receiver, long end) throws IOException {
-        DumpWriter job = dump.folder(WAL).folder(jobFolder);
-        String name = PgWalRange.name(wal.to());
-        if (files++ % FILES_PER_GROUP == 0) {
-            job.closeFolder(group);
-            group = name;
+        DumpWriter job = dump.folder(WAL_FOLDER).folder(jobFolder);
+        String name = PgWalRange.toFileName(wal.to());
+        if (fileCount++ % FILES_PER_GROUP == 0) {
+            job.closeFolder(groupFolder);
+            groupFolder = name;
         }
         try (InputStream bytes = receiver.open(wal.to(), end)) {
-            if (job.folder(group).add(name, bytes) != end - wal.to()) {
-                job.folder(group).remove(name);
+            if (job.folder(groupFolder).add(name, bytes) != end - wal.to()) {
+                job.folder(groupFolder).remove(name);
                 throw new JobFailed("pg_receivewal has written less than the server says");
             }
         }
-        wal = wal.until(end);
+        wal = wal.withEnd(end);
     }
 
-    private void describe() {
-        dump.note(PgWalRange.NOTE, wal.text());
-        dump.note(PgWalFingerprint.TAIL, tail.text());
-        dump.note(PitrLogs.TAKEN, covered.orElseThrow().toString());
-        dump.covers(new WalSource.Coverage(baseEnded, covered.orElseThrow()));
+    private void writeNotes() {
+        dump.addNote(PgWalRange.NOTE_KEY, wal.text());
+        dump.addNote(PgWalFingerprint.TAIL_KEY, tail.text());
+        dump.addNote(PitrLogs.END_TIME_KEY, coveredUntil.orElseThrow().toString());
+        dump.setCoverage(new WalSource.Coverage(baseEndTime, coveredUntil.orElseThrow()));
     }
 
     /** Advances the slot past WAL stored {@link #SLOT_RETENTION} ago, or further to stay within a quarter of the slot's limit. */
-    private void release(PgWalReceiver receiver) throws IOException {
+    private void advanceSlot(PgWalReceiver receiver) throws IOException {
         unreleased.add(new Stored(System.nanoTime(), tail.from()));
         long released = Math.min(tail.from(), wal.to() - slot.limitBytes() / 4);
-        while (!unreleased.isEmpty() && since(unreleased.getFirst().nanos(), KEPT)) {
+        while (!unreleased.isEmpty() && hasElapsed(unreleased.getFirst().nanos(), SLOT_RETENTION)) {
             released = Math.max(released, unreleased.removeFirst().position());
         }
         if (released > 0) {
-            var _ = receiver.ask(slot.release(released));
+            var _ = receiver.queryLine(slot.releaseSql(released));
         }
     }
 }

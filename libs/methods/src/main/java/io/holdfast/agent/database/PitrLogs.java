@@ -20,22 +20,22 @@ import java.util.Optional;
  */
 final class PitrLogs {
     /** The parameter of an output: restore what was committed before this time. */
-    static final String UNTIL = "until";
+    static final String UNTIL_PARAM = "until";
 
     /** The note with a dump's log position, in a method-specific format. */
-    static final String POSITION = "log-position";
+    static final String POSITION_KEY = "log-position";
 
     /** The note with a time, in whole seconds, by which the dump had ended and up to which its logs reach. */
-    static final String TAKEN = "taken";
+    static final String END_TIME_KEY = "taken";
 
-    private static final String BEFORE = "before";
-    private static final String LOGS = "logs";
+    private static final String BEFORE_FOLDER = "before";
+    private static final String LOGS_FOLDER = "logs";
 
     private PitrLogs() {}
 
     /** Reads a server's clock, in epoch seconds. */
     interface Clock {
-        String seconds() throws IOException;
+        String epochSeconds() throws IOException;
     }
 
     /**
@@ -52,10 +52,10 @@ final class PitrLogs {
      * without them.
      */
     static void add(DumpWriter dump, String position, Clock clock, Since since) throws IOException {
-        noteEnd(dump, clock);
-        dump.note(POSITION, position);
-        Optional<StoredDump> before = dump.before();
-        Optional<String> from = before.flatMap(earlier -> earlier.note(POSITION));
+        recordEndTime(dump, clock);
+        dump.addNote(POSITION_KEY, position);
+        Optional<StoredDump> before = dump.previousDump();
+        Optional<String> from = before.flatMap(earlier -> earlier.note(POSITION_KEY));
         if (from.isEmpty()) {
             dump.monitor()
                     .say(
@@ -64,10 +64,10 @@ final class PitrLogs {
             return;
         }
         try {
-            since.add(from.get(), dump.folder(BEFORE).folder(LOGS));
-            dump.folder(BEFORE).keep(before.orElseThrow());
+            since.add(from.get(), dump.folder(BEFORE_FOLDER).folder(LOGS_FOLDER));
+            dump.folder(BEFORE_FOLDER).reuseStreams(before.orElseThrow());
         } catch (IOException e) {
-            dump.remove(BEFORE);
+            dump.remove(BEFORE_FOLDER);
             dump.monitor()
                     .warn(
                             "The dump is complete, but no point in time between it and the previous backup can be restored: "
@@ -75,12 +75,14 @@ final class PitrLogs {
         }
     }
 
-    static void noteEnd(DumpWriter dump, Clock clock) throws IOException {
-        pause(Duration.ofSeconds(1), dump.monitor()); // restore times are whole seconds
-        dump.note(TAKEN, Instant.ofEpochSecond(Long.parseLong(clock.seconds())).toString());
+    static void recordEndTime(DumpWriter dump, Clock clock) throws IOException {
+        sleep(Duration.ofSeconds(1), dump.monitor()); // restore times are whole seconds
+        dump.addNote(
+                END_TIME_KEY,
+                Instant.ofEpochSecond(Long.parseLong(clock.epochSeconds())).toString());
     }
 
-    static void pause(Duration time, JobMonitor monitor) throws InterruptedIOException {
+    static void sleep(Duration time, JobMonitor monitor) throws InterruptedIOException {
         try {
             Thread.sleep(time);
         } catch (InterruptedException e) {
@@ -91,9 +93,9 @@ final class PitrLogs {
     }
 
     /** Returns the output's target time, if any. Refuses a malformed one. */
-    static Optional<Instant> until(Identifier output) {
+    static Optional<Instant> targetTime(Identifier output) {
         try {
-            return output.param(UNTIL).map(Instant::parse);
+            return output.param(UNTIL_PARAM).map(Instant::parse);
         } catch (DateTimeParseException e) {
             throw RpcErrors.refused(
                     "Refused output " + output + ": 'until' is not a valid time",
@@ -106,19 +108,19 @@ final class PitrLogs {
      *
      * @throws JobFailed if the backup does not cover that time
      */
-    static StoredDump base(StoredDump stored, Optional<Instant> until) throws IOException {
-        Optional<StoredDump> ofShipped = stored.folder(PgWalShipper.BASE);
+    static StoredDump baseDump(StoredDump stored, Optional<Instant> until) throws IOException {
+        Optional<StoredDump> ofShipped = stored.folder(PgWalShipper.BASE_FOLDER);
         if (until.isEmpty()) {
             return ofShipped.orElse(stored);
         }
         StoredDump before =
-                (ofShipped.isPresent() ? ofShipped : stored.folder(BEFORE))
+                (ofShipped.isPresent() ? ofShipped : stored.folder(BEFORE_FOLDER))
                         .orElseThrow(() ->
                                 JobFailed.refusal(
                                         "This backup has no logs; nothing was restored. It is the first one, or"
                                                 + " its job's log says why. Omit --until, and choose a backup with --at"));
-        Instant first = taken(before);
-        Instant last = taken(stored);
+        Instant first = endTime(before);
+        Instant last = endTime(stored);
         if (until.get().isBefore(first) || until.get().isAfter(last)) {
             throw JobFailed.refusal(
                     "This backup covers the time from %s to %s, and not %s; nothing was restored. Name the id of %s backup"
@@ -132,13 +134,14 @@ final class PitrLogs {
     }
 
     /** Returns the logs that follow a {@link #baseDump} chosen for a target time. */
-    static StoredDump after(StoredDump base) throws IOException {
-        return base.folder(LOGS).orElseThrow(() -> new JobFailed("This backup lacks its logs"));
+    static StoredDump logsAfter(StoredDump base) throws IOException {
+        return base.folder(LOGS_FOLDER)
+                .orElseThrow(() -> new JobFailed("This backup lacks its logs"));
     }
 
-    static Instant taken(StoredDump dump) throws JobFailed {
+    static Instant endTime(StoredDump dump) throws JobFailed {
         try {
-            return Instant.parse(dump.note(TAKEN).orElse(""));
+            return Instant.parse(dump.note(END_TIME_KEY).orElse(""));
         } catch (DateTimeParseException e) {
             throw new JobFailed("This backup does not say when it was taken");
         }

@@ -28,15 +28,15 @@ record PostgresMethod(String version, Path home) implements StreamMethod {
 
     @Override
     public Parameters sourceParameters() {
-        return new Parameters(List.of(), DatabaseConnectionConfig.CHOOSING);
+        return new Parameters(List.of(), DatabaseConnectionConfig.SERVER_PARAMS);
     }
 
     @Override
     public Parameters targetParameters() {
-        return StreamMethod.restoring(
-                        List.of(SharedServerGuard.SHARED, RestoreUndoLog.SKIP_FAILED),
-                        DatabaseConnectionConfig.CHOOSING)
-                .and(List.of(), List.of(PitrLogs.UNTIL));
+        return StreamMethod.restoreParameters(
+                        List.of(SharedServerGuard.SHARED_FLAG, RestoreUndoLog.SKIP_FAILED),
+                        DatabaseConnectionConfig.SERVER_PARAMS)
+                .and(List.of(), List.of(PitrLogs.UNTIL_PARAM));
     }
 
     @Override
@@ -48,7 +48,7 @@ record PostgresMethod(String version, Path home) implements StreamMethod {
     @Override
     public Loader load(Identifier output) {
         var _ = database(output);
-        if (output.param(PitrLogs.UNTIL).isPresent()) {
+        if (output.param(PitrLogs.UNTIL_PARAM).isPresent()) {
             throw RpcErrors.refused(
                     "Refused output "
                             + output
@@ -56,7 +56,7 @@ record PostgresMethod(String version, Path home) implements StreamMethod {
                     "Choose a backup with --at. For point-in-time restores, back up the source pgbase://main");
         }
         return stored -> {
-            stored.requireTrusted(RestoreUndoLog.RUNS_AS_CODE);
+            stored.requireTrusted(RestoreUndoLog.UNTRUSTED_DUMP_RISK);
             return load(DatabaseConnectionConfig.of(home, name(), output), output, stored);
         };
     }
@@ -81,9 +81,9 @@ record PostgresMethod(String version, Path home) implements StreamMethod {
         if (!new PgDatabaseAdmin(postgres, database).exists(dump.monitor())) {
             throw new JobFailed("There is no database " + database + " on this PostgreSQL server");
         }
-        PgDumpArchive.add(postgres, database, dump);
-        PgDatabaseSettings.add(postgres, database, dump);
-        PgRoles.add(postgres, database, dump);
+        PgDumpArchive.backUp(postgres, database, dump);
+        PgDatabaseSettings.backUp(postgres, database, dump);
+        PgRoles.backUp(postgres, database, dump);
     }
 
     /** Loads the dump into a staging database, then renames it to the target. */
@@ -97,51 +97,53 @@ record PostgresMethod(String version, Path home) implements StreamMethod {
                 PgClientRunner.connect(
                         server,
                         monitor,
-                        PgClientRunner.MAINTENANCE.stream()
+                        PgClientRunner.MAINTENANCE_DATABASES.stream()
                                 .filter(other -> !other.equals(name))
                                 .toList());
-        SharedServerGuard.requireNone(stored, output, postgres::databases);
+        SharedServerGuard.requireNoOtherDatabases(stored, output, postgres::databases);
         PgDatabaseAdmin target = new PgDatabaseAdmin(postgres, name);
         PgDatabaseSettings properties = new PgDatabaseSettings(stored);
         boolean exists = target.exists(monitor);
-        RestoreUndoLog.requireFree(stored, exists, what);
+        RestoreUndoLog.checkOverwrite(stored, exists, what);
         PgRoles roles = new PgRoles(postgres, stored);
-        target.requireRestorable(monitor, roles.areMissing());
+        target.requireRestorable(monitor, roles.hasMissingRoles());
         PgDumpArchive archive = PgDumpArchive.open(postgres, stored);
         String options = properties.createOptions(postgres, name);
-        String told = RestoreUndoLog.told(stored, exists, what);
+        String summary = RestoreUndoLog.outcomeMessage(stored, exists, what);
         if (stored.dryRun()) {
-            roles.report();
-            archive.report();
-            return told + (exists ? ", and its sessions ended" : "");
+            roles.logWarnings();
+            archive.warnOfDisabledSubscriptions();
+            return summary + (exists ? ", and its sessions ended" : "");
         }
-        try (RestoreUndoLog restore = new RestoreUndoLog(stored)) {
-            PgDatabaseAdmin fresh = new PgDatabaseAdmin(postgres, restore.name("new"));
-            PgDatabaseAdmin old = new PgDatabaseAdmin(postgres, restore.name("old"));
-            roles.create(restore);
-            restore.unlessDone("Database " + fresh.name(), fresh::discard);
-            fresh.create(restore.lasting(), options);
-            SharedServerGuard.requireNone(stored, output, postgres::databases, fresh.name());
+        try (RestoreUndoLog undoLog = new RestoreUndoLog(stored)) {
+            PgDatabaseAdmin staging = new PgDatabaseAdmin(postgres, undoLog.temporaryName("new"));
+            PgDatabaseAdmin old = new PgDatabaseAdmin(postgres, undoLog.temporaryName("old"));
+            roles.create(undoLog);
+            undoLog.onFailure("Database " + staging.name(), staging::discard);
+            staging.create(undoLog.uncancellableMonitor(), options);
+            SharedServerGuard.requireNoOtherDatabases(
+                    stored, output, postgres::databases, staging.name());
             boolean skipFailed = output.has(RestoreUndoLog.SKIP_FAILED);
-            List<String> skipped = archive.load(fresh.name(), properties, skipFailed);
-            properties.apply(postgres, fresh.name(), skipFailed);
+            List<String> skipped = archive.load(staging.name(), properties, skipFailed);
+            properties.apply(postgres, staging.name(), skipFailed);
             monitor.checkCancelled();
             if (exists) {
-                target.swap(restore.lasting(), fresh, old);
+                target.swap(undoLog.uncancellableMonitor(), staging, old);
             } else {
-                fresh.renameTo(restore.lasting(), target);
+                staging.renameTo(undoLog.uncancellableMonitor(), target);
             }
-            restore.done();
-            roles.report();
-            archive.report();
+            undoLog.commit();
+            roles.logWarnings();
+            archive.warnOfDisabledSubscriptions();
             if (exists && skipped.isEmpty()) {
-                restore.atEnd("The replaced database, now " + old.name() + ",", old::drop);
+                undoLog.onClose("The replaced database, now " + old.name() + ",", old::drop);
             } else if (exists) {
                 monitor.warn(
                         "The replaced database is kept as %1$s, for what was skipped. When you no longer need it: DROP DATABASE %1$s"
                                 .formatted(old.name()));
             }
-            return told + (skipped.isEmpty() ? "" : ", without " + NameListFormat.some(skipped));
+            return summary
+                    + (skipped.isEmpty() ? "" : ", without " + NameListFormat.abbreviate(skipped));
         }
     }
 }

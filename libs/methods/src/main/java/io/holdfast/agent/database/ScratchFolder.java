@@ -10,7 +10,7 @@ import java.nio.file.Path;
 
 /** A temporary folder for large data. A shell removes it when its input ends, which also happens when the agent dies. */
 final class ScratchFolder implements AutoCloseable {
-    static final String SETTING = "scratch";
+    static final String PARENT_FOLDER_KEY = "scratch";
 
     private static final String SCRIPT =
             """
@@ -30,9 +30,9 @@ final class ScratchFolder implements AutoCloseable {
             throws IOException {
         this.server = server;
         this.shell =
-                sh.and("-c", SCRIPT, "sh", server.get(SETTING).orElse("/var/tmp"))
-                        .start(RestoreUndoLog.lasting(monitor));
-        this.path = Path.of(shell.line());
+                sh.and("-c", SCRIPT, "sh", server.get(PARENT_FOLDER_KEY).orElse("/var/tmp"))
+                        .start(RestoreUndoLog.uncancellableMonitor(monitor));
+        this.path = Path.of(shell.readLine());
     }
 
     Path path() {
@@ -41,10 +41,10 @@ final class ScratchFolder implements AutoCloseable {
 
     /** @throws JobFailed if the disk's free space has fallen to its reserve */
     void requireSpace() throws IOException {
-        if (RestoreSpaceBudget.watch(path).isFull(0)) {
+        if (RestoreSpaceBudget.reserveCheck(path).isFull(0)) {
             throw new JobFailed(
                     "There is not enough free space in %s. Name a folder on a larger disk as '%s' in %s"
-                            .formatted(path.getParent(), SETTING, server.file()));
+                            .formatted(path.getParent(), PARENT_FOLDER_KEY, server.file()));
         }
     }
 

@@ -14,10 +14,10 @@ import java.util.List;
  */
 final class ScratchSandbox implements AutoCloseable {
     /** In a range that neither the distributions nor systemd hand out. */
-    private static final String USER = "65530";
+    private static final String SANDBOX_UID = "65530";
 
     /** The first process of the namespaces. Arguments: scratch folder, user, further folders of programs. */
-    private static final String INIT =
+    private static final String INIT_SCRIPT =
             """
             umask 022
             read -r pid _ </proc/self/stat
@@ -39,9 +39,9 @@ final class ScratchSandbox implements AutoCloseable {
             exec chroot "$root" sh -c "echo $pid; read -r _; exit 0"
             """;
 
-    private final RunningProgram init;
+    private final RunningProgram initProcess;
     private final DatabaseConnectionConfig server;
-    private final Path work;
+    private final Path workFolder;
 
     /** @param configured the real server, of which only the programs are used */
     ScratchSandbox(DatabaseConnectionConfig configured, ScratchFolder folder, JobMonitor monitor)
@@ -57,8 +57,8 @@ final class ScratchSandbox implements AutoCloseable {
                         .toList();
         String nsenter = ExternalProgram.of("nsenter").file().toString();
         String setpriv = ExternalProgram.of("setpriv").file().toString();
-        work = folder.path().resolve("work");
-        init =
+        workFolder = folder.path().resolve("work");
+        initProcess =
                 ExternalProgram.of(
                                 "unshare",
                                 "--fork",
@@ -68,17 +68,17 @@ final class ScratchSandbox implements AutoCloseable {
                                 "--ipc",
                                 "sh",
                                 "-ec",
-                                INIT,
+                                INIT_SCRIPT,
                                 "sh",
                                 folder.path().toString(),
-                                USER)
+                                SANDBOX_UID)
                         .and(installation)
-                        .start(RestoreUndoLog.lasting(monitor));
+                        .start(RestoreUndoLog.uncancellableMonitor(monitor));
         server =
-                configured.confined(
+                configured.sandboxed(
                         List.of(
                                 nsenter,
-                                "--target=" + init.line(),
+                                "--target=" + initProcess.readLine(),
                                 "--pid",
                                 "--mount",
                                 "--net",
@@ -87,8 +87,8 @@ final class ScratchSandbox implements AutoCloseable {
                                 "--wd",
                                 "--",
                                 setpriv,
-                                "--reuid=" + USER,
-                                "--regid=" + USER,
+                                "--reuid=" + SANDBOX_UID,
+                                "--regid=" + SANDBOX_UID,
                                 "--clear-groups",
                                 "--no-new-privs",
                                 "--",
@@ -101,12 +101,12 @@ final class ScratchSandbox implements AutoCloseable {
     }
 
     /** Returns the writable folder, which has the same path inside and outside. */
-    Path work() {
-        return work;
+    Path workFolder() {
+        return workFolder;
     }
 
     @Override
     public void close() throws IOException {
-        init.finish();
+        initProcess.finish();
     }
 }

@@ -16,8 +16,8 @@ import java.util.Optional;
 
 /** Starts an empty server in a {@link ScratchSandbox}, for a dump of one of the built-in methods. It ends with the sandbox. */
 final class ScratchServerLauncher {
-    private static final Duration POLL = Duration.ofMillis(250);
-    private static final int START_POLLS = 1200;
+    private static final Duration POLL_INTERVAL = Duration.ofMillis(250);
+    private static final int MAX_START_POLLS = 1200;
 
     private ScratchServerLauncher() {}
 
@@ -29,10 +29,10 @@ final class ScratchServerLauncher {
     /** @throws IOException when this machine cannot start such a server, which says nothing about the dump */
     static Loader start(ScratchSandbox sandbox, Source source, StoredDump dump) throws IOException {
         return switch (source.method()) {
-            case "postgres" -> postgres(sandbox, source, dump);
-            case "pgbase", "pgwal" -> pgBase(sandbox, dump);
-            case "sqlite" -> sqlite(sandbox, dump);
-            default -> mariaDb(sandbox, source, dump);
+            case "postgres" -> startPostgres(sandbox, source, dump);
+            case "pgbase", "pgwal" -> pgBaseLoader(sandbox, dump);
+            case "sqlite" -> sqliteLoader(sandbox, dump);
+            default -> startMariaDb(sandbox, source, dump);
         };
     }
 
@@ -46,13 +46,13 @@ final class ScratchServerLauncher {
 
     private static PgVersion dumpedVersion(StoredDump dump) throws JobFailed {
         return PgVersion.parse(
-                dump.note(PgDumpArchive.SERVER_VERSION)
+                dump.note(PgDumpArchive.SERVER_VERSION_KEY)
                         .orElseThrow(() ->
                                 new JobFailed(
                                         "The backup does not say its version of PostgreSQL; the next one will")));
     }
 
-    private static Loader postgres(ScratchSandbox sandbox, Source source, StoredDump dump)
+    private static Loader startPostgres(ScratchSandbox sandbox, Source source, StoredDump dump)
             throws IOException {
         JobMonitor monitor = dump.monitor();
         DatabaseConnectionConfig server =
@@ -62,7 +62,7 @@ final class ScratchServerLauncher {
         if (PgVersion.of(postgres, monitor).compareTo(version) < 0) {
             throw new JobFailed("PostgreSQL " + version + " is not installed on this client");
         }
-        String data = sandbox.work().resolve("data").toString();
+        String data = sandbox.workFolder().resolve("data").toString();
         PgProgramLocator.best(server, "initdb", version)
                 .and(
                         "-N",
@@ -76,25 +76,25 @@ final class ScratchServerLauncher {
                         "-D",
                         data)
                 .text(monitor, "");
-        await(
+        startAndAwait(
                 postgres.and("-D", data, "-F", "-h", "", "-k", "/tmp", "--autovacuum=off"),
                 monitor,
                 _ -> PgClientRunner.connect(server, monitor, List.of(PgClientRunner.KIND)));
         return skipFailed -> PostgresMethod.load(server, target(source.what(), skipFailed), dump);
     }
 
-    private static Loader pgBase(ScratchSandbox sandbox, StoredDump dump) throws IOException {
+    private static Loader pgBaseLoader(ScratchSandbox sandbox, StoredDump dump) throws IOException {
         var _ = PgRecovery.serverProgram(sandbox.server(), dumpedVersion(dump), dump.monitor());
         PgBaseRestore restore =
                 new PgBaseRestore(
                         sandbox.server(),
-                        target(sandbox.work().resolve("data").toString(), false),
+                        target(sandbox.workFolder().resolve("data").toString(), false),
                         dump);
-        restore.checkMachine(); // a missing prerequisite is not the backup's fault
+        restore.checkPrerequisites(); // a missing prerequisite is not the backup's fault
         return _ -> restore.run();
     }
 
-    private static Loader mariaDb(ScratchSandbox sandbox, Source source, StoredDump dump)
+    private static Loader startMariaDb(ScratchSandbox sandbox, Source source, StoredDump dump)
             throws IOException {
         JobMonitor monitor = dump.monitor();
         String socket = "/tmp/scratch.sock";
@@ -105,7 +105,7 @@ final class ScratchServerLauncher {
         List<String> options =
                 List.of(
                         "--no-defaults",
-                        "--datadir=" + sandbox.work().resolve("data"),
+                        "--datadir=" + sandbox.workFolder().resolve("data"),
                         "--innodb-flush-log-at-trx-commit=0");
         // On Debian, the programs with MySQL's names are MariaDB's.
         ExternalProgram install =
@@ -120,7 +120,7 @@ final class ScratchServerLauncher {
                                 .and("--initialize-insecure", "--secure-file-priv=/tmp");
         install.text(monitor, "");
         MariaDbClientRunner client = new MariaDbClientRunner(server, isMySql, "", "");
-        await(
+        startAndAwait(
                 daemon.and(options)
                         .and(
                                 "--socket=" + socket,
@@ -133,7 +133,9 @@ final class ScratchServerLauncher {
                 monitor,
                 _ -> client.sql(monitor, "", "DO 1"));
         String database =
-                MariaDbClientRunner.OF_THE_SERVER.contains(source.what()) ? "copy" : source.what();
+                MariaDbClientRunner.SYSTEM_DATABASES.contains(source.what())
+                        ? "copy"
+                        : source.what();
         return skipFailed -> {
             try (RestoreUndoLog restore = new RestoreUndoLog(dump)) {
                 new MariaDbRestore(client, target(database, skipFailed), dump, restore)
@@ -142,13 +144,13 @@ final class ScratchServerLauncher {
         };
     }
 
-    private static Loader sqlite(ScratchSandbox sandbox, StoredDump dump) throws IOException {
-        Path file = sandbox.work().resolve("data");
+    private static Loader sqliteLoader(ScratchSandbox sandbox, StoredDump dump) throws IOException {
+        Path file = sandbox.workFolder().resolve("data");
         ExternalProgram sqlite = sandbox.server().program("sqlite3", "");
         sqlite.and("-version").text(dump.monitor(), "");
         return _ -> {
-            dump.feed(
-                    SqliteMethod.DATABASE,
+            dump.pipeTo(
+                    SqliteMethod.DATABASE_STREAM,
                     sandbox.server().program("dd", "").and("of=" + file, "bs=1M", "status=none"));
             String found =
                     sqlite.and("-batch", "-bail", file.toString())
@@ -160,11 +162,12 @@ final class ScratchServerLauncher {
     }
 
     /** Starts a server, and waits until a query succeeds. */
-    private static void await(ExternalProgram daemon, JobMonitor monitor, RestoreUndoLog.Step query)
+    private static void startAndAwait(
+            ExternalProgram daemon, JobMonitor monitor, RestoreUndoLog.Step query)
             throws IOException {
         RunningProgram server = daemon.start(monitor);
         for (int poll = 0; ; poll++) {
-            PitrLogs.pause(POLL, monitor);
+            PitrLogs.sleep(POLL_INTERVAL, monitor);
             try {
                 query.run(monitor);
                 return;
@@ -172,7 +175,7 @@ final class ScratchServerLauncher {
                 if (!server.isAlive()) {
                     server.finish(); // throws with the server's last output
                 }
-                if (poll == START_POLLS || !server.isAlive()) {
+                if (poll == MAX_START_POLLS || !server.isAlive()) {
                     throw notYet;
                 }
             }

@@ -13,13 +13,13 @@ import java.util.List;
  */
 final class SharedServerGuard {
     /** The target flag that gives this confirmation. */
-    static final String SHARED = "shared";
+    static final String SHARED_FLAG = "shared";
 
     private SharedServerGuard() {}
 
     /** Lists a server's databases, except its system databases. */
     interface Listing {
-        List<String> now(JobMonitor monitor) throws IOException;
+        List<String> list(JobMonitor monitor) throws IOException;
     }
 
     /**
@@ -28,16 +28,17 @@ final class SharedServerGuard {
      *
      * @param created the databases that this restore has created
      */
-    static void requireNone(StoredDump dump, Identifier output, Listing databases, String... made)
+    static void requireNoOtherDatabases(
+            StoredDump dump, Identifier output, Listing databases, String... created)
             throws IOException {
-        if (!dump.isStrangers() || output.has(SHARED)) {
+        if (!dump.hasForeignOrigin() || output.has(SHARED_FLAG)) {
             return;
         }
         List<String> others =
-                databases.now(dump.monitor()).stream()
+                databases.list(dump.monitor()).stream()
                         .filter(name ->
                                 !name.equals(output.location())
-                                        && !List.of(made).contains(name)
+                                        && !List.of(created).contains(name)
                                         && !dump.isOwnSource(name))
                         .sorted()
                         .toList();
@@ -45,7 +46,7 @@ final class SharedServerGuard {
             throw JobFailed.refusal(
                     ("Nothing was restored: this server has other databases (%s). If the dump is malicious, it can read"
                                     + " and change them. Load it into a server of its own, or take that risk: add ',shared' to the target")
-                            .formatted(NameListFormat.some(others)));
+                            .formatted(NameListFormat.abbreviate(others)));
         }
     }
 }

@@ -20,7 +20,7 @@ import java.util.stream.Stream;
  * so none may refer to another file on this machine.
  */
 final class SqliteFileCheck {
-    private static final String JOURNAL = "-journal";
+    private static final String JOURNAL_SUFFIX = "-journal";
 
     /** A journal that names a super-journal ends with that name, its length, a checksum and this value (SQLite's pager.c). */
     private static final long MAGIC = 0xd9d505f920a163d7L;
@@ -34,7 +34,7 @@ final class SqliteFileCheck {
      * @param database an absolute path in an existing folder
      * @throws JobFailed if the database or one of its logs refers to another file
      */
-    static void requireOwn(Path database) throws IOException {
+    static void requireSelfContained(Path database) throws IOException {
         Path folder = database.resolveSibling("");
         Path real = folder.toRealPath().resolve(database.getFileName());
         if (Stream.iterate(folder, Objects::nonNull, Path::getParent)
@@ -45,7 +45,7 @@ final class SqliteFileCheck {
                             + real
                             + ". Use that path if it is intended");
         }
-        for (String suffix : List.of("", "-wal", "-shm", JOURNAL)) {
+        for (String suffix : List.of("", "-wal", "-shm", JOURNAL_SUFFIX)) {
             Path file = Path.of(database + suffix);
             try {
                 if (!Files.readAttributes(file, BasicFileAttributes.class, NOFOLLOW_LINKS)
@@ -61,7 +61,7 @@ final class SqliteFileCheck {
                             file
                                     + " has a hard link, which SQLite logs never have. Replace it with a copy");
                 }
-                if (suffix.equals(JOURNAL) && namesAnotherFile(file)) {
+                if (suffix.equals(JOURNAL_SUFFIX) && namesAnotherFile(file)) {
                     throw new JobFailed(
                             file
                                     + " is forged: SQLite would delete the file that it names. Move it away");

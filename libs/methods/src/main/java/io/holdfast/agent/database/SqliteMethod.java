@@ -34,17 +34,17 @@ import java.util.stream.Stream;
  * @param home the agent's folder
  */
 record SqliteMethod(String version, Path home) implements StreamMethod {
-    static final String DATABASE = "database";
-    private static final String WAL = "-wal";
-    private static final Pattern VERSION = Pattern.compile("3\\.(\\d{1,4})[.\\d]*");
-    private static final int WAL_HEADER = 32;
-    private static final String PATIENCE = ".timeout 60000\n";
+    static final String DATABASE_STREAM = "database";
+    private static final String WAL_SUFFIX = "-wal";
+    private static final Pattern VERSION_PATTERN = Pattern.compile("3\\.(\\d{1,4})[.\\d]*");
+    private static final int WAL_HEADER_BYTES = 32;
+    private static final String BUSY_TIMEOUT_COMMAND = ".timeout 60000\n";
 
     /**
      * Must run first; prints one line. SQLite loads its statistics tables with the schema, and a forged one can have a
      * generated column that allocates unbounded memory.
      */
-    private static final String WARY =
+    private static final String HARDENING_SQL =
             "PRAGMA trusted_schema = OFF; PRAGMA hard_heap_limit = " + (256 << 20) + ";\n";
 
     @Override
@@ -59,7 +59,7 @@ record SqliteMethod(String version, Path home) implements StreamMethod {
 
     @Override
     public Parameters targetParameters() {
-        return StreamMethod.restoring(List.of(), List.of());
+        return StreamMethod.restoreParameters(List.of(), List.of());
     }
 
     @Override
@@ -69,7 +69,7 @@ record SqliteMethod(String version, Path home) implements StreamMethod {
             if (!Files.isRegularFile(file)) {
                 throw new JobFailed("There is no database file " + file);
             }
-            dump(place(file), dump);
+            dump(locate(file), dump);
         };
     }
 
@@ -83,7 +83,7 @@ record SqliteMethod(String version, Path home) implements StreamMethod {
                                 + file.getParent()
                                 + "; nothing was restored. Create it first");
             }
-            return load(place(file), stored);
+            return load(locate(file), stored);
         };
     }
 
@@ -112,7 +112,8 @@ record SqliteMethod(String version, Path home) implements StreamMethod {
          * needs 3.31.
          */
         ExternalProgram safeSqlite(JobMonitor monitor) throws IOException {
-            Matcher version = VERSION.matcher(tool("sqlite3", "-version").text(monitor, ""));
+            Matcher version =
+                    VERSION_PATTERN.matcher(tool("sqlite3", "-version").text(monitor, ""));
             int minor =
                     version.lookingAt() ? Integer.parseInt(version.group(1)) : Integer.MAX_VALUE;
             if (minor < 31) {
@@ -125,15 +126,16 @@ record SqliteMethod(String version, Path home) implements StreamMethod {
     }
 
     /** Uses the first non-root owner along the path instead of root, because that user could redirect the path anywhere. */
-    private Place place(Path named) throws IOException {
-        SqliteFileCheck.requireOwn(named);
+    private Place locate(Path named) throws IOException {
+        SqliteFileCheck.requireSelfContained(named);
         return new Place(
-                DatabaseConnectionConfig.named(home, name(), DatabaseConnectionConfig.MAIN),
+                DatabaseConnectionConfig.forServer(
+                        home, name(), DatabaseConnectionConfig.DEFAULT_SERVER),
                 named,
-                firstOwner(named));
+                firstNonRootOwner(named));
     }
 
-    private static String firstOwner(Path path) throws IOException {
+    private static String firstNonRootOwner(Path path) throws IOException {
         Path at = path.getRoot();
         for (Path name : path) {
             at = at.resolve(name);
@@ -151,31 +153,32 @@ record SqliteMethod(String version, Path home) implements StreamMethod {
         JobMonitor monitor = dump.monitor();
         String file = place.file().toString();
         try (RunningProgram reader = place.safeSqlite(monitor).and(file).start(monitor)) {
-            reader.tell(WARY);
-            var _ = reader.line();
-            reader.tell(PATIENCE + "BEGIN; SELECT count(*) FROM sqlite_master;\n");
-            var _ = reader.line();
-            reader.tell("PRAGMA journal_mode;\n");
-            if (reader.line().equals("wal")) {
-                ExternalProgram header = place.tool("head", "-c", "" + WAL_HEADER, file + WAL);
+            reader.send(HARDENING_SQL);
+            var _ = reader.readLine();
+            reader.send(BUSY_TIMEOUT_COMMAND + "BEGIN; SELECT count(*) FROM sqlite_master;\n");
+            var _ = reader.readLine();
+            reader.send("PRAGMA journal_mode;\n");
+            if (reader.readLine().equals("wal")) {
+                ExternalProgram header =
+                        place.tool("head", "-c", "" + WAL_HEADER_BYTES, file + WAL_SUFFIX);
                 byte[] before = header.bytes(monitor, "");
-                dump.add(DATABASE + WAL, place.tool("cat", file + WAL));
-                if (before.length < WAL_HEADER
+                dump.add(DATABASE_STREAM + WAL_SUFFIX, place.tool("cat", file + WAL_SUFFIX));
+                if (before.length < WAL_HEADER_BYTES
                         || !Arrays.equals(before, header.bytes(monitor, ""))) {
-                    dump.remove(DATABASE + WAL);
+                    dump.remove(DATABASE_STREAM + WAL_SUFFIX);
                 }
             } else {
                 monitor.say(
                         file,
                         "writers wait for the backup; with PRAGMA journal_mode = WAL they would not");
             }
-            dump.note(
+            dump.addNote(
                     "mode",
                     Integer.toOctalString(
                             (int) Files.getAttribute(place.file(), "unix:mode") & 0666));
-            SqliteFileOwner.note(place.file(), dump);
-            dump.add(DATABASE, place.tool("cat", file));
-            reader.tell("COMMIT;\n");
+            SqliteFileOwner.recordOwner(place.file(), dump);
+            dump.add(DATABASE_STREAM, place.tool("cat", file));
+            reader.send("COMMIT;\n");
             reader.finish();
         }
     }
@@ -185,8 +188,8 @@ record SqliteMethod(String version, Path home) implements StreamMethod {
         String file = place.file().toString();
         String what = "Database " + file;
         boolean exists = Files.exists(place.file());
-        RestoreUndoLog.requireFree(stored, exists, what);
-        for (String log : List.of(WAL, "-journal")) {
+        RestoreUndoLog.checkOverwrite(stored, exists, what);
+        for (String log : List.of(WAL_SUFFIX, "-journal")) {
             if (!exists && Files.exists(Path.of(file + log))) {
                 throw new JobFailed(
                         file
@@ -194,57 +197,57 @@ record SqliteMethod(String version, Path home) implements StreamMethod {
                                 + " is left over from another database, and would be replayed into this one. Move it away");
             }
         }
-        var _ = stored.size(DATABASE);
+        var _ = stored.size(DATABASE_STREAM);
         ExternalProgram sqlite = place.safeSqlite(monitor);
         if (stored.dryRun()) {
-            return RestoreUndoLog.told(stored, exists, what);
+            return RestoreUndoLog.outcomeMessage(stored, exists, what);
         }
-        try (RestoreUndoLog restore = new RestoreUndoLog(stored)) {
+        try (RestoreUndoLog undoLog = new RestoreUndoLog(stored)) {
             Path folder = Objects.requireNonNull(place.file().getParent());
-            String fresh = folder.resolve(restore.name("new")).toString();
-            restore.atEnd(
+            String fresh = folder.resolve(undoLog.temporaryName("new")).toString();
+            undoLog.onClose(
                     fresh,
-                    lasting ->
-                            place.tool("rm", "-f", fresh, fresh + WAL, fresh + "-shm")
-                                    .text(lasting, ""));
-            for (String suffix : List.of("", WAL)) {
-                if (stored.names().contains(DATABASE + suffix)) {
+                    uncancellable ->
+                            place.tool("rm", "-f", fresh, fresh + WAL_SUFFIX, fresh + "-shm")
+                                    .text(uncancellable, ""));
+            for (String suffix : List.of("", WAL_SUFFIX)) {
+                if (stored.names().contains(DATABASE_STREAM + suffix)) {
                     place.tool("install", "-m", "600", "/dev/null", fresh + suffix)
                             .text(monitor, "");
-                    stored.feed(
-                            DATABASE + suffix,
+                    stored.pipeTo(
+                            DATABASE_STREAM + suffix,
                             place.tool("dd", "of=" + fresh + suffix, "bs=1M", "status=none"));
                 }
             }
             ExternalProgram opened = sqlite.and(fresh);
-            opened.text(monitor, WARY + "PRAGMA wal_checkpoint(TRUNCATE);\n");
-            if (stored.foreign()) {
+            opened.text(monitor, HARDENING_SQL + "PRAGMA wal_checkpoint(TRUNCATE);\n");
+            if (stored.isUntrusted()) {
                 monitor.say(
                         file, "is not checked: a check would run code from its untrusted schema");
             } else {
-                check(opened, monitor);
+                quickCheck(opened, monitor);
             }
             if (exists) {
-                replace(place, folder, restore, monitor);
+                replace(place, folder, undoLog, monitor);
             } else {
                 String mode =
                         stored.note("mode")
-                                .filter(bits -> !stored.foreign() && bits.matches("[0246]{3}"))
+                                .filter(bits -> !stored.isUntrusted() && bits.matches("[0246]{3}"))
                                 .orElse("600");
                 place.tool("chmod", mode, fresh).text(monitor, "");
-                if (!stored.foreign()) {
+                if (!stored.isUntrusted()) {
                     SqliteFileOwner.restore(stored, place.tool("chown"), fresh);
                 }
                 place.tool("sync", fresh).text(monitor, "");
                 place.tool("ln", "-T", fresh, file).text(monitor, "");
-                place.tool("sync", folder.toString()).text(restore.lasting(), "");
+                place.tool("sync", folder.toString()).text(undoLog.uncancellableMonitor(), "");
             }
-            return RestoreUndoLog.told(stored, exists, what);
+            return RestoreUndoLog.outcomeMessage(stored, exists, what);
         }
     }
 
     private static void replace(
-            Place place, Path folder, RestoreUndoLog restore, JobMonitor monitor)
+            Place place, Path folder, RestoreUndoLog undoLog, JobMonitor monitor)
             throws IOException {
         try {
             // SQLite's .restore is one transaction, so programs that have the file open keep
@@ -252,65 +255,73 @@ record SqliteMethod(String version, Path home) implements StreamMethod {
             place.sqlite()
                     .and(place.file().toString())
                     .in(folder)
-                    .text(monitor, WARY + PATIENCE + ".restore " + restore.name("new") + "\n");
+                    .text(
+                            monitor,
+                            HARDENING_SQL
+                                    + BUSY_TIMEOUT_COMMAND
+                                    + ".restore "
+                                    + undoLog.temporaryName("new")
+                                    + "\n");
         } catch (JobFailed e) {
             if (!String.valueOf(e.getMessage())
                     .matches("(?s).*(not a database|malformed|unsupported file format).*")) {
                 throw e;
             }
-            replaceFile(place, folder, restore);
+            replaceFile(place, folder, undoLog);
             monitor.warn(
                     place.file()
                             + " was too damaged to be opened, so it is a new file now. Restart the programs that use it");
         }
     }
 
-    private static void replaceFile(Place place, Path folder, RestoreUndoLog restore)
+    private static void replaceFile(Place place, Path folder, RestoreUndoLog undoLog)
             throws IOException {
-        JobMonitor lasting = restore.lasting();
+        JobMonitor uncancellable = undoLog.uncancellableMonitor();
         String file = place.file().toString();
-        String fresh = folder.resolve(restore.name("new")).toString();
-        String old = folder.resolve(restore.name("old")).toString();
-        place.tool("chown", "--reference=" + file, fresh).text(lasting, "");
-        place.tool("chmod", "--reference=" + file, fresh).text(lasting, "");
-        place.tool("sync", fresh).text(lasting, "");
+        String fresh = folder.resolve(undoLog.temporaryName("new")).toString();
+        String old = folder.resolve(undoLog.temporaryName("old")).toString();
+        place.tool("chown", "--reference=" + file, fresh).text(uncancellable, "");
+        place.tool("chmod", "--reference=" + file, fresh).text(uncancellable, "");
+        place.tool("sync", fresh).text(uncancellable, "");
         // The old file's logs would be replayed into the new one.
         List<String> logs =
-                Stream.of(WAL, "-shm", "-journal")
+                Stream.of(WAL_SUFFIX, "-shm", "-journal")
                         .filter(log -> Files.exists(Path.of(file + log)))
                         .toList();
         for (String log : logs) {
-            place.tool("mv", "-T", file + log, old + log).text(lasting, "");
-            restore.unlessDone(
+            place.tool("mv", "-T", file + log, old + log).text(uncancellable, "");
+            undoLog.onFailure(
                     old + log,
-                    _ -> place.tool("mv", "-T", old + log, file + log).text(lasting, ""));
+                    _ -> place.tool("mv", "-T", old + log, file + log).text(uncancellable, ""));
         }
-        place.tool("mv", "-T", fresh, file).text(lasting, "");
-        restore.done();
+        place.tool("mv", "-T", fresh, file).text(uncancellable, "");
+        undoLog.commit();
         logs.forEach(log ->
-                restore.atEnd(old + log, _ -> place.tool("rm", "-f", old + log).text(lasting, "")));
-        place.tool("sync", folder.toString()).text(lasting, "");
+                undoLog.onClose(
+                        old + log, _ -> place.tool("rm", "-f", old + log).text(uncancellable, "")));
+        place.tool("sync", folder.toString()).text(uncancellable, "");
     }
 
     /**
      * A warning only: the backup of a damaged database may be all that is left, and the check lacks the application's functions.
      * Constraints are left out: in spite of {@code -safe}, one can call the shell's {@code edit} and {@code writefile}.
      */
-    private static void check(ExternalProgram opened, JobMonitor monitor) throws IOException {
-        String said;
+    private static void quickCheck(ExternalProgram opened, JobMonitor monitor) throws IOException {
+        String result;
         try {
-            said =
+            result =
                     opened.text(
                                     monitor,
-                                    WARY
+                                    HARDENING_SQL
                                             + "PRAGMA ignore_check_constraints = ON; PRAGMA quick_check(1);\n")
                             .replaceFirst("^\\d+\n", "");
         } catch (JobFailed e) {
-            said = String.valueOf(e.getMessage());
+            result = String.valueOf(e.getMessage());
         }
-        if (!said.equals("ok")) {
+        if (!result.equals("ok")) {
             monitor.warn(
-                    "The database is as it was backed up, but does not pass quick_check: " + said);
+                    "The database is as it was backed up, but does not pass quick_check: "
+                            + result);
         }
     }
 }

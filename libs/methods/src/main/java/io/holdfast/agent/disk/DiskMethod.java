@@ -24,12 +24,12 @@ import java.util.Optional;
  * @param home the agent's folder
  */
 public record DiskMethod(String version, Path home) implements StreamMethod {
-    private static final String STREAM = "disk" + ImageRestorer.SUFFIX;
-    private static final String FORMAT = "format";
-    private static final String DISK = "disk";
+    private static final String STREAM_NAME = "disk" + ImageRestorer.STREAM_SUFFIX;
+    private static final String FORMAT_PARAM = "format";
+    private static final String DISK_PARAM = "disk";
 
     /** The note that marks a qcow2 file backed up as raw bytes. */
-    private static final String CONTAINS = "contains";
+    private static final String INNER_FORMAT_KEY = "contains";
 
     @Override
     public String name() {
@@ -38,29 +38,31 @@ public record DiskMethod(String version, Path home) implements StreamMethod {
 
     @Override
     public Parameters sourceParameters() {
-        return new Parameters(List.of(), List.of(FORMAT));
+        return new Parameters(List.of(), List.of(FORMAT_PARAM));
     }
 
     @Override
     public Parameters targetParameters() {
-        return StreamMethod.restoring(List.of(), List.of(FORMAT, DISK));
+        return StreamMethod.restoreParameters(List.of(), List.of(FORMAT_PARAM, DISK_PARAM));
     }
 
-    private QemuImage image(Identifier place) {
+    private QemuImage image(Identifier identifier) {
         String format =
-                place.param(FORMAT)
+                identifier
+                        .param(FORMAT_PARAM)
                         .orElse(
-                                place.location().endsWith(".qcow2")
+                                identifier.location().endsWith(".qcow2")
                                         ? QemuImage.QCOW2
                                         : QemuImage.RAW);
         Optional<String> correction =
                 List.of(QemuImage.RAW, QemuImage.QCOW2).contains(format)
-                        ? DatabaseNames.correction(name(), place.location())
+                        ? DatabaseNames.correction(name(), identifier.location())
                         : Optional.of("Write format:raw or format:qcow2");
         if (correction.isPresent()) {
-            throw RpcErrors.refused("Refused " + place + ": it names no disk", correction.get());
+            throw RpcErrors.refused(
+                    "Refused " + identifier + ": it names no disk", correction.get());
         }
-        return new QemuImage(Path.of(place.location()), format);
+        return new QemuImage(Path.of(identifier.location()), format);
     }
 
     @Override
@@ -70,16 +72,17 @@ public record DiskMethod(String version, Path home) implements StreamMethod {
             if (!Files.exists(image.path())) {
                 throw new JobFailed("There is no device or image " + image.path());
             }
-            requireOwnLinks(image.path());
+            requireTrustedSymlinks(image.path());
             DiskUsers users = new DiskUsers(image.path().toRealPath(), home, dump.monitor());
-            boolean wasInUse = users.mayWrite();
+            boolean wasInUse = users.mayHaveWriter();
             FileTime before = Files.getLastModifiedTime(image.path());
             if (image.format().equals(QemuImage.QCOW2)) {
-                image.read(dump.monitor(), disk -> dump.addImage(STREAM, disk, Optional.empty()));
+                image.read(
+                        dump.monitor(), disk -> dump.addImage(STREAM_NAME, disk, Optional.empty()));
             } else {
                 addRaw(image.path(), dump);
             }
-            boolean inUse = wasInUse || users.mayWrite();
+            boolean inUse = wasInUse || users.mayHaveWriter();
             if (inUse || !before.equals(Files.getLastModifiedTime(image.path()))) {
                 dump.monitor()
                         .lacks(
@@ -91,10 +94,10 @@ public record DiskMethod(String version, Path home) implements StreamMethod {
     }
 
     private static void addRaw(Path path, DumpWriter dump) throws IOException {
-        try (BlockFile disk = BlockFile.read(path)) {
+        try (BlockFile disk = BlockFile.openForReading(path)) {
             ImageHeader header = new ImageHeader(disk);
             if (header.isQcow2()) {
-                dump.note(CONTAINS, QemuImage.QCOW2);
+                dump.addNote(INNER_FORMAT_KEY, QemuImage.QCOW2);
             }
             if (header.needsOtherFiles()) {
                 dump.monitor()
@@ -105,12 +108,12 @@ public record DiskMethod(String version, Path home) implements StreamMethod {
                                                 ? "add ?format:qcow2 to the source"
                                                 : "back up its folder, or its guest as libvirt://NAME"));
             }
-            dump.addImage(STREAM, disk, Optional.empty());
+            dump.addImage(STREAM_NAME, disk, Optional.empty());
         }
     }
 
     /** Devices are usually named through links, but a user's link could lead the agent to any file. */
-    private static void requireOwnLinks(Path path) throws IOException {
+    private static void requireTrustedSymlinks(Path path) throws IOException {
         for (Path at = path; at != null; at = at.getParent()) {
             if (Files.isSymbolicLink(at)
                     && !List.of("root", System.getProperty("user.name"))
@@ -124,11 +127,12 @@ public record DiskMethod(String version, Path home) implements StreamMethod {
     @Override
     public Loader load(Identifier output) {
         QemuImage image = image(output);
-        return stored -> restore(stored, stream(stored, output.param(DISK)), image);
+        return stored -> restore(stored, selectStream(stored, output.param(DISK_PARAM)), image);
     }
 
-    private static String stream(StoredDump stored, Optional<String> chosen) throws JobFailed {
-        List<String> disks = GuestRestore.disks(stored);
+    private static String selectStream(StoredDump stored, Optional<String> chosen)
+            throws JobFailed {
+        List<String> disks = GuestRestore.diskNames(stored);
         Optional<String> disk =
                 chosen.or(() -> disks.stream().findFirst().filter(_ -> disks.size() == 1));
         if (disk.filter(disks::contains).isEmpty()) {
@@ -136,16 +140,16 @@ public record DiskMethod(String version, Path home) implements StreamMethod {
                     "This backup has the disks %s; nothing was restored. Choose one by adding ?disk:NAME to the target"
                             .formatted(disks));
         }
-        return disk.get() + ImageRestorer.SUFFIX;
+        return disk.get() + ImageRestorer.STREAM_SUFFIX;
     }
 
     private String restore(StoredDump stored, String stream, QemuImage image) throws IOException {
-        requireOwnLinks(image.path());
+        requireTrustedSymlinks(image.path());
         boolean exists = Files.exists(image.path());
         Path path = exists ? image.path().toRealPath() : image.path();
         boolean isDevice = exists && BlockFile.isDevice(path);
         boolean isRaw = image.format().equals(QemuImage.RAW);
-        if (!isRaw && (isDevice || stored.note(CONTAINS).isPresent())) {
+        if (!isRaw && (isDevice || stored.note(INNER_FORMAT_KEY).isPresent())) {
             throw JobFailed.refusal(
                     (isDevice ? path + " is a device" : "This backup has the bytes of a qcow2 file")
                             + "; nothing was restored. Add ?format:raw to the target");
@@ -166,12 +170,12 @@ public record DiskMethod(String version, Path home) implements StreamMethod {
         }
         try (ImageLock lock = exists ? new ImageLock(path) : null) {
             if (lock != null) {
-                new DiskUsers(path, home, stored.monitor()).requireNone(lock);
+                new DiskUsers(path, home, stored.monitor()).requireUnused(lock);
             }
             if (!stored.dryRun() && isDevice) {
-                restorer.toRaw(path);
+                restorer.writeRaw(path);
             } else if (!stored.dryRun()) {
-                restorer.toFile(new QemuImage(path, image.format()));
+                restorer.writeFile(new QemuImage(path, image.format()));
             }
         }
         return "%s %s %s %s%s"
@@ -180,7 +184,7 @@ public record DiskMethod(String version, Path home) implements StreamMethod {
                         image.path(),
                         stored.dryRun() ? "would be" : "is",
                         exists ? "replaced" : "restored",
-                        stored.note(CONTAINS).isPresent()
+                        stored.note(INNER_FORMAT_KEY).isPresent()
                                 ? ", with the bytes of a qcow2 file"
                                 : "");
     }

@@ -23,58 +23,59 @@ record DiskUsers(Path path, Path home, JobMonitor monitor) {
     private static final Path SYSFS = Path.of("/sys/class/block");
 
     /** Whether the disk may change during a backup. */
-    boolean mayWrite() throws IOException {
+    boolean mayHaveWriter() throws IOException {
         boolean isDevice = BlockFile.isDevice(path);
         try (ImageLock lock = new ImageLock(path)) {
             return lock.hasWriter()
-                    || (isDevice && (BlockFile.isInUse(path) || guest().isPresent()));
+                    || (isDevice && (BlockFile.isInUse(path) || findGuest().isPresent()));
         } catch (JobFailed e) {
-            monitor.say("libvirt", unknown(e));
+            monitor.say("libvirt", unknownUsageMessage(e));
             return false;
         }
     }
 
     /** Refuses a disk that has any user, and takes the lock that keeps guests from opening it. */
-    void requireNone(ImageLock lock) throws IOException {
+    void requireUnused(ImageLock lock) throws IOException {
         boolean isLocked = lock.tryLock();
         Optional<String> guest = Optional.empty();
         try {
-            guest = guest();
+            guest = findGuest();
         } catch (JobFailed e) {
             // Guests keep running while libvirt is down. Locks reveal them on files, but not on
             // devices.
             if (BlockFile.isDevice(path)) {
                 throw new JobFailed(
                         "Nothing was restored. Start libvirt, or correct the agent's libvirt.conf. "
-                                + unknown(e));
+                                + unknownUsageMessage(e));
             }
-            monitor.warn(unknown(e));
+            monitor.warn(unknownUsageMessage(e));
         }
         if (guest.isPresent()) {
-            throw refused("in use by the running or saved guest " + guest.get(), "Shut that down");
+            throw inUseError(
+                    "in use by the running or saved guest " + guest.get(), "Shut that down");
         }
         if (!isLocked) {
-            throw refused("in use by QEMU or another program", "Stop that; fuser names it");
+            throw inUseError("in use by QEMU or another program", "Stop that; fuser names it");
         }
         if (BlockFile.isDevice(path) && BlockFile.isInUse(path)) {
-            throw refused("mounted or otherwise in use", "Unmount it");
+            throw inUseError("mounted or otherwise in use", "Unmount it");
         }
         if (hasLoopDevice()) {
-            throw refused("in use by a loop device", "Detach that with losetup");
+            throw inUseError("in use by a loop device", "Detach that with losetup");
         }
     }
 
-    private String unknown(JobFailed cause) {
+    private String unknownUsageMessage(JobFailed cause) {
         return "Whether a guest uses %s is unknown: %s".formatted(path, cause.getMessage());
     }
 
-    private JobFailed refused(String state, String nextStep) {
+    private JobFailed inUseError(String state, String nextStep) {
         return JobFailed.refusal(
                 "%s is %s; nothing was restored. %s".formatted(path, state, nextStep));
     }
 
     /** Locks do not show every guest: a saved one has none, and libvirt gives a running one device nodes of its own. */
-    private Optional<String> guest() throws IOException {
+    private Optional<String> findGuest() throws IOException {
         if (!LibvirtHost.isPresent(home)) {
             return Optional.empty();
         }
@@ -99,14 +100,14 @@ record DiskUsers(Path path, Path home, JobMonitor monitor) {
 
     static boolean isReadOnly(Path device) throws IOException {
         return !Files.isWritable(device)
-                || attribute(SYSFS.resolve(device.getFileName()), "ro").equals("1");
+                || readSysfsAttribute(SYSFS.resolve(device.getFileName()), "ro").equals("1");
     }
 
     private boolean hasLoopDevice() throws IOException {
         if (Files.isDirectory(SYSFS)) {
             try (DirectoryStream<Path> loops = Files.newDirectoryStream(SYSFS, "loop*")) {
                 for (Path loop : loops) {
-                    if (attribute(loop, "loop/backing_file").equals(path.toString())) {
+                    if (readSysfsAttribute(loop, "loop/backing_file").equals(path.toString())) {
                         return true;
                     }
                 }
@@ -116,7 +117,7 @@ record DiskUsers(Path path, Path home, JobMonitor monitor) {
     }
 
     /** Empty if the device lacks the attribute, or has just gone. */
-    private static String attribute(Path device, String name) {
+    private static String readSysfsAttribute(Path device, String name) {
         try {
             return new String(Files.readAllBytes(device.resolve(name)), UTF_8).strip();
         } catch (IOException e) {

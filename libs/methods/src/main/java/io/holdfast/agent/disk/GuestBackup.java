@@ -27,15 +27,15 @@ import java.util.stream.Stream;
  * reads only dirty blocks if both still match, and everything otherwise.
  */
 final class GuestBackup {
-    static final String DEFINITION = "guest.xml";
-    static final String AUTOSTART = "autostart";
-    private static final String CHECKPOINT = "checkpoint";
-    private static final String PREVIOUS_CHECKPOINT = "previous-checkpoint";
+    static final String DEFINITION_FILE = "guest.xml";
+    static final String AUTOSTART_KEY = "autostart";
+    private static final String CHECKPOINT_KEY = "checkpoint";
+    private static final String PREVIOUS_CHECKPOINT_KEY = "previous-checkpoint";
 
     /** Devices with data that no backup has. A source accepts that with {@code skip:ELEMENT}. */
     private record Omitted(String element, String condition, String label) {}
 
-    private static final List<Omitted> OMITTED =
+    private static final List<Omitted> UNSUPPORTED_DEVICES =
             List.of(
                     new Omitted("filesystem", "", "shared folders"),
                     new Omitted("hostdev", "", "host devices"),
@@ -58,31 +58,31 @@ final class GuestBackup {
      * @param skipped disks and devices that the source excludes
      * @param trackChanges whether the backup may leave a checkpoint
      */
-    void run(Set<String> skipped, boolean tracks) throws IOException {
+    void run(Set<String> skipped, boolean trackChanges) throws IOException {
         String xml = host.virsh("dumpxml", uuid, "--inactive", "--security-info");
         GuestDefinition live = new GuestDefinition(host.virsh("dumpxml", uuid));
         List<GuestDefinition.Disk> disks =
                 live.disks().stream().filter(disk -> !skipped.contains(disk.name())).toList();
-        tellOmissions(new GuestDefinition(xml), live, skipped);
+        reportOmissions(new GuestDefinition(xml), live, skipped);
         if (disks.isEmpty()) {
             throw new JobFailed("Guest " + live.value("name") + " has no disk to back up");
         }
-        dump.add(DEFINITION, (xml + "\n").getBytes(StandardCharsets.UTF_8));
+        dump.add(DEFINITION_FILE, (xml + "\n").getBytes(StandardCharsets.UTF_8));
         if (host.virsh("list", "--all", "--autostart", "--uuid").contains(uuid)) {
-            dump.note(AUTOSTART, "yes");
+            dump.addNote(AUTOSTART_KEY, "yes");
         }
         for (GuestStateFile kind : GuestStateFile.values()) {
-            Optional<Path> file = kind.of(live).map(host::local);
-            if (file.isPresent() && !skipped.contains(kind.stream)) {
+            Optional<Path> file = kind.pathFor(live).map(host::toLocalPath);
+            if (file.isPresent() && !skipped.contains(kind.streamName)) {
                 addState(kind, file.get());
             }
         }
         if (live.value("@id").isEmpty()) {
             readShutOff(disks);
             // No later backup can build on a checkpoint from before this one.
-            new GuestCheckpoints(host, uuid, trackable(disks), monitor).removeAllOffline();
+            new GuestCheckpoints(host, uuid, trackableImages(disks), monitor).removeAllOffline();
         } else {
-            readRunning(live, disks, tracks);
+            readRunning(live, disks, trackChanges);
         }
     }
 
@@ -90,15 +90,16 @@ final class GuestBackup {
         if (!Files.isRegularFile(file) || !Files.isReadable(file)) {
             monitor.lacks(
                     "%s. The agent cannot read %s, which exists once the guest has run. To accept that, add ?skip:%s to the source"
-                            .formatted(kind.missing(), file, kind.stream));
+                            .formatted(kind.missingWarning(), file, kind.streamName));
             return;
         }
         try (InputStream in = Files.newInputStream(file)) {
-            dump.add(kind.stream, in);
+            dump.add(kind.streamName, in);
         }
     }
 
-    private void tellOmissions(GuestDefinition defined, GuestDefinition live, Set<String> skipped) {
+    private void reportOmissions(
+            GuestDefinition defined, GuestDefinition live, Set<String> skipped) {
         List<String> attached = live.disks().stream().map(GuestDefinition.Disk::name).toList();
         List<String> lost =
                 new ArrayList<>(
@@ -115,7 +116,7 @@ final class GuestBackup {
         if (!others.isEmpty()) {
             monitor.say("libvirt", "skipped or a CD-ROM, so not in this backup: " + others);
         }
-        for (Omitted device : OMITTED) {
+        for (Omitted device : UNSUPPORTED_DEVICES) {
             if (live.has("devices/" + device.element() + device.condition())
                     && !skipped.contains(device.element())) {
                 monitor.lacks(
@@ -144,7 +145,7 @@ final class GuestBackup {
                             monitor,
                             blocks ->
                                     dump.addImage(
-                                            disk.name() + ImageRestorer.SUFFIX,
+                                            disk.name() + ImageRestorer.STREAM_SUFFIX,
                                             blocks,
                                             Optional.empty()));
         }
@@ -154,23 +155,24 @@ final class GuestBackup {
         }
     }
 
-    private void readRunning(GuestDefinition live, List<GuestDefinition.Disk> disks, boolean tracks)
+    private void readRunning(
+            GuestDefinition live, List<GuestDefinition.Disk> disks, boolean trackChanges)
             throws IOException {
         GuestSnapshot snapshot = new GuestSnapshot(host, live, disks, monitor);
         snapshot.abortLeftover();
-        Optional<StoredDump> before = dump.incremental() ? dump.before() : Optional.empty();
+        Optional<StoredDump> before = dump.incremental() ? dump.previousDump() : Optional.empty();
         Function<String, Optional<String>> noted =
                 key -> before.flatMap(earlier -> earlier.note(key));
-        Map<String, QemuImage> images = trackable(disks);
+        Map<String, QemuImage> images = trackableImages(disks);
         Optional<String> since =
                 new GuestCheckpoints(host, uuid, images, monitor)
                         .keepOnly(
-                                noted.apply(CHECKPOINT).filter(_ -> tracks),
-                                Stream.of(CHECKPOINT, PREVIOUS_CHECKPOINT)
+                                noted.apply(CHECKPOINT_KEY).filter(_ -> trackChanges),
+                                Stream.of(CHECKPOINT_KEY, PREVIOUS_CHECKPOINT_KEY)
                                         .map(noted)
                                         .flatMap(Optional::stream)
                                         .toList());
-        Map<String, String> tracked = tracks ? identities(images) : Map.of();
+        Map<String, String> tracked = trackChanges ? identities(images) : Map.of();
         Set<String> unbroken =
                 tracked.keySet().stream()
                         .filter(disk ->
@@ -182,47 +184,48 @@ final class GuestBackup {
         try (snapshot) {
             snapshot.take(checkpoint, tracked.keySet(), since.orElse(""), unbroken);
             for (GuestDefinition.Disk disk : disks) {
-                String whyInFull =
+                String fullReadReason =
                         tracked.containsKey(disk.name())
                                 ? "no dirty bitmap leads from the previous backup to this one"
-                                : tracks
+                                : trackChanges
                                         ? "only a qcow2 image of version 3 can keep a dirty bitmap"
                                         : "the source says checkpoints:no";
-                read(snapshot, disk.name(), before, whyInFull);
+                read(snapshot, disk.name(), before, fullReadReason);
             }
         }
         if (!tracked.isEmpty()) {
-            dump.note(CHECKPOINT, checkpoint);
+            dump.addNote(CHECKPOINT_KEY, checkpoint);
         }
-        since.ifPresent(name -> dump.note(PREVIOUS_CHECKPOINT, name));
-        tracked.forEach(dump::note);
+        since.ifPresent(name -> dump.addNote(PREVIOUS_CHECKPOINT_KEY, name));
+        tracked.forEach(dump::addNote);
     }
 
     /** @param fullReadReason logged if the snapshot has no bitmap for this disk */
     private void read(
-            GuestSnapshot snapshot, String disk, Optional<StoredDump> before, String whyInFull)
+            GuestSnapshot snapshot, String disk, Optional<StoredDump> before, String fullReadReason)
             throws IOException {
-        String stream = disk + ImageRestorer.SUFFIX;
+        String stream = disk + ImageRestorer.STREAM_SUFFIX;
         try (NbdClient blocks = snapshot.open(disk)) {
-            boolean builds =
+            boolean incremental =
                     snapshot.hasBitmap(disk)
                             && before.flatMap(earlier -> ImageSize.of(earlier, stream))
                                     .filter(size -> size.bytes() == blocks.size())
                                     .isPresent();
             monitor.say(
                     disk,
-                    builds
+                    incremental
                             ? "only changed blocks are read"
                             : "read in full: "
                                     + (snapshot.hasBitmap(disk)
                                             ? "its size has changed"
-                                            : whyInFull));
-            dump.addImage(stream, blocks, before.filter(_ -> builds));
+                                            : fullReadReason));
+            dump.addImage(stream, blocks, before.filter(_ -> incremental));
         }
     }
 
     /** The images that can keep a dirty bitmap, by disk. */
-    private Map<String, QemuImage> trackable(List<GuestDefinition.Disk> disks) throws IOException {
+    private Map<String, QemuImage> trackableImages(List<GuestDefinition.Disk> disks)
+            throws IOException {
         Map<String, QemuImage> images = new HashMap<>();
         for (GuestDefinition.Disk disk : disks) {
             Optional<QemuImage> image = image(disk);

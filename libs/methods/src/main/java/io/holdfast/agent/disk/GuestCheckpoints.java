@@ -29,7 +29,7 @@ record GuestCheckpoints(
         return name.matches(PREFIX + "[-0-9a-f]+");
     }
 
-    private List<String> listed() throws IOException {
+    private List<String> listOwnCheckpoints() throws IOException {
         return host.virsh("checkpoint-list", uuid, "--name")
                 .lines()
                 .map(String::strip)
@@ -44,10 +44,10 @@ record GuestCheckpoints(
      *     the guest stops
      * @return the wanted checkpoint, if libvirt has it
      */
-    Optional<String> keepOnly(Optional<String> wanted, List<String> noted) throws IOException {
-        List<String> listed = listed();
+    Optional<String> keepOnly(Optional<String> wanted, List<String> previous) throws IOException {
+        List<String> listed = listOwnCheckpoints();
         Optional<String> kept = wanted.filter(listed::contains);
-        Set<String> forgotten = new LinkedHashSet<>(noted);
+        Set<String> forgotten = new LinkedHashSet<>(previous);
         forgotten.removeAll(listed);
         for (String name : listed) {
             if (!kept.equals(Optional.of(name)) && !delete(name)) {
@@ -68,7 +68,7 @@ record GuestCheckpoints(
 
     /** Returns false if bitmaps may remain: libvirt removes none when one of the disks has lost its own. */
     private boolean delete(String name) throws IOException {
-        if (host.attempt("checkpoint-delete", uuid, name).isPresent()) {
+        if (host.tryVirsh("checkpoint-delete", uuid, name).isPresent()) {
             return true;
         }
         host.virsh("checkpoint-delete", uuid, name, "--metadata");
@@ -78,9 +78,9 @@ record GuestCheckpoints(
     /** Declares a checkpoint for the bitmap and deletes that, since a command to QEMU's monitor would mark the guest as tainted. */
     private void deleteOrphan(String disk, String name) throws IOException {
         try {
-            host.withInput(
+            host.virshWithInput(
                     "<domaincheckpoint><name>%1$s</name><creationTime>1</creationTime><disks><disk name='%2$s' checkpoint='bitmap' bitmap='%1$s'/></disks></domaincheckpoint>"
-                            .formatted(name, GuestSnapshot.escaped(disk)),
+                            .formatted(name, GuestSnapshot.escapeXml(disk)),
                     "checkpoint-create",
                     uuid,
                     "/dev/stdin",
@@ -100,7 +100,7 @@ record GuestCheckpoints(
             return;
         }
         try {
-            for (String name : listed()) {
+            for (String name : listOwnCheckpoints()) {
                 host.virsh("checkpoint-delete", uuid, name, "--metadata");
             }
             for (QemuImage image : images.values()) {

@@ -31,7 +31,7 @@ import org.xml.sax.helpers.DefaultHandler;
 
 /** A guest's libvirt domain XML. Mutable, for a restore. */
 final class GuestDefinition {
-    private static final String WRITABLE =
+    private static final String WRITABLE_DISKS_XPATH =
             "devices/disk[@device='disk' and source and not(readonly)]";
 
     private final Element domain;
@@ -62,38 +62,38 @@ final class GuestDefinition {
         }
     }
 
-    private static List<Node> nodes(Node from, String path) {
+    private static List<Node> nodes(Node from, String xpath) {
         try {
             NodeList found =
                     (NodeList)
                             XPathFactory.newDefaultInstance()
                                     .newXPath()
-                                    .evaluate(path, from, XPathConstants.NODESET);
+                                    .evaluate(xpath, from, XPathConstants.NODESET);
             return IntStream.range(0, found.getLength()).mapToObj(found::item).toList();
         } catch (XPathExpressionException e) {
-            throw new IllegalArgumentException(path, e);
+            throw new IllegalArgumentException(xpath, e);
         }
     }
 
-    private static String value(Node from, String path) {
-        return nodes(from, path).stream().map(Node::getTextContent).findFirst().orElse("");
+    private static String value(Node from, String xpath) {
+        return nodes(from, xpath).stream().map(Node::getTextContent).findFirst().orElse("");
     }
 
     /** The first text at an XPath below {@code domain}; empty if there is none. */
-    String value(String path) {
-        return value(domain, path);
+    String value(String xpath) {
+        return value(domain, xpath);
     }
 
-    List<String> values(String path) {
-        return nodes(domain, path).stream().map(Node::getTextContent).distinct().toList();
+    List<String> values(String xpath) {
+        return nodes(domain, xpath).stream().map(Node::getTextContent).distinct().toList();
     }
 
-    boolean has(String path) {
-        return !nodes(domain, path).isEmpty();
+    boolean has(String xpath) {
+        return !nodes(domain, xpath).isEmpty();
     }
 
-    void set(String path, String text) {
-        nodes(domain, path).forEach(node -> node.setTextContent(text));
+    void set(String xpath, String text) {
+        nodes(domain, xpath).forEach(node -> node.setTextContent(text));
     }
 
     List<Disk> readOnlyMedia() {
@@ -102,11 +102,11 @@ final class GuestDefinition {
 
     /** The disks that the guest can write. */
     List<Disk> disks() {
-        return disks(WRITABLE);
+        return disks(WRITABLE_DISKS_XPATH);
     }
 
-    private List<Disk> disks(String path) {
-        return nodes(domain, path).stream()
+    private List<Disk> disks(String xpath) {
+        return nodes(domain, xpath).stream()
                 .map(disk ->
                         new Disk(
                                 value(disk, "target/@dev"),
@@ -188,12 +188,12 @@ final class GuestDefinition {
                                 .formatted(name, images.get(name))));
     }
 
-    void remove(String path) {
-        remove(domain, path);
+    void remove(String xpath) {
+        remove(domain, xpath);
     }
 
-    private static void remove(Node from, String path) {
-        nodes(from, path).forEach(node -> node.getParentNode().removeChild(node));
+    private static void remove(Node from, String xpath) {
+        nodes(from, xpath).forEach(node -> node.getParentNode().removeChild(node));
     }
 
     private static Element add(Element parent, String name) {

@@ -19,17 +19,17 @@ import java.util.Optional;
 /** Restores a guest into new files, and defines it last. All checks come before the first write, and a dry run makes them too. */
 record GuestRestore(LibvirtHost host, StoredDump stored, String name, Path folder) {
     /** The target flag that gives the guest the host's emulator and machine type. */
-    static final String ADAPT = "adapt";
+    static final String ADAPT_FLAG = "adapt";
 
     /** The target flag that writes the definition to a file instead of defining the guest. */
-    static final String NO_DEFINE = "no-define";
+    static final String NO_DEFINE_FLAG = "no-define";
 
     private static final int MAX_DEFINITION_BYTES = 4 << 20;
     private static final int MAX_STATE_BYTES = 64 << 20;
 
-    static List<String> disks(StoredDump stored) {
+    static List<String> diskNames(StoredDump stored) {
         return stored.names().stream()
-                .filter(stream -> stream.endsWith(ImageRestorer.SUFFIX))
+                .filter(stream -> stream.endsWith(ImageRestorer.STREAM_SUFFIX))
                 .map(stream -> stream.substring(0, stream.lastIndexOf('.')))
                 .toList();
     }
@@ -37,15 +37,16 @@ record GuestRestore(LibvirtHost host, StoredDump stored, String name, Path folde
     static GuestDefinition definition(StoredDump stored) throws IOException {
         return new GuestDefinition(
                 new String(
-                        stored.bytes(GuestBackup.DEFINITION, MAX_DEFINITION_BYTES),
+                        stored.readBytes(GuestBackup.DEFINITION_FILE, MAX_DEFINITION_BYTES),
                         StandardCharsets.UTF_8));
     }
 
-    String run(boolean adapts, boolean defines) throws IOException {
+    String run(boolean adaptToHost, boolean defineGuest) throws IOException {
         stored.requireTrusted("A guest's definition can give it any file or device of its host");
         GuestDefinition guest = definition(stored);
-        Optional<String> existing = host.guest(name);
-        List<String> oldImages = existing.isEmpty() ? List.of() : replaceable(existing.get());
+        Optional<String> existing = host.findGuestUuid(name);
+        List<String> oldImages =
+                existing.isEmpty() ? List.of() : requireReplaceable(existing.get());
         if (!Files.isDirectory(folder)) {
             throw JobFailed.refusal(
                     "There is no folder %s for the disks; nothing was restored. Create it, or add ?folder:/PATH to the target"
@@ -55,17 +56,18 @@ record GuestRestore(LibvirtHost host, StoredDump stored, String name, Path folde
         QemuImage.requirePrograms(QemuImage.QCOW2);
         setIdentity(guest, existing);
         Map<String, Path> images = new LinkedHashMap<>();
-        disks(stored).forEach(disk -> images.put(disk, newFile(disk, ".qcow2")));
+        diskNames(stored).forEach(disk -> images.put(disk, newFile(disk, ".qcow2")));
         guest.setDisks(images, presentMedia(guest), stored.monitor()::warn);
-        Map<GuestStateFile, Path> state = planState(guest);
-        checkHost(new HostCompatibility(host, guest), adapts, defines);
+        Map<GuestStateFile, Path> state = planStateFiles(guest);
+        checkHost(new HostCompatibility(host, guest), adaptToHost, defineGuest);
         Optional<TpmState> tpm =
                 Optional.ofNullable(state.get(GuestStateFile.TPM))
                         .map(file ->
                                 new TpmState(
                                         file,
-                                        host.local(GuestStateFile.TPM.of(guest).orElseThrow())));
-        if (!defines || !Files.isWritable(host.local(LibvirtHost.STATE))) {
+                                        host.toLocalPath(
+                                                GuestStateFile.TPM.pathFor(guest).orElseThrow())));
+        if (!defineGuest || !Files.isWritable(host.toLocalPath(LibvirtHost.STATE_FOLDER))) {
             tpm.map(TpmState::instruction).ifPresent(stored.monitor()::warn);
             tpm = Optional.empty();
         }
@@ -73,7 +75,7 @@ record GuestRestore(LibvirtHost host, StoredDump stored, String name, Path folde
         if (!stored.dryRun()) {
             write(images, state);
             DurableFile.writePrivate(xml, guest.xml().getBytes(StandardCharsets.UTF_8));
-            if (defines) {
+            if (defineGuest) {
                 define(xml, tpm, guest.value("uuid"));
             }
         }
@@ -81,21 +83,21 @@ record GuestRestore(LibvirtHost host, StoredDump stored, String name, Path folde
                 .formatted(
                         name,
                         stored.dryRun() ? "would be" : "is",
-                        !defines
+                        !defineGuest
                                 ? "restored but not defined"
                                 : existing.isPresent() ? "replaced" : "restored",
                         folder,
                         oldImages.isEmpty()
                                 ? ""
                                 : ". Its former disks are kept: " + String.join(", ", oldImages),
-                        stored.dryRun() ? "" : nextStep(defines, xml));
+                        stored.dryRun() ? "" : nextStepHint(defineGuest, xml));
     }
 
-    private String nextStep(boolean isDefined, Path xml) {
+    private String nextStepHint(boolean isDefined, Path xml) {
         return (isDefined
                         ? ". Start it with: virsh start '" + name + "'"
                         : ". Edit " + xml + ", and give it to virsh define")
-                + (stored.note(GuestBackup.AUTOSTART).isPresent()
+                + (stored.note(GuestBackup.AUTOSTART_KEY).isPresent()
                         ? ". The original started with its host; for that, run: virsh autostart '"
                                 + name
                                 + "'"
@@ -104,7 +106,7 @@ record GuestRestore(LibvirtHost host, StoredDump stored, String name, Path folde
 
     private void setIdentity(GuestDefinition guest, Optional<String> existing) throws IOException {
         Optional<String> renamed =
-                host.attempt("domname", "--domain=" + guest.value("uuid"))
+                host.tryVirsh("domname", "--domain=" + guest.value("uuid"))
                         .filter(other -> !other.equals(name));
         if (!guest.value("name").equals(name)) {
             guest.rename(name);
@@ -136,48 +138,49 @@ record GuestRestore(LibvirtHost host, StoredDump stored, String name, Path folde
     }
 
     /** Detaches the guest from the original's state files. @return the destination of each state file in the backup */
-    private Map<GuestStateFile, Path> planState(GuestDefinition guest) {
+    private Map<GuestStateFile, Path> planStateFiles(GuestDefinition guest) {
         guest.detachTpm();
         Map<GuestStateFile, Path> files = new EnumMap<>(GuestStateFile.class);
         for (GuestStateFile kind : GuestStateFile.values()) {
-            if (kind.of(guest).isEmpty()) {
+            if (kind.pathFor(guest).isEmpty()) {
                 continue;
             }
-            Path file = newFile(kind.stream, kind.extension);
+            Path file = newFile(kind.streamName, kind.extension);
             if (kind == GuestStateFile.NVRAM) {
                 guest.setNvram(file);
             }
-            if (stored.names().contains(kind.stream)) {
+            if (stored.names().contains(kind.streamName)) {
                 files.put(kind, file);
             } else {
-                stored.monitor().warn(kind.missing());
+                stored.monitor().warn(kind.missingWarning());
             }
         }
         return files;
     }
 
-    private void checkHost(HostCompatibility compatibility, boolean adapts, boolean defines)
+    private void checkHost(
+            HostCompatibility compatibility, boolean adaptToHost, boolean defineGuest)
             throws IOException {
-        if (adapts) {
+        if (adaptToHost) {
             compatibility.adapt(stored.monitor()::warn);
         }
-        if (!defines) {
+        if (!defineGuest) {
             return;
         }
-        Optional<String> refusal = compatibility.refusal(stored.monitor()::warn);
+        Optional<String> refusal = compatibility.findDefineError(stored.monitor()::warn);
         if (refusal.isPresent()) {
             throw new JobFailed(
                     "This host cannot define guest %s; nothing was restored. Add ?%s to the target to use the host's emulator and machine type, or ?%s to get the disks and an XML file to edit. %s"
-                            .formatted(name, ADAPT, NO_DEFINE, refusal.get()));
+                            .formatted(name, ADAPT_FLAG, NO_DEFINE_FLAG, refusal.get()));
         }
         compatibility
-                .lacks()
+                .missingRequirements()
                 .forEach(what ->
                         stored.monitor().warn("To start the guest, this host lacks " + what));
     }
 
     /** @return the files of the existing guest's disks */
-    private List<String> replaceable(String uuid) throws IOException {
+    private List<String> requireReplaceable(String uuid) throws IOException {
         if (!stored.overwrite()) {
             throw JobFailed.refusal(
                     "Guest "
@@ -213,13 +216,14 @@ record GuestRestore(LibvirtHost host, StoredDump stored, String name, Path folde
         List<Path> undo = new ArrayList<>();
         try {
             for (Map.Entry<String, Path> disk : images.entrySet()) {
-                new ImageRestorer(stored, disk.getKey() + ImageRestorer.SUFFIX)
-                        .toFile(new QemuImage(disk.getValue(), QemuImage.QCOW2));
+                new ImageRestorer(stored, disk.getKey() + ImageRestorer.STREAM_SUFFIX)
+                        .writeFile(new QemuImage(disk.getValue(), QemuImage.QCOW2));
                 undo.add(disk.getValue());
             }
             for (Map.Entry<GuestStateFile, Path> file : state.entrySet()) {
                 DurableFile.writePrivate(
-                        file.getValue(), stored.bytes(file.getKey().stream, MAX_STATE_BYTES));
+                        file.getValue(),
+                        stored.readBytes(file.getKey().streamName, MAX_STATE_BYTES));
                 undo.add(file.getValue());
             }
             stored.monitor().checkCancelled();

@@ -17,8 +17,8 @@ import java.util.stream.Collectors;
  * before the guest overwrites it.
  */
 final class GuestSnapshot implements AutoCloseable {
-    private static final String BITMAP = "holdfast-changes-";
-    private static final String GUEST_AGENT =
+    private static final String BITMAP_PREFIX = "holdfast-changes-";
+    private static final String GUEST_AGENT_XPATH =
             "devices/channel/target[@name='org.qemu.guest_agent.0']/@state";
 
     private final LibvirtHost host;
@@ -27,8 +27,8 @@ final class GuestSnapshot implements AutoCloseable {
     private final List<GuestDefinition.Disk> disks;
     private final JobMonitor monitor;
     private final Path socket;
-    private Set<String> incremental = Set.of();
-    private boolean begun;
+    private Set<String> incrementalDisks = Set.of();
+    private boolean jobStarted;
 
     GuestSnapshot(
             LibvirtHost host,
@@ -46,7 +46,7 @@ final class GuestSnapshot implements AutoCloseable {
 
     /** Ends the job of an agent that was killed. Another program's job stays, and {@link #take} then fails. */
     void abortLeftover() throws IOException {
-        if (host.attempt("backup-dumpxml", uuid)
+        if (host.tryVirsh("backup-dumpxml", uuid)
                 .filter(job -> job.contains("holdfast-" + uuid))
                 .isPresent()) {
             host.virsh("domjobabort", uuid);
@@ -57,9 +57,9 @@ final class GuestSnapshot implements AutoCloseable {
      * @param tracked disks that get a bitmap of the new checkpoint
      * @param wanted disks whose changes since an earlier checkpoint are to be exported
      */
-    void take(String checkpoint, Set<String> tracked, String since, Set<String> wanted)
+    void take(String checkpoint, Set<String> tracked, String sinceCheckpoint, Set<String> wanted)
             throws IOException {
-        boolean freezes = guest.value(GUEST_AGENT).equals("connected") && !isPaused();
+        boolean freezes = guest.value(GUEST_AGENT_XPATH).equals("connected") && !isPaused();
         try {
             if (freezes) {
                 freeze();
@@ -69,13 +69,13 @@ final class GuestSnapshot implements AutoCloseable {
                         "the guest is paused or has no guest agent, so the backup is only crash-consistent");
             }
             try {
-                begin(checkpoint, tracked, since, wanted);
+                begin(checkpoint, tracked, sinceCheckpoint, wanted);
             } catch (JobFailed e) {
                 if (wanted.isEmpty()) {
                     throw e;
                 }
                 monitor.say("libvirt", "the dirty bitmaps are not used: " + e.getMessage());
-                begin(checkpoint, tracked, since, Set.of());
+                begin(checkpoint, tracked, sinceCheckpoint, Set.of());
             }
         } finally {
             if (freezes) {
@@ -109,7 +109,8 @@ final class GuestSnapshot implements AutoCloseable {
         }
     }
 
-    private void begin(String checkpoint, Set<String> tracked, String since, Set<String> wanted)
+    private void begin(
+            String checkpoint, Set<String> tracked, String sinceCheckpoint, Set<String> wanted)
             throws IOException {
         Path xml = Files.createTempFile("holdfast-checkpoint-", ".xml");
         try {
@@ -118,10 +119,10 @@ final class GuestSnapshot implements AutoCloseable {
                 Files.writeString(xml, checkpointXml(checkpoint, tracked));
                 words.add(xml.toString());
             }
-            Files.deleteIfExists(host.local(socket));
-            host.withInput(backupXml(since, wanted), words.toArray(String[]::new));
-            begun = true;
-            incremental = wanted;
+            Files.deleteIfExists(host.toLocalPath(socket));
+            host.virshWithInput(backupXml(sinceCheckpoint, wanted), words.toArray(String[]::new));
+            jobStarted = true;
+            incrementalDisks = wanted;
         } finally {
             Files.delete(xml);
         }
@@ -131,7 +132,8 @@ final class GuestSnapshot implements AutoCloseable {
         return guest.values("devices/disk/target/@dev").stream()
                 .map(disk ->
                         "<disk name='%s' checkpoint='%s'/>"
-                                .formatted(escaped(disk), tracked.contains(disk) ? "bitmap" : "no"))
+                                .formatted(
+                                        escapeXml(disk), tracked.contains(disk) ? "bitmap" : "no"))
                 .collect(
                         Collectors.joining(
                                 "",
@@ -139,60 +141,60 @@ final class GuestSnapshot implements AutoCloseable {
                                 "</disks></domaincheckpoint>"));
     }
 
-    private String backupXml(String since, Set<String> wanted) throws IOException {
+    private String backupXml(String sinceCheckpoint, Set<String> wanted) throws IOException {
         StringBuilder xml =
                 new StringBuilder(
                         "<domainbackup mode='pull'><server transport='unix' socket='%s'/><disks>"
-                                .formatted(escaped(socket)));
+                                .formatted(escapeXml(socket)));
         for (GuestDefinition.Disk disk : disks) {
-            String name = escaped(disk.name());
+            String name = escapeXml(disk.name());
             String mode =
                     wanted.contains(disk.name())
                             ? "backupmode='incremental' incremental='%s' exportbitmap='%s'"
-                                    .formatted(escaped(since), BITMAP + name)
+                                    .formatted(escapeXml(sinceCheckpoint), BITMAP_PREFIX + name)
                             : "backupmode='full'";
-            Path scratch = scratch(disk);
-            Files.deleteIfExists(host.local(scratch)); // left by a host crash
+            Path scratch = scratchFile(disk);
+            Files.deleteIfExists(host.toLocalPath(scratch)); // left by a host crash
             xml.append(
                     "<disk name='%s' type='file' %s><scratch file='%s'/></disk>"
-                            .formatted(name, mode, escaped(scratch)));
+                            .formatted(name, mode, escapeXml(scratch)));
         }
         return xml.append("</disks></domainbackup>").toString();
     }
 
     /** Defaults to the image's folder, which should have space for guest data. */
-    private Path scratch(GuestDefinition.Disk disk) {
+    private Path scratchFile(GuestDefinition.Disk disk) {
         Path image = Path.of(disk.path());
-        return host.scratch()
+        return host.scratchFolder()
                 .orElse((Files.isRegularFile(image) ? image : socket).resolveSibling(""))
                 .resolve("holdfast-" + uuid + "-" + disk.name() + ".scratch");
     }
 
-    static String escaped(Object text) {
+    static String escapeXml(Object text) {
         return XmlEscapers.xmlAttributeEscaper().escape(text.toString());
     }
 
     /** Whether the disk's export tells which blocks have changed. */
     boolean hasBitmap(String disk) {
-        return incremental.contains(disk);
+        return incrementalDisks.contains(disk);
     }
 
     NbdClient open(String disk) throws IOException {
         return NbdClient.connect(
-                host.local(socket),
+                host.toLocalPath(socket),
                 disk,
                 disk,
-                Optional.of(BITMAP + disk).filter(_ -> hasBitmap(disk)));
+                Optional.of(BITMAP_PREFIX + disk).filter(_ -> hasBitmap(disk)));
     }
 
     @Override
     public void close() throws IOException {
-        if (!begun) {
+        if (!jobStarted) {
             return;
         }
         try {
             abortLeftover();
-            Files.deleteIfExists(host.local(socket));
+            Files.deleteIfExists(host.toLocalPath(socket));
         } catch (JobFailed e) {
             monitor.warn(
                     "The guest's backup job is still running, and its scratch files grow: %s. Run: virsh domjobabort %s"

@@ -16,20 +16,20 @@ enum GuestStateFile {
             "TPM state",
             "it gets a new TPM, and BitLocker asks for its recovery key");
 
-    final String stream;
+    final String streamName;
     final String extension;
     private final String label;
     private final String consequence;
 
-    GuestStateFile(String stream, String extension, String label, String consequence) {
-        this.stream = stream;
+    GuestStateFile(String streamName, String extension, String label, String consequence) {
+        this.streamName = streamName;
         this.extension = extension;
         this.label = label;
         this.consequence = consequence;
     }
 
     /** Where libvirt keeps this file; empty if the guest has no such device. */
-    Optional<Path> of(GuestDefinition guest) {
+    Optional<Path> pathFor(GuestDefinition guest) {
         return this == NVRAM ? nvram(guest) : tpm(guest);
     }
 
@@ -42,7 +42,7 @@ enum GuestStateFile {
         String named = guest.value("os/nvram[not(source)] | os/nvram/source/@file").strip();
         return Optional.of(
                 named.isEmpty()
-                        ? LibvirtHost.STATE.resolve(
+                        ? LibvirtHost.STATE_FOLDER.resolve(
                                 "qemu/nvram/" + guest.value("name") + "_VARS.fd")
                         : Path.of(named));
     }
@@ -52,11 +52,11 @@ enum GuestStateFile {
                 guest.value("devices/tpm/backend/@version").equals("1.2")
                         ? "tpm1.2/tpm-00.permall"
                         : "tpm2/tpm2-00.permall";
-        return Optional.of(LibvirtHost.STATE.resolve("swtpm", guest.value("uuid"), file))
+        return Optional.of(LibvirtHost.STATE_FOLDER.resolve("swtpm", guest.value("uuid"), file))
                 .filter(_ -> guest.has("devices/tpm/backend[@type='emulator' and not(source)]"));
     }
 
-    String missing() {
+    String missingWarning() {
         return "This backup lacks the guest's %s: after a restore, %s"
                 .formatted(label, consequence);
     }

@@ -13,14 +13,14 @@ import java.util.function.Consumer;
 /** Compares a guest's definition with what a host has. */
 record HostCompatibility(LibvirtHost host, GuestDefinition guest) {
     /** Returns why libvirt would refuse to define the guest, if it would. Warns if the guest can be defined but may not start. */
-    Optional<String> refusal(Consumer<String> warn) throws IOException {
+    Optional<String> findDefineError(Consumer<String> warn) throws IOException {
         try {
-            host.withInput(guest.xml(), "domxml-to-native", "qemu-argv", "/dev/stdin");
+            host.virshWithInput(guest.xml(), "domxml-to-native", "qemu-argv", "/dev/stdin");
             return Optional.empty();
         } catch (JobFailed e) {
             // That command also fails on problems that only affect starting, and 'define' has no
             // dry run.
-            Optional<String> refusal = refusalOfCopy();
+            Optional<String> refusal = tryDefineCopy();
             if (refusal.isEmpty()) {
                 warn.accept("The guest may not start on this host: " + e.getMessage());
             }
@@ -28,12 +28,12 @@ record HostCompatibility(LibvirtHost host, GuestDefinition guest) {
         }
     }
 
-    private Optional<String> refusalOfCopy() throws IOException {
+    private Optional<String> tryDefineCopy() throws IOException {
         GuestDefinition copy = new GuestDefinition(guest.xml());
         copy.rename("holdfast-check-" + UUID.randomUUID());
         copy.detachTpm(); // 'undefine' deletes a TPM's state
         try {
-            host.withInput(copy.xml(), "define", "/dev/stdin");
+            host.virshWithInput(copy.xml(), "define", "/dev/stdin");
         } catch (JobFailed e) {
             return Optional.of(String.valueOf(e.getMessage()));
         }
@@ -68,22 +68,22 @@ record HostCompatibility(LibvirtHost host, GuestDefinition guest) {
     }
 
     private boolean supports(String... options) throws IOException {
-        List<String> words =
+        List<String> arguments =
                 new ArrayList<>(
                         List.of("domcapabilities", "--arch=" + guest.value("os/type/@arch")));
         guest.values("devices/emulator")
-                .forEach(emulator -> words.add("--emulatorbin=" + emulator));
-        words.addAll(List.of(options));
-        return host.attempt(words.toArray(String[]::new)).isPresent();
+                .forEach(emulator -> arguments.add("--emulatorbin=" + emulator));
+        arguments.addAll(List.of(options));
+        return host.tryVirsh(arguments.toArray(String[]::new)).isPresent();
     }
 
     /** Returns what the guest needs to start and this host lacks. */
-    List<String> lacks() throws IOException {
-        List<String> lacks = new ArrayList<>();
+    List<String> missingRequirements() throws IOException {
+        List<String> missing = new ArrayList<>();
         if (!supports(
                 "--virttype=" + guest.value("@type"),
                 "--machine=" + guest.value("os/type/@machine"))) {
-            lacks.add(
+            missing.add(
                     "its type of machine (%s)"
                             .formatted(
                                     String.join(
@@ -92,33 +92,33 @@ record HostCompatibility(LibvirtHost host, GuestDefinition guest) {
                                                     "@type | os/type/@machine | devices/emulator"))));
         }
         for (String network : guest.values("devices/interface/source/@network")) {
-            if (host.attempt("net-list", "--name")
+            if (host.tryVirsh("net-list", "--name")
                     .orElse("")
                     .lines()
                     .map(String::strip)
                     .noneMatch(network::equals)) {
-                lacks.add("the active network " + network);
+                missing.add("the active network " + network);
             }
         }
         for (String link :
                 guest.values(
                         "devices/interface[@type='bridge']/source/@bridge | devices/interface[@type='direct']/source/@dev")) {
             if (!Files.exists(Path.of("/sys/class/net", link))) {
-                lacks.add("the bridge or interface " + link);
+                missing.add("the bridge or interface " + link);
             }
         }
         for (String secret : guest.values("devices/tpm/backend/encryption/@secret")) {
-            if (host.attempt("secret-dumpxml", "--secret=" + secret).isEmpty()) {
-                lacks.add("the secret " + secret + ", which encrypts its TPM");
+            if (host.tryVirsh("secret-dumpxml", "--secret=" + secret).isEmpty()) {
+                missing.add("the secret " + secret + ", which encrypts its TPM");
             }
         }
         for (String file :
                 guest.values(
                         "os/kernel | os/initrd | os/dtb | os/loader | devices/filesystem/source/@dir")) {
             if (!Files.exists(Path.of(file))) {
-                lacks.add("the file " + file);
+                missing.add("the file " + file);
             }
         }
-        return lacks;
+        return missing;
     }
 }

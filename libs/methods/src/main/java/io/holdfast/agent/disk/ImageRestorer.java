@@ -18,7 +18,7 @@ import java.util.List;
 
 /** Writes one disk of a backup to a device or an image file. */
 record ImageRestorer(StoredDump stored, String stream) {
-    static final String SUFFIX = ".raw";
+    static final String STREAM_SUFFIX = ".raw";
 
     /** Refuses a folder that cannot take these disks as new files. */
     static void requireSpace(StoredDump stored, List<String> streams, Path folder)
@@ -29,7 +29,7 @@ record ImageRestorer(StoredDump stored, String stream) {
                             + folder
                             + "; nothing was restored. Name another folder");
         }
-        Files.deleteIfExists(partial(stored, folder)); // left by this job before a restart
+        Files.deleteIfExists(partialFile(stored, folder)); // left by this job before a restart
         long needed =
                 streams.stream()
                         .flatMap(stream -> ImageSize.of(stored, stream).stream())
@@ -38,7 +38,7 @@ record ImageRestorer(StoredDump stored, String stream) {
         FreeSpaceCheck.require(folder, needed, stored.monitor());
     }
 
-    private static Path partial(StoredDump stored, Path folder) {
+    private static Path partialFile(StoredDump stored, Path folder) {
         return folder.resolve(".holdfast_new_" + stored.job());
     }
 
@@ -48,7 +48,7 @@ record ImageRestorer(StoredDump stored, String stream) {
             throw JobFailed.refusal(
                     device + " is read-only for the agent; nothing was restored. Make it writable");
         }
-        try (BlockFile target = BlockFile.read(device)) {
+        try (BlockFile target = BlockFile.openForReading(device)) {
             if (target.size() < stored.imageBytes(stream)) {
                 throw JobFailed.refusal(
                         "%s has %d bytes, and the disk %d; nothing was restored. Name a larger device, or a file"
@@ -57,22 +57,22 @@ record ImageRestorer(StoredDump stored, String stream) {
         }
     }
 
-    void toRaw(Path existing) throws IOException {
-        try (BlockFile target = BlockFile.write(existing)) {
+    void writeRaw(Path existing) throws IOException {
+        try (BlockFile target = BlockFile.openForWriting(existing)) {
             stored.copyImage(stream, target);
             target.sync();
         }
     }
 
     /** Writes the image atomically. A replaced file's owner and mode are preserved. */
-    void toFile(QemuImage image) throws IOException {
+    void writeFile(QemuImage image) throws IOException {
         Path path = image.path();
-        Path partial = partial(stored, path.resolveSibling(""));
+        Path partial = partialFile(stored, path.resolveSibling(""));
         Files.createFile(
                 partial,
                 PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------")));
         try {
-            fill(new QemuImage(partial, image.format()));
+            writeContents(new QemuImage(partial, image.format()));
             if (Files.exists(path)) {
                 PosixFileAttributes old = Files.readAttributes(path, PosixFileAttributes.class);
                 PosixFileAttributeView view =
@@ -88,12 +88,12 @@ record ImageRestorer(StoredDump stored, String stream) {
         }
     }
 
-    private void fill(QemuImage image) throws IOException {
+    private void writeContents(QemuImage image) throws IOException {
         if (image.format().equals(QemuImage.RAW)) {
             try (RandomAccessFile file = new RandomAccessFile(image.path().toFile(), "rw")) {
                 file.setLength(stored.imageBytes(stream));
             }
-            toRaw(image.path());
+            writeRaw(image.path());
         } else {
             image.create(stored.imageBytes(stream), stored.monitor());
             image.write(stored.monitor(), disk -> stored.copyImage(stream, disk));

@@ -18,59 +18,61 @@ import java.util.Optional;
 /** This machine's libvirt, through {@code virsh}, with the settings of {@code libvirt.conf} in the agent's folder. */
 final class LibvirtHost {
     /** The folder of libvirt's own files, as libvirt names it. */
-    static final Path STATE = Path.of("/var/lib/libvirt");
+    static final Path STATE_FOLDER = Path.of("/var/lib/libvirt");
 
-    private static final String SETTINGS = "libvirt.conf";
+    private static final String SETTINGS_FILE = "libvirt.conf";
 
-    private final Path file;
+    private final Path settingsFile;
     private final Map<String, String> settings;
 
     /** Never cancelled, because a frozen guest must be thawed. Logs nothing; callers report failures. */
-    private final JobMonitor quiet = new JobMonitor((_, _, _) -> {});
+    private final JobMonitor quietMonitor = new JobMonitor((_, _, _) -> {});
 
     LibvirtHost(Path home) throws IOException {
-        this.file = home.resolve(SETTINGS);
-        this.settings = SettingsFile.read(file, file, List.of("uri", "images", "scratch", "state"));
-        quiet.allowSilence(Duration.ofMinutes(2));
+        this.settingsFile = home.resolve(SETTINGS_FILE);
+        this.settings =
+                SettingsFile.read(
+                        settingsFile, settingsFile, List.of("uri", "images", "scratch", "state"));
+        quietMonitor.allowSilence(Duration.ofMinutes(2));
     }
 
     /** Whether the agent has settings for libvirt, or may manage the system's QEMU guests. */
     static boolean isPresent(Path home) {
-        return Files.exists(home.resolve(SETTINGS))
+        return Files.exists(home.resolve(SETTINGS_FILE))
                 || Files.isWritable(Path.of("/run/libvirt/qemu"));
     }
 
     /** Translates a path as libvirt sees it into the agent's path. */
-    Path local(Path path) {
-        return path.startsWith(STATE)
-                ? Path.of(settings.getOrDefault("state", STATE.toString()))
-                        .resolve(STATE.relativize(path))
+    Path toLocalPath(Path path) {
+        return path.startsWith(STATE_FOLDER)
+                ? Path.of(settings.getOrDefault("state", STATE_FOLDER.toString()))
+                        .resolve(STATE_FOLDER.relativize(path))
                 : path;
     }
 
     /** Runs a command and returns its output. */
-    String virsh(String... words) throws IOException {
-        return withInput("", words);
+    String virsh(String... arguments) throws IOException {
+        return virshWithInput("", arguments);
     }
 
-    String withInput(String input, String... words) throws IOException {
+    String virshWithInput(String input, String... arguments) throws IOException {
         return ExternalProgram.of("virsh", "--quiet")
                 .and("--connect=" + settings.getOrDefault("uri", "qemu:///system"))
-                .and(words)
-                .text(quiet, input)
+                .and(arguments)
+                .text(quietMonitor, input)
                 .strip();
     }
 
-    Optional<String> attempt(String... words) throws IOException {
+    Optional<String> tryVirsh(String... arguments) throws IOException {
         try {
-            return Optional.of(virsh(words));
+            return Optional.of(virsh(arguments));
         } catch (JobFailed e) {
             return Optional.empty();
         }
     }
 
     /** The UUID of the guest of this name. {@code virsh} would take a name of digits for the id of another guest. */
-    Optional<String> guest(String name) throws IOException {
+    Optional<String> findGuestUuid(String name) throws IOException {
         return virsh("list", "--all", "--uuid", "--name")
                 .lines()
                 .map(line -> line.strip().split(" +", 2))
@@ -103,7 +105,8 @@ final class LibvirtHost {
                 for (Path used :
                         top.isEmpty()
                                 ? List.<Path>of()
-                                : new QemuImage(top.get(), disk.format()).backingChain(quiet)) {
+                                : new QemuImage(top.get(), disk.format())
+                                        .backingChain(quietMonitor)) {
                     disks.put(used, "'" + saved.value("name") + "'");
                 }
             }
@@ -129,21 +132,22 @@ final class LibvirtHost {
     }
 
     /** The folder for the disks of restored guests. */
-    Path images() {
+    Path imageFolder() {
         return Path.of(settings.getOrDefault("images", "/var/lib/libvirt/images"));
     }
 
     /** The configured folder for the blocks that a guest overwrites during its backup. */
-    Optional<Path> scratch() {
+    Optional<Path> scratchFolder() {
         return Optional.ofNullable(settings.get("scratch")).map(Path::of);
     }
 
     /** Where a running guest's QEMU may listen, as libvirt names it. AppArmor and SELinux allow only the guest's own folder. */
     Path socket(GuestDefinition guest) throws IOException {
-        Path qemu = STATE.resolve("qemu");
-        if (Files.isReadable(local(qemu))) {
+        Path qemu = STATE_FOLDER.resolve("qemu");
+        if (Files.isReadable(toLocalPath(qemu))) {
             try (DirectoryStream<Path> own =
-                    Files.newDirectoryStream(local(qemu), "domain-" + guest.value("@id") + "-*")) {
+                    Files.newDirectoryStream(
+                            toLocalPath(qemu), "domain-" + guest.value("@id") + "-*")) {
                 for (Path folder : own) {
                     // Another libvirt's guest may have the same id. The folder has a shortened
                     // name.
@@ -156,11 +160,11 @@ final class LibvirtHost {
                 }
             }
         }
-        return scratch()
+        return scratchFolder()
                 .orElseThrow(() ->
                         new JobFailed(
                                 "The guest has no folder in %s. Name one that QEMU may write as 'scratch' in %s"
-                                        .formatted(local(qemu), file)))
+                                        .formatted(toLocalPath(qemu), settingsFile)))
                 .resolve("holdfast-" + guest.value("uuid"));
     }
 }

@@ -21,12 +21,12 @@ import java.util.stream.Collectors;
  * @param home the agent's folder
  */
 public record LibvirtMethod(String version, Path home) implements StreamMethod {
-    private static final String SKIP = "skip";
-    private static final String FOLDER = "folder";
-    private static final String CHECKPOINTS = "checkpoints";
+    private static final String SKIP_PARAM = "skip";
+    private static final String FOLDER_PARAM = "folder";
+    private static final String CHECKPOINTS_PARAM = "checkpoints";
 
     /** Guests being backed up. A second job would abort the first one's libvirt job as a leftover. */
-    private static final Set<String> BUSY = ConcurrentHashMap.newKeySet();
+    private static final Set<String> BUSY_GUESTS = ConcurrentHashMap.newKeySet();
 
     @Override
     public String name() {
@@ -35,22 +35,23 @@ public record LibvirtMethod(String version, Path home) implements StreamMethod {
 
     @Override
     public Parameters sourceParameters() {
-        return new Parameters(List.of(), List.of(SKIP, CHECKPOINTS));
+        return new Parameters(List.of(), List.of(SKIP_PARAM, CHECKPOINTS_PARAM));
     }
 
     @Override
     public Parameters targetParameters() {
-        return StreamMethod.restoring(
-                List.of(GuestRestore.ADAPT, GuestRestore.NO_DEFINE),
-                List.of(SKIP, CHECKPOINTS, FOLDER));
+        return StreamMethod.restoreParameters(
+                List.of(GuestRestore.ADAPT_FLAG, GuestRestore.NO_DEFINE_FLAG),
+                List.of(SKIP_PARAM, CHECKPOINTS_PARAM, FOLDER_PARAM));
     }
 
-    private String guestName(Identifier place) {
-        Optional<String> correction = DatabaseNames.correction(name(), place.location());
+    private String guestName(Identifier identifier) {
+        Optional<String> correction = DatabaseNames.correction(name(), identifier.location());
         if (correction.isPresent()) {
-            throw RpcErrors.refused("Refused " + place + ": it names no guest", correction.get());
+            throw RpcErrors.refused(
+                    "Refused " + identifier + ": it names no guest", correction.get());
         }
-        return place.location();
+        return identifier.location();
     }
 
     @Override
@@ -60,10 +61,10 @@ public record LibvirtMethod(String version, Path home) implements StreamMethod {
                 input.params().stream()
                         .filter(param ->
                                 param instanceof Identifier.Param.KeyValue pair
-                                        && pair.key().equals(SKIP))
+                                        && pair.key().equals(SKIP_PARAM))
                         .map(Identifier.Param::value)
                         .collect(Collectors.toSet());
-        String checkpoints = input.param(CHECKPOINTS).orElse("yes");
+        String checkpoints = input.param(CHECKPOINTS_PARAM).orElse("yes");
         if (!List.of("yes", "no").contains(checkpoints)) {
             throw RpcErrors.refused(
                     "Refused " + input + ": 'checkpoints' is neither yes nor no",
@@ -72,20 +73,20 @@ public record LibvirtMethod(String version, Path home) implements StreamMethod {
         return dump -> {
             LibvirtHost host = new LibvirtHost(home);
             String uuid =
-                    host.guest(name)
+                    host.findGuestUuid(name)
                             .orElseThrow(() ->
                                     new JobFailed(
                                             "This host has no guest "
                                                     + name
                                                     + ". See: virsh list --all"));
-            if (!BUSY.add(uuid)) {
+            if (!BUSY_GUESTS.add(uuid)) {
                 throw new JobFailed(
                         "Another job is backing up guest " + name + ". Wait until it finishes");
             }
             try {
                 new GuestBackup(host, uuid, dump).run(skipped, checkpoints.equals("yes"));
             } finally {
-                BUSY.remove(uuid);
+                BUSY_GUESTS.remove(uuid);
             }
         };
     }
@@ -93,7 +94,7 @@ public record LibvirtMethod(String version, Path home) implements StreamMethod {
     @Override
     public Loader load(Identifier output) {
         String name = guestName(output);
-        Optional<String> folder = output.param(FOLDER);
+        Optional<String> folder = output.param(FOLDER_PARAM);
         if (folder.filter(path -> !path.matches("/\\P{Cntrl}*")).isPresent()) {
             throw RpcErrors.refused(
                     "Refused " + output + ": its folder is not an absolute path",
@@ -101,15 +102,19 @@ public record LibvirtMethod(String version, Path home) implements StreamMethod {
         }
         return stored -> {
             LibvirtHost host = new LibvirtHost(home);
-            return new GuestRestore(host, stored, name, folder.map(Path::of).orElse(host.images()))
-                    .run(output.has(GuestRestore.ADAPT), !output.has(GuestRestore.NO_DEFINE));
+            return new GuestRestore(
+                            host, stored, name, folder.map(Path::of).orElse(host.imageFolder()))
+                    .run(
+                            output.has(GuestRestore.ADAPT_FLAG),
+                            !output.has(GuestRestore.NO_DEFINE_FLAG));
         };
     }
 
     /** Returns what this host lacks to start a backed-up guest. Used by rehearsals and restore tests. */
-    public static List<String> lacks(Path home, StoredDump stored) throws IOException {
+    public static List<String> missingRequirements(Path home, StoredDump stored)
+            throws IOException {
         LibvirtHost host = new LibvirtHost(home);
         host.virsh("version");
-        return new HostCompatibility(host, GuestRestore.definition(stored)).lacks();
+        return new HostCompatibility(host, GuestRestore.definition(stored)).missingRequirements();
     }
 }

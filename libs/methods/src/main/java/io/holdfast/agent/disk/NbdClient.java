@@ -33,37 +33,38 @@ final class NbdClient implements BlockSource, BlockSink, AutoCloseable {
     private static final int OPTION_ACK = 1;
 
     private static final int REQUEST_MAGIC = 0x25609513;
-    private static final int READ = 0;
-    private static final int WRITE = 1;
-    private static final int DISCONNECT = 2;
-    private static final int FLUSH = 3;
-    private static final int BLOCK_STATUS = 7;
+    private static final int CMD_READ = 0;
+    private static final int CMD_WRITE = 1;
+    private static final int CMD_DISCONNECT = 2;
+    private static final int CMD_FLUSH = 3;
+    private static final int CMD_BLOCK_STATUS = 7;
 
     private static final int SIMPLE_MAGIC = 0x67446698;
     private static final int STRUCTURED_MAGIC = 0x668e33ef;
     private static final int CHUNK_NONE = 0;
     private static final int CHUNK_DATA = 1;
     private static final int CHUNK_ERROR = 1 << 15;
-    private static final int MOST_REPLY_BYTES = 16 << 20;
+    private static final int MAX_REPLY_BYTES = 16 << 20;
 
-    private static final String ALLOCATION = "base:allocation";
+    private static final String ALLOCATION_CONTEXT = "base:allocation";
     private static final int READS_AS_ZEROS = 2;
     private static final int DIRTY = 1;
-    private static final int STATUS_BYTES = 1 << 30;
+    private static final int MAX_STATUS_RANGE_BYTES = 1 << 30;
 
     private final SocketChannel channel;
     private final DataInputStream in;
     private final String name;
-    private final Map<String, Integer> contexts = new HashMap<>();
-    private final Extents data = new Extents(ALLOCATION, flags -> (flags & READS_AS_ZEROS) == 0);
-    private final Extents changes;
+    private final Map<String, Integer> contextIds = new HashMap<>();
+    private final Extents dataExtents =
+            new Extents(ALLOCATION_CONTEXT, flags -> (flags & READS_AS_ZEROS) == 0);
+    private final Extents dirtyExtents;
     private long size;
 
     private NbdClient(SocketChannel channel, String name, String dirtyContext) {
         this.channel = channel;
         this.in = new DataInputStream(new BufferedInputStream(Channels.newInputStream(channel)));
         this.name = name;
-        this.changes = new Extents(dirtyContext, flags -> (flags & DIRTY) != 0);
+        this.dirtyExtents = new Extents(dirtyContext, flags -> (flags & DIRTY) != 0);
     }
 
     /**
@@ -80,7 +81,9 @@ final class NbdClient implements BlockSource, BlockSink, AutoCloseable {
                         dirty.orElse(""));
         try {
             client.negotiate(
-                    export, dirty.map(d -> List.of(ALLOCATION, d)).orElse(List.of(ALLOCATION)));
+                    export,
+                    dirty.map(d -> List.of(ALLOCATION_CONTEXT, d))
+                            .orElse(List.of(ALLOCATION_CONTEXT)));
             return client;
         } catch (IOException e) {
             client.channel.close();
@@ -88,61 +91,62 @@ final class NbdClient implements BlockSource, BlockSink, AutoCloseable {
         }
     }
 
-    private void negotiate(String export, List<String> wanted) throws IOException {
+    private void negotiate(String export, List<String> wantedContexts) throws IOException {
         in.readLong();
         if (in.readLong() != OPTION_MAGIC) {
-            throw failed("its server does not speak NBD");
+            throw failure("its server does not speak NBD");
         }
         in.readShort();
         send(ByteBuffer.allocate(4).putInt(FIXED_NEWSTYLE_WITHOUT_PADDING).flip());
-        option(OPTION_STRUCTURED_REPLY, ByteBuffer.allocate(0));
-        ByteBuffer query = text(ByteBuffer.allocate(4096), export).putInt(wanted.size());
-        wanted.forEach(context -> text(query, context));
-        for (ByteBuffer reply : option(OPTION_SET_META_CONTEXT, query)) {
+        sendOption(OPTION_STRUCTURED_REPLY, ByteBuffer.allocate(0));
+        ByteBuffer query =
+                putString(ByteBuffer.allocate(4096), export).putInt(wantedContexts.size());
+        wantedContexts.forEach(context -> putString(query, context));
+        for (ByteBuffer reply : sendOption(OPTION_SET_META_CONTEXT, query)) {
             int id = reply.getInt();
-            contexts.put(StandardCharsets.UTF_8.decode(reply).toString(), id);
+            contextIds.put(StandardCharsets.UTF_8.decode(reply).toString(), id);
         }
-        ByteBuffer go = text(ByteBuffer.allocate(4096), export).putShort((short) 0);
-        for (ByteBuffer info : option(OPTION_GO, go)) {
+        ByteBuffer go = putString(ByteBuffer.allocate(4096), export).putShort((short) 0);
+        for (ByteBuffer info : sendOption(OPTION_GO, go)) {
             if (info.getShort() == 0) {
                 size = info.getLong();
             }
         }
     }
 
-    private static ByteBuffer text(ByteBuffer into, String text) {
+    private static ByteBuffer putString(ByteBuffer into, String text) {
         byte[] bytes = text.getBytes(StandardCharsets.UTF_8);
         return into.putInt(bytes.length).put(bytes);
     }
 
     /** @return the replies before the acknowledgement */
-    private List<ByteBuffer> option(int option, ByteBuffer filled) throws IOException {
-        filled.flip();
+    private List<ByteBuffer> sendOption(int option, ByteBuffer payload) throws IOException {
+        payload.flip();
         send(
                 ByteBuffer.allocate(16)
                         .putLong(OPTION_MAGIC)
                         .putInt(option)
-                        .putInt(filled.limit())
+                        .putInt(payload.limit())
                         .flip());
-        send(filled);
+        send(payload);
         List<ByteBuffer> replies = new ArrayList<>();
         while (true) {
             in.skipNBytes(12); // the magic and the option
             int type = in.readInt();
-            ByteBuffer reply = payload(in.readInt());
+            ByteBuffer reply = readPayload(in.readInt());
             if (type == OPTION_ACK) {
                 return replies;
             }
             if (type < 0) {
-                throw failed(StandardCharsets.UTF_8.decode(reply).toString());
+                throw failure(StandardCharsets.UTF_8.decode(reply).toString());
             }
             replies.add(reply);
         }
     }
 
-    private ByteBuffer payload(int length) throws IOException {
-        if (length < 0 || length > MOST_REPLY_BYTES) {
-            throw failed("a reply is too long");
+    private ByteBuffer readPayload(int length) throws IOException {
+        if (length < 0 || length > MAX_REPLY_BYTES) {
+            throw failure("a reply is too long");
         }
         byte[] bytes = new byte[length];
         in.readFully(bytes);
@@ -155,7 +159,7 @@ final class NbdClient implements BlockSource, BlockSink, AutoCloseable {
         }
     }
 
-    private void request(int type, long offset, int length) throws IOException {
+    private void sendRequest(int type, long offset, int length) throws IOException {
         send(
                 ByteBuffer.allocate(28)
                         .putInt(REQUEST_MAGIC)
@@ -168,7 +172,7 @@ final class NbdClient implements BlockSource, BlockSink, AutoCloseable {
 
     private record Chunk(int type, ByteBuffer body) {}
 
-    private List<Chunk> reply() throws IOException {
+    private List<Chunk> readReply() throws IOException {
         List<Chunk> chunks = new ArrayList<>();
         try {
             for (boolean done = false; !done; ) {
@@ -179,19 +183,19 @@ final class NbdClient implements BlockSource, BlockSink, AutoCloseable {
                     break;
                 }
                 if (magic != STRUCTURED_MAGIC) {
-                    throw failed(reason(word));
+                    throw failure(reason(word));
                 }
                 done = (word & 1 << 16) != 0;
-                Chunk chunk = new Chunk(word & 0xffff, payload(in.readInt()));
+                Chunk chunk = new Chunk(word & 0xffff, readPayload(in.readInt()));
                 if ((chunk.type() & CHUNK_ERROR) != 0) {
-                    throw failed(reason(chunk.body().getInt()));
+                    throw failure(reason(chunk.body().getInt()));
                 }
                 if (chunk.type() != CHUNK_NONE) {
                     chunks.add(chunk);
                 }
             }
         } catch (EOFException e) {
-            throw failed("QEMU has closed the connection, as it does when the guest stops");
+            throw failure("QEMU has closed the connection, as it does when the guest stops");
         }
         return chunks;
     }
@@ -204,8 +208,8 @@ final class NbdClient implements BlockSource, BlockSink, AutoCloseable {
         };
     }
 
-    private JobFailed failed(String why) {
-        return new JobFailed("Disk " + name + ": " + why);
+    private JobFailed failure(String reason) {
+        return new JobFailed("Disk " + name + ": " + reason);
     }
 
     @Override
@@ -215,24 +219,24 @@ final class NbdClient implements BlockSource, BlockSink, AutoCloseable {
 
     @Override
     public boolean mayHaveData(long offset, int length) throws IOException {
-        return data.any(offset, length);
+        return dataExtents.anyMatch(offset, length);
     }
 
     @Override
     public boolean mayHaveChanged(long offset, int length) throws IOException {
-        return changes.any(offset, length);
+        return dirtyExtents.anyMatch(offset, length);
     }
 
     @Override
     public void read(long offset, byte[] into, int length) throws IOException {
-        request(READ, offset, length);
+        sendRequest(CMD_READ, offset, length);
         int got = 0;
-        for (Chunk chunk : reply()) {
+        for (Chunk chunk : readReply()) {
             long at = chunk.body().getLong() - offset;
             int count =
                     chunk.type() == CHUNK_DATA ? chunk.body().remaining() : chunk.body().getInt();
             if (at < 0 || count < 0 || at + count > length) {
-                throw failed("its server has sent another range than was asked for");
+                throw failure("its server has sent another range than was asked for");
             }
             if (chunk.type() == CHUNK_DATA) {
                 chunk.body().get(into, (int) at, count);
@@ -242,27 +246,27 @@ final class NbdClient implements BlockSource, BlockSink, AutoCloseable {
             got += count;
         }
         if (got != length) {
-            throw failed("its server has sent " + got + " of " + length + " bytes");
+            throw failure("its server has sent " + got + " of " + length + " bytes");
         }
     }
 
     @Override
     public void write(long offset, byte[] from, int length) throws IOException {
-        request(WRITE, offset, length);
+        sendRequest(CMD_WRITE, offset, length);
         send(ByteBuffer.wrap(from, 0, length));
-        reply();
+        readReply();
     }
 
     /** Makes what was written durable. */
     void flush() throws IOException {
-        request(FLUSH, 0, 0);
-        reply();
+        sendRequest(CMD_FLUSH, 0, 0);
+        readReply();
     }
 
     @Override
     public void close() throws IOException {
         try (channel) {
-            request(DISCONNECT, 0, 0);
+            sendRequest(CMD_DISCONNECT, 0, 0);
         } catch (IOException e) {
             // The server is gone; any request that this affected has already failed.
         }
@@ -274,7 +278,7 @@ final class NbdClient implements BlockSource, BlockSink, AutoCloseable {
 
         private final String context;
         private final IntPredicate test;
-        private final Deque<Extent> ahead = new ArrayDeque<>();
+        private final Deque<Extent> prefetched = new ArrayDeque<>();
 
         Extents(String context, IntPredicate test) {
             this.context = context;
@@ -282,39 +286,40 @@ final class NbdClient implements BlockSource, BlockSink, AutoCloseable {
         }
 
         /** Whether any byte of the range matches; true if the server lacks this context. */
-        boolean any(long offset, int length) throws IOException {
-            Integer id = contexts.get(context);
+        boolean anyMatch(long offset, int length) throws IOException {
+            Integer id = contextIds.get(context);
             if (id == null) {
                 return true;
             }
             for (long at = offset; at < offset + length; ) {
-                if (ahead.isEmpty()) {
+                if (prefetched.isEmpty()) {
                     fetch(id, at);
                 }
-                if (ahead.element().end() <= at) {
-                    ahead.remove();
-                } else if (ahead.element().matches()) {
+                if (prefetched.element().end() <= at) {
+                    prefetched.remove();
+                } else if (prefetched.element().matches()) {
                     return true;
                 } else {
-                    at = ahead.element().end();
+                    at = prefetched.element().end();
                 }
             }
             return false;
         }
 
         private void fetch(int id, long from) throws IOException {
-            request(BLOCK_STATUS, from, (int) Math.min(STATUS_BYTES, size - from));
+            sendRequest(
+                    CMD_BLOCK_STATUS, from, (int) Math.min(MAX_STATUS_RANGE_BYTES, size - from));
             long end = from;
-            for (Chunk chunk : reply()) {
+            for (Chunk chunk : readReply()) {
                 if (chunk.body().getInt() == id) {
                     while (chunk.body().hasRemaining()) {
                         end += Integer.toUnsignedLong(chunk.body().getInt());
-                        ahead.add(new Extent(end, test.test(chunk.body().getInt())));
+                        prefetched.add(new Extent(end, test.test(chunk.body().getInt())));
                     }
                 }
             }
             if (end == from) {
-                throw failed("its server does not report " + context);
+                throw failure("its server does not report " + context);
             }
         }
     }

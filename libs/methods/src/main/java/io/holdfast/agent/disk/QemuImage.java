@@ -26,7 +26,7 @@ record QemuImage(Path path, String format) {
 
     /** Work on an open image. */
     interface Use {
-        void on(NbdClient disk) throws IOException;
+        void accept(NbdClient disk) throws IOException;
     }
 
     /** Refuses a format whose programs are not installed. */
@@ -44,12 +44,16 @@ record QemuImage(Path path, String format) {
 
     /** Whether it can store a dirty bitmap, which only qcow2 of version 3 does. */
     boolean canTrackChanges(JobMonitor monitor) throws IOException {
-        return format.equals(QCOW2) && !details(monitor).string("compat").equals("0.10");
+        return format.equals(QCOW2) && !formatDetails(monitor).string("compat").equals("0.10");
     }
 
     /** The names of the dirty bitmaps that are stored in a qcow2 file. */
     List<String> bitmaps(JobMonitor monitor) throws IOException {
-        return details(monitor).optional("bitmaps").map(JsonView::list).orElse(List.of()).stream()
+        return formatDetails(monitor)
+                .optional("bitmaps")
+                .map(JsonView::list)
+                .orElse(List.of())
+                .stream()
                 .map(bitmap -> bitmap.string("name"))
                 .toList();
     }
@@ -80,7 +84,7 @@ record QemuImage(Path path, String format) {
                 .text(new JobMonitor((_, _, _) -> {}), "");
     }
 
-    private JsonView details(JobMonitor monitor) throws IOException {
+    private JsonView formatDetails(JobMonitor monitor) throws IOException {
         String text =
                 ExternalProgram.of("qemu-img", "info", "-U", "--output=json", "-f", format)
                         .and(path.toString())
@@ -90,21 +94,21 @@ record QemuImage(Path path, String format) {
     }
 
     /** QEMU's image lock refuses an image that a guest has open, and keeps one from starting meanwhile. */
-    void read(JobMonitor monitor, Use use) throws IOException {
-        serve(List.of("--read-only"), monitor, use);
+    void read(JobMonitor monitor, Use action) throws IOException {
+        serve(List.of("--read-only"), monitor, action);
     }
 
-    void write(JobMonitor monitor, Use use) throws IOException {
+    void write(JobMonitor monitor, Use action) throws IOException {
         serve(
                 List.of("--cache=writeback"),
                 monitor,
                 disk -> {
-                    use.on(disk);
+                    action.accept(disk);
                     disk.flush();
                 });
     }
 
-    private void serve(List<String> options, JobMonitor monitor, Use use) throws IOException {
+    private void serve(List<String> options, JobMonitor monitor, Use action) throws IOException {
         Path folder = Files.createTempDirectory("holdfast-nbd-");
         Path socket = folder.resolve("socket");
         try (RunningProgram server =
@@ -113,7 +117,7 @@ record QemuImage(Path path, String format) {
                         .and(path.toString())
                         .start(monitor)) {
             try (NbdClient disk = connect(server, socket, monitor)) {
-                use.on(disk);
+                action.accept(disk);
             }
             server.finish(); // qemu-nbd exits when its only client disconnects
         } finally {

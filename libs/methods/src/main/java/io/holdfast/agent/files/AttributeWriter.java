@@ -10,15 +10,15 @@ import java.util.concurrent.atomic.AtomicBoolean;
 /** Gives restored files and folders their owner, extended attributes, mode and time, by descriptor. Thread-safe. */
 final class AttributeWriter {
     private final JobMonitor monitor;
-    private final OwnerMapper owners;
-    private final boolean unprivileged;
-    private final boolean root = Posix.isRoot();
-    private final AtomicBoolean ownersTold = new AtomicBoolean();
+    private final OwnerMapper ownerMapper;
+    private final boolean stripPrivileges;
+    private final boolean isRoot = Posix.isRoot();
+    private final AtomicBoolean warnedAboutOwners = new AtomicBoolean();
 
-    AttributeWriter(JobMonitor monitor, OwnerMapper owners, boolean unprivileged) {
-        this.unprivileged = unprivileged;
+    AttributeWriter(JobMonitor monitor, OwnerMapper ownerMapper, boolean stripPrivileges) {
+        this.stripPrivileges = stripPrivileges;
         this.monitor = monitor;
-        this.owners = owners;
+        this.ownerMapper = ownerMapper;
     }
 
     /**
@@ -26,26 +26,26 @@ final class AttributeWriter {
      *
      * @param existed whether the file may have an ACL that the backup lacks
      */
-    void set(int fd, byte[] path, ManifestEntry entry, boolean existed) throws Posix.Failure {
+    void apply(int fd, byte[] path, ManifestEntry entry, boolean existed) throws Posix.Failure {
         FileAttributes attributes = entry.attributes();
-        if (root) {
+        if (isRoot) {
             // Clears setuid and capabilities, so these come later.
-            Posix.fchown(fd, owners.uid(attributes), owners.gid(attributes), path);
+            Posix.fchown(fd, ownerMapper.uid(attributes), ownerMapper.gid(attributes), path);
         } else {
-            tellOwners();
+            warnOwnersNotRestored();
         }
         if (existed) {
             dropAcls(fd, path, attributes);
         }
-        boolean strips = unprivileged && entry.type() == ManifestEntry.Type.FILE;
+        boolean strips = stripPrivileges && entry.type() == ManifestEntry.Type.FILE;
         // Reverse order sets user.* first: these need a permission that the ACLs may remove.
         attributes
                 .xattrs()
                 .reversed()
                 .forEach((name, value) -> {
                     if (!FileScanner.NETWORK_ACLS.contains(name)
-                            && (!strips || !name.equals(PrivilegedFileCounts.CAPABILITIES))) {
-                        xattr(fd, path, name, value);
+                            && (!strips || !name.equals(PrivilegedFileCounts.CAPABILITY_XATTR))) {
+                        setXattr(fd, path, name, value);
                     }
                 });
         if (entry.type() != ManifestEntry.Type.SYMLINK) {
@@ -59,20 +59,20 @@ final class AttributeWriter {
                 .xattrs()
                 .forEach((name, value) -> {
                     if (FileScanner.NETWORK_ACLS.contains(name)) {
-                        xattr(fd, path, name, value);
+                        setXattr(fd, path, name, value);
                     }
                 });
         Posix.futimens(fd, attributes.modified(), path);
     }
 
-    private void tellOwners() {
-        if (ownersTold.compareAndSet(false, true)) {
+    private void warnOwnersNotRestored() {
+        if (warnedAboutOwners.compareAndSet(false, true)) {
             monitor.warn("owners are not restored: the agent does not run as root");
         }
     }
 
-    private void xattr(int fd, byte[] path, String name, byte[] value) {
-        if (!FileScanner.isKept(name)) {
+    private void setXattr(int fd, byte[] path, String name, byte[] value) {
+        if (!FileScanner.isBackedUpXattr(name)) {
             monitor.warning(path, "attribute " + name + " refused");
             return;
         }

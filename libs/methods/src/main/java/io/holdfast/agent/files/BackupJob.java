@@ -119,8 +119,8 @@ public final class BackupJob {
             Spec spec,
             Path source,
             UUID store,
-            SnapshotView moment,
-            Set<ChunkId> lacking,
+            SnapshotView view,
+            Set<ChunkId> lostChunks,
             JobMonitor monitor,
             InstantSource clock,
             Hook hook) {}
@@ -142,18 +142,18 @@ public final class BackupJob {
         }
 
         /** The heap is measured whenever the folders' memory use has changed by this much. */
-        default long measureStep() {
+        default long measureStepBytes() {
             return Runtime.getRuntime().maxMemory() / 64;
         }
 
         /** See {@link ExternalSorter#MEMORY_BYTES}. */
-        default int sortBytes() {
+        default int sortMemoryBytes() {
             return ExternalSorter.MEMORY_BYTES;
         }
 
-        /** See {@link LargeFolderSlicer#MOST_NAMES}. */
-        default int mostNames() {
-            return LargeFolderSlicer.MOST_NAMES;
+        /** See {@link LargeFolderSlicer#MAX_NAMES}. */
+        default int maxNames() {
+            return LargeFolderSlicer.MAX_NAMES;
         }
 
         /** See {@link HeapGuard#spare}. */
@@ -161,12 +161,12 @@ public final class BackupJob {
             return HeapGuard.HEAP.spare(enough);
         }
 
-        /** See {@link LargeFolderSlicer#FOLDER_NAMES}. */
-        default int folderNames() {
-            return LargeFolderSlicer.FOLDER_NAMES;
+        /** See {@link LargeFolderSlicer#SLICE_THRESHOLD}. */
+        default int sliceThreshold() {
+            return LargeFolderSlicer.SLICE_THRESHOLD;
         }
 
-        default Duration partEvery() {
+        default Duration partInterval() {
             return Duration.ofMinutes(10);
         }
     }
@@ -205,11 +205,11 @@ public final class BackupJob {
      * @throws IOException if the storage failed; the piece is committed only if just the commit's response was lost
      */
     public Result run() throws IOException {
-        return run(source(spec, monitor), SnapshotView.NONE);
+        return run(resolveSource(spec, monitor), SnapshotView.NONE);
     }
 
     /** Like {@link #run()}, for a resolved source that is read through a snapshot view. */
-    Result run(Path source, SnapshotView moment) throws IOException {
+    Result run(Path source, SnapshotView view) throws IOException {
         monitor.session(storage);
         FileCache.Key cacheKey =
                 new FileCache.Key(
@@ -223,33 +223,33 @@ public final class BackupJob {
                         spec.chunking(),
                         spec.beside(),
                         new TempFileFolder(spec.cacheFolder()));
-        Set<ChunkId> lacking = new HashSet<>();
+        Set<ChunkId> lostChunks = new HashSet<>();
         for (int pass = 1; pass <= MAX_PASSES; pass++) {
             try (FileCacheLookup known =
                             pass < MAX_PASSES
                                     ? FileCacheLookup.open(
                                             List.of(partFile, cacheFile), cacheKey, storage)
                                     : FileCacheLookup.NONE;
-                    FileCache.Writer next = new FileCache.Writer(cacheFile, cacheKey)) {
-                FileCacheWriter notes = new FileCacheWriter(next, partFile);
+                    FileCache.Writer newCache = new FileCache.Writer(cacheFile, cacheKey)) {
+                FileCacheWriter cacheWriter = new FileCacheWriter(newCache, partFile);
                 Pass walk =
                         new Pass(
                                 spec,
                                 source,
                                 storage.incarnation(),
-                                moment,
-                                lacking,
+                                view,
+                                lostChunks,
                                 monitor,
                                 clock,
                                 hook);
-                BackupTreeReader tree = new BackupTreeReader(walk, scanner, known, notes);
-                switch (new PieceWriter(piece, keys, storage, monitor, notes).write(tree)) {
+                BackupTreeReader tree = new BackupTreeReader(walk, scanner, known, cacheWriter);
+                switch (new PieceWriter(piece, keys, storage, monitor, cacheWriter).write(tree)) {
                     case PieceWriter.Committed done -> {
-                        commitCache(next, cacheFile, done.header());
+                        commitCache(newCache, cacheFile, done.header());
                         Files.deleteIfExists(partFile);
                         return tree.result(done, storage.incarnation());
                     }
-                    case PieceWriter.Lacking lost -> lacking.addAll(lost.chunks());
+                    case PieceWriter.Lacking lost -> lostChunks.addAll(lost.chunks());
                 }
             }
             log.warn("job {}: the storage lacks chunks; pass {}", spec.job(), pass + 1);
@@ -262,9 +262,9 @@ public final class BackupJob {
                         + " passes; check the store of the output, then run the job again");
     }
 
-    private static void commitCache(FileCache.Writer next, Path cacheFile, ChunkId piece) {
+    private static void commitCache(FileCache.Writer newCache, Path cacheFile, ChunkId piece) {
         try {
-            next.commit(piece);
+            newCache.commit(piece);
         } catch (IOException | UncheckedIOException e) {
             // The piece is committed; the next incremental reads more than it must.
             log.warn("file cache {} not written: {}", cacheFile, e.getMessage());
@@ -288,7 +288,7 @@ public final class BackupJob {
     }
 
     /** Returns the source's real path. */
-    static Path source(Spec spec, JobMonitor monitor) throws IOException {
+    static Path resolveSource(Spec spec, JobMonitor monitor) throws IOException {
         Path named = PathBytes.path(spec.source());
         try {
             Path real = SymlinkPolicy.realSource(named, new FileScanner(spec.rules()));

@@ -62,14 +62,14 @@ final class BackupTreeReader implements PieceWriter.Source {
     /** Heap use per entry until its folder is complete, excluding the name. */
     private static final int ENTRY_BYTES = 500 + ExternalSorter.OBJECT_BYTES;
 
-    private static final String NO_MEMORY =
+    private static final String NO_MEMORY_MESSAGE =
             "the folder is too large for this agent's memory. Raise -Xmx in HOLDFAST_JAVA_OPTS";
 
-    private static final String NO_DATA =
+    private static final String SPECIAL_FILE_MESSAGE =
             "is neither a folder nor a file: the data of a device, pipe or socket is not backed up. For a disk, mount it and name that folder as the source";
 
-    private static final int MOST_HALF_RESTORED = 20;
-    private static final byte[] TOP = {};
+    private static final int MAX_HALF_RESTORED = 20;
+    private static final byte[] ROOT_PATH = {};
 
     private final BackupJob.Pass pass;
     private final BackupJob.Spec spec;
@@ -77,25 +77,25 @@ final class BackupTreeReader implements PieceWriter.Source {
     private final BackupJob.Hook hook;
     private final Path source;
     private final SnapshotView view;
-    private final Set<ChunkId> lacking;
+    private final Set<ChunkId> lostChunks;
     private final FileScanner scanner;
     private final FileCacheLookup cache;
-    private final FileCacheWriter next;
+    private final FileCacheWriter cacheWriter;
     private final IncludeFilter sources;
     private final MountPointTracker mounts;
     private final ReadWorkQueue queue;
-    private final FolderHeapBudget memory;
-    private final HardLinkTracker inodes;
+    private final FolderHeapBudget heapBudget;
+    private final HardLinkTracker hardLinks;
     private final boolean seesAllAttributes = Posix.isRoot();
-    private volatile @Nullable ManifestEntry top;
+    private volatile @Nullable ManifestEntry rootEntry;
 
     private final LongAdder sourceBytes = new LongAdder();
     private final LongAdder fileCount = new LongAdder();
 
     private final SourceFileCounts counts;
-    private final Set<String> halfRestored = new ConcurrentSkipListSet<>();
+    private final Set<String> halfRestoredFolders = new ConcurrentSkipListSet<>();
 
-    private boolean sourceIsMounted;
+    private boolean sourceIsMountPoint;
 
     private final LongAdder unchangedCount = new LongAdder();
     private final LongAdder excludedCount = new LongAdder();
@@ -104,26 +104,29 @@ final class BackupTreeReader implements PieceWriter.Source {
     private final Map<FolderInProgress, ScratchFile> sortedNames = new ConcurrentHashMap<>();
 
     /** The source folder, or the parent of a single-file source. Open during the walk. */
-    private int sourceFolder = -1;
+    private int sourceFolderFd = -1;
 
     BackupTreeReader(
-            BackupJob.Pass pass, FileScanner scanner, FileCacheLookup cache, FileCacheWriter next) {
+            BackupJob.Pass pass,
+            FileScanner scanner,
+            FileCacheLookup cache,
+            FileCacheWriter cacheWriter) {
         this.pass = pass;
         this.spec = pass.spec();
         this.monitor = pass.monitor();
         this.hook = pass.hook();
         this.source = pass.source();
-        this.view = pass.moment();
-        this.lacking = pass.lacking();
+        this.view = pass.view();
+        this.lostChunks = pass.lostChunks();
         this.scanner = scanner;
         this.cache = cache;
-        this.next = next;
+        this.cacheWriter = cacheWriter;
         this.sources =
                 new IncludeFilter(spec.sources().stream().map(RestoreFolderManager::utf8).toList());
         this.counts = new SourceFileCounts(sources, spec.sources().size());
         this.mounts = new MountPointTracker(spec.source(), spec.mounted());
-        this.memory = new FolderHeapBudget(hook::spareBytes, hook.measureStep());
-        this.inodes = new HardLinkTracker(spec.cacheFolder());
+        this.heapBudget = new FolderHeapBudget(hook::spareBytes, hook.measureStepBytes());
+        this.hardLinks = new HardLinkTracker(spec.cacheFolder());
         this.queue = new ReadWorkQueue(spec.job(), monitor);
     }
 
@@ -133,8 +136,8 @@ final class BackupTreeReader implements PieceWriter.Source {
         byte[] path = view.pathOf(source);
         FileScanner.Stat stat = scanner.stat(Posix.AT_FDCWD, path);
         boolean folder = stat.type() == ManifestEntry.Type.DIRECTORY;
-        sourceIsMounted = folder && isMounted(PathBytes.of(source));
-        sourceFolder =
+        sourceIsMountPoint = folder && isMountPoint(PathBytes.of(source));
+        sourceFolderFd =
                 folder
                         ? openSource(path, Posix.O_DIRECTORY)
                         : openSource(
@@ -144,9 +147,9 @@ final class BackupTreeReader implements PieceWriter.Source {
             for (int i = 0; i < Math.max(1, spec.workers()); i++) {
                 workers.add(new Worker(writer));
             }
-            try (PartPieces.Saving _ = writer.parts().every(hook.partEvery())) {
-                begin(workers.getFirst(), stat, path);
-                queue.work(workers);
+            try (PartPieces.Saving _ = writer.parts().every(hook.partInterval())) {
+                startAtRoot(workers.getFirst(), stat, path);
+                queue.runWorkers(workers);
             }
             for (byte[] lost : sources.notFound()) {
                 monitor.lacks(
@@ -155,7 +158,7 @@ final class BackupTreeReader implements PieceWriter.Source {
                                 + " this backup. Mount what should be there, or correct the"
                                 + " client's sources");
             }
-            ManifestEntry entry = top;
+            ManifestEntry entry = rootEntry;
             if (entry == null) {
                 throw new JobFailed(
                         "Source " + source + " could not be read; nothing was backed up");
@@ -164,20 +167,20 @@ final class BackupTreeReader implements PieceWriter.Source {
         } finally {
             workers.forEach(Worker::close);
             sortedNames.values().forEach(ScratchFile::close);
-            Posix.close(sourceFolder);
+            Posix.close(sourceFolderFd);
         }
     }
 
-    private boolean isMounted(byte[] path) {
-        byte[] above = RestoreFolderManager.parent(path);
+    private boolean isMountPoint(byte[] path) {
+        byte[] parent = RestoreFolderManager.parent(path);
         try {
             FileScanner.Stat folder = scanner.stat(Posix.AT_FDCWD, path);
             return folder.mountRoot()
                     || scanner.stat(
                                             Posix.AT_FDCWD,
-                                            above.length == 0
+                                            parent.length == 0
                                                     ? RestoreFolderManager.utf8("/")
-                                                    : above)
+                                                    : parent)
                                     .device()
                             != folder.device();
         } catch (IOException e) {
@@ -201,17 +204,17 @@ final class BackupTreeReader implements PieceWriter.Source {
 
     @Override
     public void beforeCommit() throws IOException {
-        next.writeSent(_ -> false);
+        cacheWriter.writeSentFolders(_ -> false);
         hook.beforeCommit();
-        scanner.report(monitor);
+        scanner.logSummary(monitor);
         if (fileCount.sum() == 0 && excludedCount.sum() > 0) {
             monitor.warning(
-                    TOP,
+                    ROOT_PATH,
                     "this backup contains no files: everything is excluded"
                             + " by the client's settings. Correct its excludes");
         } else if (excludedCount.sum() > 0) {
             monitor.info(
-                    TOP,
+                    ROOT_PATH,
                     excludedCount.sum()
                             + " files and folders were excluded by the client's settings");
         }
@@ -224,59 +227,60 @@ final class BackupTreeReader implements PieceWriter.Source {
                 piece.bytes(),
                 piece.files(),
                 unchangedCount.sum(),
-                counts.files(),
+                counts.fileCounts(),
                 monitor.leftOut(),
                 monitor.warnings(),
-                mounts.now(),
+                mounts.mountPoints(),
                 mounts.missing(),
-                List.copyOf(halfRestored),
+                List.copyOf(halfRestoredFolders),
                 incarnation);
     }
 
-    private void begin(Worker worker, FileScanner.Stat stat, byte[] path) throws IOException {
+    private void startAtRoot(Worker worker, FileScanner.Stat stat, byte[] path) throws IOException {
         if (stat.type() == ManifestEntry.Type.DIRECTORY) {
-            queue.offer(new FolderInProgress(null, TreePath.TOP, stat, -1));
+            queue.offer(new FolderInProgress(null, TreePath.ROOT, stat, -1));
             return;
         }
         if (stat.type() != ManifestEntry.Type.FILE) {
-            throw new JobFailed("Source " + source + " " + NO_DATA);
+            throw new JobFailed("Source " + source + " " + SPECIAL_FILE_MESSAGE);
         }
         // A single file gets a placeholder folder, which is never written.
-        FolderInProgress holder = new FolderInProgress(null, TreePath.TOP, stat, -1);
-        byte[] name = RestoreFolderManager.last(path);
-        Optional<FileReadResult> content = worker.reader.read(holder, name, TOP, null);
+        FolderInProgress holder = new FolderInProgress(null, TreePath.ROOT, stat, -1);
+        byte[] name = RestoreFolderManager.fileName(path);
+        Optional<FileReadResult> content = worker.reader.read(holder, name, ROOT_PATH, null);
         content.ifPresent(c -> {
             sourceBytes.add(c.size());
-            worker.file(holder, name, TOP, 0, c);
+            worker.addFile(holder, name, ROOT_PATH, 0, c);
         });
-        top = holder.entries.isEmpty() ? null : holder.entries.getFirst();
+        rootEntry = holder.entries.isEmpty() ? null : holder.entries.getFirst();
         queue.end();
     }
 
     /** Adds an entry to a folder. Returns false if an unusually large entry is skipped for lack of memory. */
-    private boolean add(FolderInProgress folder, ManifestEntry entry) {
-        long more = FolderHeapBudget.beyondPlain(entry);
+    private boolean addEntry(FolderInProgress folder, ManifestEntry entry) {
+        long more = FolderHeapBudget.extraBytes(entry);
         if (more > 0) {
-            if (!memory.hasRoom(folder)) {
+            if (!heapBudget.hasCapacity(folder)) {
                 monitor.leaveOut(
-                        PathBytes.join(folder.path(), entry.name()), "skipped: " + NO_MEMORY);
+                        PathBytes.join(folder.path(), entry.name()),
+                        "skipped: " + NO_MEMORY_MESSAGE);
                 return false;
             }
-            memory.add(folder, more);
+            heapBudget.add(folder, more);
         }
         folder.add(entry);
         return true;
     }
 
-    private void count(FolderInProgress folder, byte[] name) {
+    private void countFile(FolderInProgress folder, byte[] name) {
         fileCount.increment();
         monitor.countFile();
-        counts.file(folder, name);
+        counts.countFile(folder, name);
     }
 
     /** A reader thread and its private state. */
     private final class Worker implements ReadWorkQueue.Worker {
-        private final FolderHandles open = new FolderHandles(sourceFolder, view);
+        private final FolderHandles handles = new FolderHandles(sourceFolderFd, view);
         private final PieceWriter writer;
         private final PieceWriter.Lane lane;
         private final PartPieces parts;
@@ -287,11 +291,11 @@ final class BackupTreeReader implements PieceWriter.Source {
             this.writer = writer;
             this.lane = writer.newLane();
             this.parts = writer.parts();
-            this.reader = new FileContentReader(pass, scanner, open, lane, parts);
+            this.reader = new FileContentReader(pass, scanner, handles, lane, parts);
         }
 
         void close() {
-            open.close();
+            handles.close();
         }
 
         @Override
@@ -300,38 +304,38 @@ final class BackupTreeReader implements PieceWriter.Source {
         }
 
         @Override
-        public void folder(FolderInProgress folder) throws IOException {
+        public void readFolder(FolderInProgress folder) throws IOException {
             byte[] path = folder.path();
-            memory.begin(folder);
+            heapBudget.begin(folder);
             if (folder.slice != null) {
-                entries(folder, path, Lists.newArrayList(folder.slice.names()));
+                processEntries(folder, path, Lists.newArrayList(folder.slice.names()));
                 return;
             }
             List<byte[]> names;
-            try (FolderListing found = new FolderListing(pass)) {
-                if (!list(folder, path, found)) {
+            try (FolderListing listing = new FolderListing(pass)) {
+                if (!list(folder, path, listing)) {
                     return;
                 }
                 names =
-                        fewOrSliced(
+                        sliceIfLarge(
                                 folder,
                                 Iterators.filter(
-                                        found.sorted(), wanted(folder, path, found)::test));
+                                        listing.sorted(), nameFilter(folder, path, listing)::test));
             }
-            entries(folder, path, names);
+            processEntries(folder, path, names);
         }
 
         /** @return false when the folder has vanished */
-        private boolean list(FolderInProgress folder, byte[] path, FolderListing found)
+        private boolean list(FolderInProgress folder, byte[] path, FolderListing listing)
                 throws IOException {
             try {
-                found.read(scanner, open(path), path);
+                listing.read(scanner, open(path), path);
             } catch (NoSuchFileException e) {
                 if (folder.parent == null) {
                     throw new JobFailed("Source " + source + " vanished during the backup");
                 }
                 monitor.warning(path, "vanished before it was read");
-                completed(folder.parent);
+                completeEntry(folder.parent);
                 return false;
             } catch (FileSystemException | Posix.Failure e) {
                 if (folder.parent == null) {
@@ -349,44 +353,44 @@ final class BackupTreeReader implements PieceWriter.Source {
         }
 
         /** Logs anything unusual about a listed folder, and returns a filter for the names to back up. */
-        private Predicate<byte[]> wanted(FolderInProgress folder, byte[] path, FolderListing found)
-                throws IOException {
-            if (found.isEmpty() && sources.names(path)) {
-                counts.empty(path);
+        private Predicate<byte[]> nameFilter(
+                FolderInProgress folder, byte[] path, FolderListing listing) throws IOException {
+            if (listing.isEmpty() && sources.isIncludePath(path)) {
+                counts.markEmpty(path);
                 monitor.warning(path, "this source is an empty folder: is it not mounted?");
             }
-            if (!found.isEmpty() && sources.wants(path)) {
-                view.entered(folder, path, monitor);
+            if (!listing.isEmpty() && sources.includes(path)) {
+                view.warnIfLive(folder, path, monitor);
             }
-            FolderInProgress above = folder.parent;
+            FolderInProgress parent = folder.parent;
             boolean mounted =
                     folder.stat.mountRoot()
-                            || (above == null
-                                    ? sourceIsMounted
-                                    : above.stat.device() != folder.stat.device());
-            if (sources.wants(path) && mounts.look(path, mounted, found.isEmpty())) {
+                            || (parent == null
+                                    ? sourceIsMountPoint
+                                    : parent.stat.device() != folder.stat.device());
+            if (sources.includes(path) && mounts.visit(path, mounted, listing.isEmpty())) {
                 monitor.lacks(
                         path,
                         "a disk was mounted here at the last backup, and none is now: its files are not in this backup");
             }
             if (folder.parent != null
-                    && !sources.leadsTo(path)
-                    && found.hasCacheTag()
+                    && !sources.leadsToInclude(path)
+                    && listing.hasCacheTag()
                     && scanner.isCache(open(path))) {
                 monitor.info(path, "is marked as a cache by its CACHEDIR.TAG, and skipped");
-                excludedCount.add(found.count() - 1);
+                excludedCount.add(listing.count() - 1);
                 return FileScanner::isCacheTag;
             }
-            return found.hasStoreMarker() && sources.wants(path)
-                    ? ChunkStoreExclusion.withoutStore(
-                            pass, open, path, above == null || sources.leadsTo(path))
+            return listing.hasStoreMarker() && sources.includes(path)
+                    ? ChunkStoreExclusion.nameFilter(
+                            pass, handles, path, parent == null || sources.leadsToInclude(path))
                     : _ -> true;
         }
 
         /** Returns a small folder's names. A large folder is queued as slices instead, and the result is empty. */
-        private List<byte[]> fewOrSliced(FolderInProgress folder, Iterator<byte[]> sorted)
+        private List<byte[]> sliceIfLarge(FolderInProgress folder, Iterator<byte[]> sorted)
                 throws JobFailed {
-            List<byte[]> first = Lists.newArrayList(Iterators.limit(sorted, hook.folderNames()));
+            List<byte[]> first = Lists.newArrayList(Iterators.limit(sorted, hook.sliceThreshold()));
             if (!sorted.hasNext()) {
                 return first;
             }
@@ -396,41 +400,44 @@ final class BackupTreeReader implements PieceWriter.Source {
             ScratchFile file = new ScratchFile(new TempFileFolder(spec.cacheFolder()));
             sortedNames.put(folder, file);
             List<LargeFolderSlicer.Slice> slices =
-                    LargeFolderSlicer.of(
-                            Iterators.concat(first.iterator(), sorted), hook.folderNames(), file);
-            memory.add(
+                    LargeFolderSlicer.split(
+                            Iterators.concat(first.iterator(), sorted),
+                            hook.sliceThreshold(),
+                            file);
+            heapBudget.add(
                     folder, file.memory() + (long) LargeFolderSlicer.SLICE_BYTES * slices.size());
-            if (!memory.admits(folder)) {
-                monitor.leaveOut(folder.path(), "kept as empty folder: " + NO_MEMORY);
+            if (!heapBudget.checkCapacity(folder)) {
+                monitor.leaveOut(folder.path(), "kept as empty folder: " + NO_MEMORY_MESSAGE);
                 return List.of();
             }
-            slices.reversed().forEach(slice -> queue.offer(folder.cut(slice)));
+            slices.reversed().forEach(slice -> queue.offer(folder.newSlice(slice)));
             return List.of();
         }
 
-        private void entries(FolderInProgress folder, byte[] path, List<byte[]> found)
+        private void processEntries(FolderInProgress folder, byte[] path, List<byte[]> found)
                 throws IOException {
-            Map<FileCache.Name, FileCache.Known> known =
-                    found.isEmpty() ? Map.of() : cache.folder(folder.cachePath());
-            folder.nodesBefore = lacking.isEmpty() ? known.get(FileCache.NODES) : null;
+            Map<FileCache.Name, FileCache.Known> cached =
+                    found.isEmpty() ? Map.of() : cache.cachedFiles(folder.cachePath());
+            folder.previousNodes = lostChunks.isEmpty() ? cached.get(FileCache.NODES_ENTRY) : null;
             parts.begun(folder);
-            next.begun(folder);
+            cacheWriter.onFolderStarted(folder);
             int done = 0;
             for (byte[] name : found) {
                 monitor.checkCancelled();
-                if (!memory.admits(folder)) {
+                if (!heapBudget.checkCapacity(folder)) {
                     monitor.leaveOut(
                             path,
                             "%d of the %d files and folders in it are skipped: %s"
-                                    .formatted(found.size() - done, found.size(), NO_MEMORY));
+                                    .formatted(
+                                            found.size() - done, found.size(), NO_MEMORY_MESSAGE));
                     break;
                 }
-                memory.add(folder, ENTRY_BYTES + name.length);
-                entry(folder, path, name, known);
+                heapBudget.add(folder, ENTRY_BYTES + name.length);
+                processEntry(folder, path, name, cached);
                 done++;
             }
-            keepOrRead(bundle.end());
-            completed(folder);
+            reuseOrQueue(bundle.finishBundle());
+            completeEntry(folder);
         }
 
         private int open(FolderInProgress folder) throws IOException {
@@ -438,65 +445,65 @@ final class BackupTreeReader implements PieceWriter.Source {
         }
 
         private int open(byte[] path) throws IOException {
-            return FileScanner.open(open, path);
+            return FileScanner.open(handles, path);
         }
 
-        private void entry(
+        private void processEntry(
                 FolderInProgress folder,
                 byte[] path,
                 byte[] name,
-                Map<FileCache.Name, FileCache.Known> known)
+                Map<FileCache.Name, FileCache.Known> cached)
                 throws IOException {
             byte[] relative = PathBytes.join(path, name);
-            if (!sources.wants(relative) && !sources.leadsTo(relative)) {
+            if (!sources.includes(relative) && !sources.leadsToInclude(relative)) {
                 return;
             }
-            if (PartialFileCleanup.isOne(name)) {
+            if (PartialFileCleanup.isTemporaryName(name)) {
                 monitor.lacks(
                         relative,
                         "skipped: a restore into this folder was interrupted, or"
                                 + " is still running, and nearby files may be incomplete");
-                if (halfRestored.size() < MOST_HALF_RESTORED) {
-                    halfRestored.add(mounts.absolute(path));
+                if (halfRestoredFolders.size() < MAX_HALF_RESTORED) {
+                    halfRestoredFolders.add(mounts.absolute(path));
                 }
                 return;
             }
-            if (scanner.excludesAnything()
-                    && !sources.leadsTo(relative)
-                    && scanner.excluded(relative, () -> isFolder(path, name))) {
+            if (scanner.hasExcludePatterns()
+                    && !sources.leadsToInclude(relative)
+                    && scanner.isExcluded(relative, () -> isFolder(path, name))) {
                 excludedCount.increment();
                 return;
             }
             try {
                 FileScanner.Stat stat =
                         view.stat(relative, folder.stat, scanner.stat(open(path), name));
-                if (BtrfsSnapshotManager.isTheirFolder(name, stat)) {
+                if (BtrfsSnapshotManager.isSnapshotFolder(name, stat)) {
                     monitor.info(relative, "skipped: agents keep their snapshots here");
                     return;
                 }
                 switch (stat.type()) {
-                    case DIRECTORY -> subfolder(folder, relative, name, stat);
+                    case DIRECTORY -> processSubfolder(folder, relative, name, stat);
                     case FILE -> {
                         if (scanner.isTooLarge(stat)) {
                             monitor.info(relative, "skipped: it has " + stat.size() + " bytes");
                             excludedCount.increment();
                         } else {
-                            plainFile(folder, name, stat, known);
+                            processRegularFile(folder, name, stat, cached);
                         }
                     }
                     case SOCKET -> monitor.info(relative, "a socket, skipped");
                     case SYMLINK, FIFO, CHARACTER_DEVICE, BLOCK_DEVICE ->
-                            special(folder, name, stat);
+                            processSpecialFile(folder, name, stat);
                 }
                 if (stat.type() != ManifestEntry.Type.FILE
                         && stat.type() != ManifestEntry.Type.DIRECTORY
-                        && sources.names(relative)) {
-                    counts.withoutData(relative);
+                        && sources.isIncludePath(relative)) {
+                    counts.markWithoutData(relative);
                     monitor.lacks(
                             relative,
                             stat.type() == ManifestEntry.Type.SYMLINK
                                     ? "this source is a symlink, and its target is not in this backup; name that as the source"
-                                    : "this source " + NO_DATA);
+                                    : "this source " + SPECIAL_FILE_MESSAGE);
                 }
             } catch (NoSuchFileException e) {
                 monitor.warning(relative, "vanished before it was read");
@@ -513,13 +520,16 @@ final class BackupTreeReader implements PieceWriter.Source {
             }
         }
 
-        private void subfolder(
+        private void processSubfolder(
                 FolderInProgress folder, byte[] relative, byte[] name, FileScanner.Stat stat)
                 throws IOException {
             FolderInProgress below =
                     new FolderInProgress(
-                            folder, folder.at.child(name), stat, counts.sourceOf(folder, name));
-            if (below.at.depth() > RestoreJob.MAX_DEPTH) {
+                            folder,
+                            folder.treePath.child(name),
+                            stat,
+                            counts.sourceOf(folder, name));
+            if (below.treePath.depth() > RestoreJob.MAX_DEPTH) {
                 monitor.leaveOut(
                         relative,
                         "skipped: it is more than "
@@ -528,23 +538,24 @@ final class BackupTreeReader implements PieceWriter.Source {
                 return;
             }
             String barrier =
-                    stat.device() == folder.stat.device() || sources.leadsTo(relative)
+                    stat.device() == folder.stat.device() || sources.leadsToInclude(relative)
                             ? ""
-                            : scanner.barrier(open(below));
-            folder.pending.incrementAndGet();
+                            : scanner.mountSkipReason(open(below));
+            folder.pendingCount.incrementAndGet();
             if (!barrier.isEmpty()) {
                 monitor.info(relative, barrier);
-                completed(below);
+                completeEntry(below);
                 return;
             }
             queue.offer(below);
         }
 
-        private void special(FolderInProgress folder, byte[] name, FileScanner.Stat stat)
+        private void processSpecialFile(FolderInProgress folder, byte[] name, FileScanner.Stat stat)
                 throws IOException {
             ManifestEntry.Type type = stat.type();
             int at = open(folder);
-            byte[] target = type == ManifestEntry.Type.SYMLINK ? Posix.readlinkat(at, name) : TOP;
+            byte[] target =
+                    type == ManifestEntry.Type.SYMLINK ? Posix.readlinkat(at, name) : ROOT_PATH;
             boolean device =
                     type == ManifestEntry.Type.CHARACTER_DEVICE
                             || type == ManifestEntry.Type.BLOCK_DEVICE;
@@ -554,34 +565,38 @@ final class BackupTreeReader implements PieceWriter.Source {
                             type,
                             attributes(folder, name, stat, 0, false),
                             target,
-                            stat.links() > 1 ? inodes.of(stat).number : 0,
+                            stat.links() > 1 ? hardLinks.track(stat).number : 0,
                             device ? stat.special() : 0);
-            if (add(folder, entry)) {
-                count(folder, name);
+            if (addEntry(folder, entry)) {
+                countFile(folder, name);
             }
         }
 
-        private void plainFile(
+        private void processRegularFile(
                 FolderInProgress folder,
                 byte[] name,
                 FileScanner.Stat stat,
-                Map<FileCache.Name, FileCache.Known> known) {
-            FileCache.Known before = known.isEmpty() ? null : known.get(new FileCache.Name(name));
+                Map<FileCache.Name, FileCache.Known> cached) {
+            FileCache.Known before = cached.isEmpty() ? null : cached.get(new FileCache.Name(name));
             FileToRead file =
                     new FileToRead(
-                            folder, name, stat, stat.links() > 1 ? inodes.of(stat) : null, before);
-            if (!SmallFileBundler.takes(stat)) {
-                keepOrRead(List.of(file));
+                            folder,
+                            name,
+                            stat,
+                            stat.links() > 1 ? hardLinks.track(stat) : null,
+                            before);
+            if (!SmallFileBundler.canBundle(stat)) {
+                reuseOrQueue(List.of(file));
                 return;
             }
             if (bundle.endsBefore(file)) {
-                keepOrRead(bundle.end());
+                reuseOrQueue(bundle.finishBundle());
             }
             bundle.add(file);
         }
 
         /** Takes a file or bundle from the cache if no file was changed, added or removed; otherwise queues it for reading. */
-        private void keepOrRead(List<FileToRead> files) {
+        private void reuseOrQueue(List<FileToRead> files) {
             List<FileCache.Known> unchanged = new ArrayList<>(files.size());
             for (FileToRead file : files) {
                 FileCache.Known before = file.before();
@@ -594,8 +609,8 @@ final class BackupTreeReader implements PieceWriter.Source {
             if (files.isEmpty()) {
                 return;
             }
-            if (unchanged.size() < files.size() || !SmallFileBundler.isWhole(unchanged)) {
-                files.getFirst().folder().pending.addAndGet(files.size());
+            if (unchanged.size() < files.size() || !SmallFileBundler.isCompleteBundle(unchanged)) {
+                files.getFirst().folder().pendingCount.addAndGet(files.size());
                 queue.offer(files);
                 return;
             }
@@ -606,34 +621,34 @@ final class BackupTreeReader implements PieceWriter.Source {
                 if (inode == null || inode.offer(content)) {
                     sourceBytes.add(content.size());
                 }
-                file(file, content);
+                addFile(file, content);
             }
         }
 
         private boolean isUnchanged(FileScanner.Stat now, FileCache.Known before) {
 
-            return before.same(now.size(), now.mtimeNanos(), now.ctimeNanos(), now.inode())
-                    && (lacking.isEmpty() || isHeld(before));
+            return before.isUnchanged(now.size(), now.mtimeNanos(), now.ctimeNanos(), now.inode())
+                    && (lostChunks.isEmpty() || hasAllChunks(before));
         }
 
-        private boolean isHeld(FileCache.Known file) {
-            return file.content().stream().noneMatch(c -> lacking.contains(c.reference().id()));
+        private boolean hasAllChunks(FileCache.Known file) {
+            return file.content().stream().noneMatch(c -> lostChunks.contains(c.reference().id()));
         }
 
         @Override
-        public void unread(List<FileToRead> files) throws IOException {
+        public void readFiles(List<FileToRead> files) throws IOException {
             if (files.size() == 1) {
-                unread(files.getFirst());
+                readFile(files.getFirst());
                 return;
             }
             List<Optional<FileReadResult>> read = reader.read(files);
             for (int i = 0; i < files.size(); i++) {
                 read.get(i).ifPresent(content -> sourceBytes.add(content.size()));
-                known(files.get(i), read.get(i).orElse(null));
+                completeFile(files.get(i), read.get(i).orElse(null));
             }
         }
 
-        private void unread(FileToRead task) throws IOException {
+        private void readFile(FileToRead task) throws IOException {
             HardLinkedFile inode = task.inode();
             FileReadResult content = null;
             if (inode != null) {
@@ -651,11 +666,11 @@ final class BackupTreeReader implements PieceWriter.Source {
                     sourceBytes.add(content.size());
                 }
             }
-            known(task, content);
+            completeFile(task, content);
             if (inode != null) {
                 for (FileToRead other : inode.release()) {
                     if (content != null) {
-                        known(other, content);
+                        completeFile(other, content);
                     } else {
                         queue.offer(List.of(other)); // perhaps only this hard link vanished
                     }
@@ -663,23 +678,24 @@ final class BackupTreeReader implements PieceWriter.Source {
             }
         }
 
-        private void known(FileToRead task, @Nullable FileReadResult content) throws IOException {
+        private void completeFile(FileToRead task, @Nullable FileReadResult content)
+                throws IOException {
             if (content != null) {
-                file(task, content);
+                addFile(task, content);
                 parts.entered(content.chunks());
             }
-            completed(task.folder());
+            completeEntry(task.folder());
         }
 
-        private void file(FileToRead file, FileReadResult content) {
+        private void addFile(FileToRead file, FileReadResult content) {
             HardLinkedFile inode = file.inode();
             if (inode != null) {
-                inodes.weigh(
+                hardLinks.setExtraBytes(
                         inode,
-                        FolderHeapBudget.ofContent(
+                        FolderHeapBudget.extraContentBytes(
                                 content.chunks().size(), content.holes().size()));
             }
-            file(
+            addFile(
                     file.folder(),
                     file.name(),
                     file.name(),
@@ -693,7 +709,7 @@ final class BackupTreeReader implements PieceWriter.Source {
          * @param name the name in the folder
          * @param entry the name in the piece
          */
-        void file(
+        void addFile(
                 FolderInProgress folder,
                 byte[] name,
                 byte[] entry,
@@ -703,19 +719,24 @@ final class BackupTreeReader implements PieceWriter.Source {
             ManifestEntry file =
                     ManifestEntry.file(
                                     entry,
-                                    attributes(folder, name, stat, content.flags(), content.bare()),
+                                    attributes(
+                                            folder,
+                                            name,
+                                            stat,
+                                            content.flags(),
+                                            content.noXattrs()),
                                     content.size(),
                                     inode,
                                     content.holes(),
                                     ChunkList.references(content.chunks()),
                                     content.place().offset())
                             .withDigest(content.digest());
-            if (!add(folder, file)) {
+            if (!addEntry(folder, file)) {
                 return;
             }
-            count(folder, name);
+            countFile(folder, name);
             if (content.cacheable()) {
-                folder.remember(content.known(name, seesAllAttributes));
+                folder.addCacheEntry(content.toCacheEntry(name, seesAllAttributes));
             }
         }
 
@@ -725,12 +746,12 @@ final class BackupTreeReader implements PieceWriter.Source {
                 byte[] name,
                 FileScanner.Stat stat,
                 int flags,
-                boolean bare) {
+                boolean noXattrs) {
             SortedMap<String, byte[]> xattrs = Collections.emptySortedMap();
-            int at = sourceFolder;
+            int at = sourceFolderFd;
             try {
                 at = open(folder);
-                xattrs = bare ? xattrs : scanner.xattrs(at, name);
+                xattrs = noXattrs ? xattrs : scanner.xattrs(at, name);
             } catch (IOException e) {
                 monitor.lacks(
                         PathBytes.join(folder.path(), name),
@@ -740,52 +761,52 @@ final class BackupTreeReader implements PieceWriter.Source {
         }
 
         /** Marks one entry as done, and writes each folder that this completes. */
-        private void completed(FolderInProgress folder) throws IOException {
+        private void completeEntry(FolderInProgress folder) throws IOException {
             FolderInProgress at = folder;
-            while (at != null && at.pending.decrementAndGet() == 0) {
-                write(at);
+            while (at != null && at.pendingCount.decrementAndGet() == 0) {
+                writeFolder(at);
                 Optional.ofNullable(sortedNames.remove(at)).ifPresent(ScratchFile::close);
-                memory.end(at);
+                heapBudget.release(at);
                 at = at.parent;
             }
         }
 
         /** Writes a folder's node, and enters it in the parent. */
-        private void write(FolderInProgress folder) throws IOException {
+        private void writeFolder(FolderInProgress folder) throws IOException {
             List<ManifestEntry> entries = new ArrayList<>(folder.entriesSoFar());
             entries.sort(Comparator.comparing(ManifestEntry::name, Arrays::compareUnsigned));
-            Reference node = folder.node(lane, entries);
+            Reference node = folder.writeNode(lane, entries);
             parts.finished(folder, node, entries);
-            next.finished(folder, node.id(), parts::isUnsent);
-            FolderInProgress above = folder.parent;
-            if (above == null) {
-                top = entryOf(folder, node);
+            cacheWriter.onFolderFinished(folder, node.id(), parts::isUnsent);
+            FolderInProgress parent = folder.parent;
+            if (parent == null) {
+                rootEntry = entryOf(folder, node);
                 queue.end();
             } else if (folder.slice == null) {
-                var _ = add(above, entryOf(folder, node));
+                var _ = addEntry(parent, entryOf(folder, node));
             } else if (!entries.isEmpty()) {
-                above.add(
+                parent.add(
                         new ManifestWriter.Slice(node, entries.size(), entries.getFirst().name()));
             }
         }
 
         private ManifestEntry entryOf(FolderInProgress folder, Reference node) {
-            byte[] name = folder.at.name();
-            FolderInProgress above = folder.parent;
+            byte[] name = folder.treePath.name();
+            FolderInProgress parent = folder.parent;
             byte[] path = folder.path();
             int flags = 0;
-            boolean bare = false;
+            boolean noXattrs = false;
             try {
                 int fd = open(path);
                 flags = Posix.flags(fd, path);
-                bare = Posix.flistxattr(fd, path).isEmpty();
+                noXattrs = Posix.flistxattr(fd, path).isEmpty();
             } catch (IOException e) {
                 // Unreadable or vanished, which was already reported.
             }
             FileAttributes attributes =
-                    above == null || view.isJoint(path)
-                            ? attributes(folder, TOP, folder.stat, flags, bare)
-                            : attributes(above, name, folder.stat, flags, bare);
+                    parent == null || view.isJoint(path)
+                            ? attributes(folder, ROOT_PATH, folder.stat, flags, noXattrs)
+                            : attributes(parent, name, folder.stat, flags, noXattrs);
             return ManifestEntry.directory(name, attributes, node);
         }
     }

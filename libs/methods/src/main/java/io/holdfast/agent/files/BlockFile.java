@@ -18,7 +18,7 @@ public final class BlockFile implements BlockSource, BlockSink, AutoCloseable {
     private final boolean isDevice;
 
     /** The range from the last queried offset up to this one is a hole. */
-    private long nextData = -1;
+    private long nextDataOffset = -1;
 
     private BlockFile(Path path, int flags) throws IOException {
         this.name = PathBytes.of(path);
@@ -29,12 +29,12 @@ public final class BlockFile implements BlockSource, BlockSink, AutoCloseable {
         this.fd = Posix.openat(Posix.AT_FDCWD, name, isDevice ? flags : flags & ~Posix.O_EXCL, 0);
     }
 
-    public static BlockFile read(Path path) throws IOException {
+    public static BlockFile openForReading(Path path) throws IOException {
         return new BlockFile(path, Posix.O_RDONLY);
     }
 
     /** Opens a device exclusively, so that it cannot be mounted, or a new sparse image that already has its size. */
-    public static BlockFile write(Path path) throws IOException {
+    public static BlockFile openForWriting(Path path) throws IOException {
         return new BlockFile(path, Posix.O_WRONLY | Posix.O_EXCL);
     }
 
@@ -68,10 +68,10 @@ public final class BlockFile implements BlockSource, BlockSink, AutoCloseable {
 
     @Override
     public boolean mayHaveData(long offset, int length) throws IOException {
-        if (!isDevice && nextData < offset) {
-            nextData = Posix.seekData(fd, offset, size, name);
+        if (!isDevice && nextDataOffset < offset) {
+            nextDataOffset = Posix.seekData(fd, offset, size, name);
         }
-        return nextData < offset + length;
+        return nextDataOffset < offset + length;
     }
 
     @Override

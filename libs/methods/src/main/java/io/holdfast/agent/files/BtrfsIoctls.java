@@ -15,7 +15,7 @@ import java.util.List;
  */
 final class BtrfsIoctls {
     /** The inode number of the top folder of every subvolume. */
-    static final long TOP_INODE = 256;
+    static final long SUBVOLUME_ROOT_INODE = 256;
 
     /** The inode number of the empty folder that a snapshot has in the place of a nested subvolume. */
     static final long STUB_INODE = 2;
@@ -32,63 +32,63 @@ final class BtrfsIoctls {
     private static final long READ_ONLY = 2;
     private static final int ARGUMENT_BYTES = 4096;
     private static final int EOVERFLOW = 75;
-    private static final byte[] HERE = {};
+    private static final byte[] NO_PATH = {};
 
     private BtrfsIoctls() {}
 
-    private static MemorySegment argument(Arena memory) {
+    private static MemorySegment allocateArgument(Arena memory) {
         return memory.allocate(ARGUMENT_BYTES, 8);
     }
 
     /** Whether this thread may remove a read-only snapshot. Probes with a harmless ioctl that needs the same capability. */
-    static boolean mayRemove(int folder) {
+    static boolean canRemoveSnapshots(int folderFd) {
         try (Arena memory = Arena.ofConfined()) {
-            Posix.ioctl(folder, INO_LOOKUP, argument(memory), HERE);
+            Posix.ioctl(folderFd, INO_LOOKUP, allocateArgument(memory), NO_PATH);
             return true;
         } catch (Posix.Failure e) {
             return e.errno() != Posix.EPERM;
         }
     }
 
-    static boolean isReadOnly(int subvolume) throws Posix.Failure {
+    static boolean isReadOnly(int subvolumeFd) throws Posix.Failure {
         try (Arena memory = Arena.ofConfined()) {
             MemorySegment flags = memory.allocate(JAVA_LONG);
-            Posix.ioctl(subvolume, SUBVOL_GETFLAGS, flags, HERE);
+            Posix.ioctl(subvolumeFd, SUBVOL_GETFLAGS, flags, NO_PATH);
             return (flags.get(JAVA_LONG, 0) & READ_ONLY) != 0;
         }
     }
 
     /** Makes a read-only snapshot of a subvolume, in a folder of the same file system. */
-    static void snapshot(int subvolume, int folder, byte[] name) throws Posix.Failure {
+    static void createSnapshot(int subvolumeFd, int folderFd, byte[] name) throws Posix.Failure {
         try (Arena memory = Arena.ofConfined()) {
             // struct btrfs_ioctl_vol_args_v2: i64 fd, u64 transid, u64 flags, 32 bytes, name
-            MemorySegment order = argument(memory);
-            order.set(JAVA_LONG, 0, subvolume);
-            order.set(JAVA_LONG, 16, READ_ONLY);
-            MemorySegment.copy(name, 0, order, JAVA_BYTE, 56, name.length);
-            Posix.ioctl(folder, SNAP_CREATE_V2, order, name);
+            MemorySegment args = allocateArgument(memory);
+            args.set(JAVA_LONG, 0, subvolumeFd);
+            args.set(JAVA_LONG, 16, READ_ONLY);
+            MemorySegment.copy(name, 0, args, JAVA_BYTE, 56, name.length);
+            Posix.ioctl(folderFd, SNAP_CREATE_V2, args, name);
         }
     }
 
-    static void remove(int folder, byte[] name) throws Posix.Failure {
+    static void removeSubvolume(int folderFd, byte[] name) throws Posix.Failure {
         try (Arena memory = Arena.ofConfined()) {
             // struct btrfs_ioctl_vol_args: i64 fd, name
-            MemorySegment order = argument(memory);
-            MemorySegment.copy(name, 0, order, JAVA_BYTE, 8, name.length);
-            Posix.ioctl(folder, SNAP_DESTROY, order, name);
+            MemorySegment args = allocateArgument(memory);
+            MemorySegment.copy(name, 0, args, JAVA_BYTE, 8, name.length);
+            Posix.ioctl(folderFd, SNAP_DESTROY, args, name);
         }
     }
 
     /** Returns the paths of the directly nested subvolumes below a folder, stopping at about {@code limit}. */
-    static List<byte[]> nested(int folder, int most) throws Posix.Failure {
+    static List<byte[]> nestedSubvolumes(int folderFd, int limit) throws Posix.Failure {
         List<byte[]> paths = new ArrayList<>();
         try (Arena memory = Arena.ofConfined()) {
             // struct btrfs_ioctl_get_subvol_rootref_args: u64 next, 255 (u64 id, u64 in), u8 count
-            MemorySegment page = argument(memory);
-            MemorySegment lookup = argument(memory);
+            MemorySegment page = allocateArgument(memory);
+            MemorySegment lookup = allocateArgument(memory);
             boolean more = true;
-            while (more && paths.size() < most) {
-                more = nextPage(folder, page);
+            while (more && paths.size() < limit) {
+                more = nextPage(folderFd, page);
                 int count = page.get(JAVA_BYTE, ARGUMENT_BYTES - 8) & 0xff;
                 for (int i = 0; i < count; i++) {
                     // struct btrfs_ioctl_ino_lookup_user_args: u64 in, u64 id, name[256], path
@@ -96,13 +96,13 @@ final class BtrfsIoctls {
                     lookup.set(JAVA_LONG, 0, page.get(JAVA_LONG, 16 + 16L * i));
                     lookup.set(JAVA_LONG, 8, page.get(JAVA_LONG, 8 + 16L * i));
                     try {
-                        Posix.ioctl(folder, INO_LOOKUP_USER, lookup, HERE);
+                        Posix.ioctl(folderFd, INO_LOOKUP_USER, lookup, NO_PATH);
                     } catch (Posix.Failure e) {
                         continue; // outside the folder, or deleted
                     }
                     ByteArrayOutputStream path = new ByteArrayOutputStream();
-                    copyText(lookup, 272, path);
-                    copyText(lookup, 16, path);
+                    copyCString(lookup, 272, path);
+                    copyCString(lookup, 16, path);
                     paths.add(path.toByteArray());
                 }
             }
@@ -111,9 +111,9 @@ final class BtrfsIoctls {
     }
 
     /** Fills the page and returns whether another follows. */
-    private static boolean nextPage(int folder, MemorySegment page) throws Posix.Failure {
+    private static boolean nextPage(int folderFd, MemorySegment page) throws Posix.Failure {
         try {
-            Posix.ioctl(folder, GET_SUBVOL_ROOTREF, page, HERE);
+            Posix.ioctl(folderFd, GET_SUBVOL_ROOTREF, page, NO_PATH);
             return false;
         } catch (Posix.Failure e) {
             if (e.errno() != EOVERFLOW) {
@@ -123,7 +123,7 @@ final class BtrfsIoctls {
         }
     }
 
-    private static void copyText(MemorySegment from, long offset, ByteArrayOutputStream to) {
+    private static void copyCString(MemorySegment from, long offset, ByteArrayOutputStream to) {
         for (long at = offset; at < from.byteSize() && from.get(JAVA_BYTE, at) != 0; at++) {
             to.write(from.get(JAVA_BYTE, at));
         }

@@ -32,24 +32,24 @@ final class BtrfsSnapshotManager {
 
     private static final Logger log = LoggerFactory.getLogger(BtrfsSnapshotManager.class);
     private static final byte[] FOLDER_NAME = RestoreFolderManager.utf8(FOLDER);
-    private static final int OPEN_FOLDER = Posix.O_DIRECTORY | Posix.O_NOFOLLOW;
+    private static final int OPEN_FOLDER_FLAGS = Posix.O_DIRECTORY | Posix.O_NOFOLLOW;
 
-    private final Path notes;
-    private final Set<String> running = new HashSet<>();
+    private final Path journalFolder;
+    private final Set<String> runningJobs = new HashSet<>();
 
     /** @param journalFolder where each job's mount points are recorded; created on demand */
-    BtrfsSnapshotManager(Path notes) {
-        this.notes = notes;
+    BtrfsSnapshotManager(Path journalFolder) {
+        this.journalFolder = journalFolder;
     }
 
     /** Whether this is the snapshot folder, which backups skip. The owner check keeps users from hiding files this way. */
-    static boolean isTheirFolder(byte[] name, FileScanner.Stat stat) {
-        return Arrays.equals(name, FOLDER_NAME) && isClosed(stat);
+    static boolean isSnapshotFolder(byte[] name, FileScanner.Stat stat) {
+        return Arrays.equals(name, FOLDER_NAME) && isPrivateFolder(stat);
     }
 
-    private static boolean isClosed(FileScanner.Stat folder) {
+    private static boolean isPrivateFolder(FileScanner.Stat folder) {
         return (folder.mode() & (Posix.S_IFMT | 077)) == Posix.S_IFDIR
-                && (folder.uid() == 0 || folder.uid() == Posix.user());
+                && (folder.uid() == 0 || folder.uid() == Posix.effectiveUid());
     }
 
     /**
@@ -59,20 +59,20 @@ final class BtrfsSnapshotManager {
      * @param mount the mount point of its file system
      * @return a descriptor of the snapshot's root folder, which the caller closes
      */
-    synchronized int take(UUID job, int subvolume, Path mount) throws IOException {
-        if (!BtrfsIoctls.mayRemove(subvolume)) {
+    synchronized int take(UUID job, int subvolumeFd, Path mount) throws IOException {
+        if (!BtrfsIoctls.canRemoveSnapshots(subvolumeFd)) {
             throw new IOException(
                     "this agent lacks the capability CAP_SYS_ADMIN. Run it as root, and keep that"
                             + " capability in CapabilityBoundingSet of its systemd unit");
         }
-        running.add(job.toString());
-        note(notes.resolve(job.toString()), mount);
+        runningJobs.add(job.toString());
+        recordMount(journalFolder.resolve(job.toString()), mount);
         byte[] name = RestoreFolderManager.utf8(job + "." + UUID.randomUUID());
         int folder = -1;
         try {
-            folder = folder(mount);
-            BtrfsIoctls.snapshot(subvolume, folder, name);
-            return Posix.openat(folder, name, OPEN_FOLDER, 0);
+            folder = openSnapshotFolder(mount);
+            BtrfsIoctls.createSnapshot(subvolumeFd, folder, name);
+            return Posix.openat(folder, name, OPEN_FOLDER_FLAGS, 0);
         } catch (Posix.Failure e) {
             throw new IOException(explain(e, mount), e);
         } finally {
@@ -96,17 +96,17 @@ final class BtrfsSnapshotManager {
         };
     }
 
-    private static int folder(Path mount) throws IOException {
-        int top = Posix.openat(Posix.AT_FDCWD, PathBytes.of(mount), OPEN_FOLDER, 0);
+    private static int openSnapshotFolder(Path mount) throws IOException {
+        int mountFd = Posix.openat(Posix.AT_FDCWD, PathBytes.of(mount), OPEN_FOLDER_FLAGS, 0);
         try {
             try {
-                Posix.mkdirat(top, FOLDER_NAME, 0700);
+                Posix.mkdirat(mountFd, FOLDER_NAME, 0700);
             } catch (Posix.Failure e) {
                 if (e.errno() != Posix.EEXIST) {
                     throw e;
                 }
             }
-            int folder = openClosed(top, FOLDER_NAME);
+            int folder = openPrivateFolder(mountFd, FOLDER_NAME);
             if (folder < 0) {
                 throw new IOException(
                         mount.resolve(FOLDER)
@@ -114,19 +114,20 @@ final class BtrfsSnapshotManager {
             }
             return folder;
         } finally {
-            Posix.close(top);
+            Posix.close(mountFd);
         }
     }
 
     /** Opens a folder that no user can enter; returns -1 if the name is missing or is anything else. */
-    private static int openClosed(int in, byte[] name) throws Posix.Failure {
+    private static int openPrivateFolder(int parentFd, byte[] name) throws Posix.Failure {
         try {
-            if (!isClosed(Posix.stat(in, name))) {
+            if (!isPrivateFolder(Posix.stat(parentFd, name))) {
                 return -1;
             }
-            int folder = Posix.openat(in, name, OPEN_FOLDER, 0);
+            int folder = Posix.openat(parentFd, name, OPEN_FOLDER_FLAGS, 0);
             FileScanner.Stat opened = Posix.fstat(folder, name);
-            if (isClosed(opened) && opened.device() == Posix.fstat(in, name).device()) {
+            if (isPrivateFolder(opened)
+                    && opened.device() == Posix.fstat(parentFd, name).device()) {
                 return folder;
             }
             Posix.close(folder);
@@ -138,24 +139,25 @@ final class BtrfsSnapshotManager {
         return -1;
     }
 
-    private void note(Path note, Path mount) throws IOException {
-        Set<Path> mounts = noted(note);
+    private void recordMount(Path journal, Path mount) throws IOException {
+        Set<Path> mounts = recordedMounts(journal);
         if (mounts.add(mount)) {
             ByteArrayOutputStream text = new ByteArrayOutputStream();
             for (Path each : mounts) {
                 text.writeBytes(PathBytes.of(each));
                 text.write(0);
             }
-            Files.createDirectories(notes);
-            DurableFile.syncParent(notes);
-            DurableFile.write(note, text.toByteArray());
+            Files.createDirectories(journalFolder);
+            DurableFile.syncParent(journalFolder);
+            DurableFile.write(journal, text.toByteArray());
         }
     }
 
-    private static Set<Path> noted(Path note) throws IOException {
+    private static Set<Path> recordedMounts(Path journal) throws IOException {
         Set<Path> mounts = new LinkedHashSet<>();
-        if (Files.exists(note)) {
-            for (String mount : Files.readString(note, StandardCharsets.ISO_8859_1).split("\0")) {
+        if (Files.exists(journal)) {
+            for (String mount :
+                    Files.readString(journal, StandardCharsets.ISO_8859_1).split("\0")) {
                 if (mount.startsWith("/")) {
                     mounts.add(PathBytes.path(mount.getBytes(StandardCharsets.ISO_8859_1)));
                 }
@@ -170,23 +172,23 @@ final class BtrfsSnapshotManager {
      * @throws IOException if some remain; {@link #removeLeftovers} retries them
      */
     synchronized void remove(UUID job) throws IOException {
-        if (running.remove(job.toString())) {
+        if (runningJobs.remove(job.toString())) {
             remove(job.toString());
         }
     }
 
     /** Removes the snapshots of all jobs that are no longer running. Failures are logged. */
     synchronized void removeLeftovers() throws IOException {
-        if (!Files.isDirectory(notes)) {
+        if (!Files.isDirectory(journalFolder)) {
             return;
         }
         List<String> jobs;
-        try (Stream<Path> all = Files.list(notes)) {
-            jobs = all.map(note -> note.getFileName().toString()).toList();
+        try (Stream<Path> all = Files.list(journalFolder)) {
+            jobs = all.map(journal -> journal.getFileName().toString()).toList();
         }
         for (String job : jobs) {
             try {
-                if (job.matches("[0-9a-f-]{36}") && !running.contains(job)) {
+                if (job.matches("[0-9a-f-]{36}") && !runningJobs.contains(job)) {
                     remove(job);
                     log.info("removed the leftover snapshots of job {}", job);
                 }
@@ -197,11 +199,11 @@ final class BtrfsSnapshotManager {
     }
 
     private void remove(String job) throws IOException {
-        Path note = notes.resolve(job);
+        Path journal = journalFolder.resolve(job);
         MountTable table = MountTable.read();
         List<String> problems = new ArrayList<>();
-        for (Path mount : noted(note)) {
-            if (!table.pointOf(mount).equals(mount) || !table.typeOf(mount).equals("btrfs")) {
+        for (Path mount : recordedMounts(journal)) {
+            if (!table.mountPointOf(mount).equals(mount) || !table.typeOf(mount).equals("btrfs")) {
                 problems.add(mount + " (it is not mounted)");
                 continue;
             }
@@ -219,9 +221,9 @@ final class BtrfsSnapshotManager {
                             + String.join(", ", problems)
                             + ". The agent tries again when it starts, and before each snapshot,"
                             + " as long as it has the file "
-                            + note);
+                            + journal);
         }
-        Files.deleteIfExists(note);
+        Files.deleteIfExists(journal);
     }
 
     /**
@@ -230,23 +232,23 @@ final class BtrfsSnapshotManager {
      */
     private static void removeAt(Path mount, String job) throws Posix.Failure {
         byte[] path = PathBytes.of(mount);
-        int top = Posix.openat(Posix.AT_FDCWD, path, OPEN_FOLDER, 0);
+        int mountFd = Posix.openat(Posix.AT_FDCWD, path, OPEN_FOLDER_FLAGS, 0);
         try {
-            if (removeIn(top, FOLDER_NAME, job) == 0) {
-                for (byte[] name : Posix.list(top, path)) {
-                    removeIn(top, name, job);
+            if (removeIn(mountFd, FOLDER_NAME, job) == 0) {
+                for (byte[] name : Posix.list(mountFd, path)) {
+                    removeIn(mountFd, name, job);
                 }
             }
             // Otherwise a crash could bring the snapshots back after their journal file is deleted.
-            Posix.syncfs(top, path);
+            Posix.syncfs(mountFd, path);
         } finally {
-            Posix.close(top);
+            Posix.close(mountFd);
         }
     }
 
     /** Returns the number of snapshots removed. */
-    private static int removeIn(int top, byte[] folderName, String job) throws Posix.Failure {
-        int folder = openClosed(top, folderName);
+    private static int removeIn(int mountFd, byte[] folderName, String job) throws Posix.Failure {
+        int folder = openPrivateFolder(mountFd, folderName);
         if (folder < 0) {
             return 0;
         }
@@ -254,7 +256,7 @@ final class BtrfsSnapshotManager {
             int removed = 0;
             for (byte[] name : Posix.list(folder, folderName)) {
                 if (new String(name, StandardCharsets.ISO_8859_1).startsWith(job + ".")) {
-                    BtrfsIoctls.remove(folder, name);
+                    BtrfsIoctls.removeSubvolume(folder, name);
                     removed++;
                 }
             }

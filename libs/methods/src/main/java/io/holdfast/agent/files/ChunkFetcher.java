@@ -21,7 +21,7 @@ final class ChunkFetcher implements AutoCloseable {
     /** A fetched chunk, which may not be decoded yet. */
     interface Chunk {
         /** Returns the decoded bytes; the same array on every call. */
-        byte[] plain() throws StoreException.Corrupt;
+        byte[] decoded() throws StoreException.Corrupt;
     }
 
     interface Sink {
@@ -43,13 +43,13 @@ final class ChunkFetcher implements AutoCloseable {
     }
 
     private final FrameSource storage;
-    private final Queue<FrameDecoder> shared;
-    private final FrameDecoder own = new FrameDecoder();
-    private final Deque<Decoding> decoding = new ArrayDeque<>();
+    private final Queue<FrameDecoder> sharedDecoders;
+    private final FrameDecoder ownDecoder = new FrameDecoder();
+    private final Deque<Decoding> inFlight = new ArrayDeque<>();
 
-    ChunkFetcher(FrameSource storage, SharedDecoders shared) {
+    ChunkFetcher(FrameSource storage, SharedDecoders sharedDecoders) {
         this.storage = storage;
-        this.shared = shared.free;
+        this.sharedDecoders = sharedDecoders.free;
     }
 
     /** If the read fails, {@code sink} still receives every chunk before the failure. */
@@ -63,11 +63,11 @@ final class ChunkFetcher implements AutoCloseable {
                         if (helper == null) {
                             sink.accept(new Undecoded(each.next(), frame));
                         } else {
-                            decoding.add(new Decoding(helper, each.next(), frame));
+                            inFlight.add(new Decoding(helper, each.next(), frame));
                         }
                     });
         } finally {
-            while (!decoding.isEmpty()) {
+            while (!inFlight.isEmpty()) {
                 deliverOldest(sink);
             }
         }
@@ -75,23 +75,23 @@ final class ChunkFetcher implements AutoCloseable {
 
     /** Returns null if other writers hold all shared decoders; this fetcher then has no chunk in flight. */
     private @Nullable FrameDecoder awaitDecoder(Sink sink) throws IOException {
-        FrameDecoder helper = shared.poll();
-        while (helper == null && !decoding.isEmpty()) {
+        FrameDecoder helper = sharedDecoders.poll();
+        while (helper == null && !inFlight.isEmpty()) {
             deliverOldest(sink);
-            helper = shared.poll();
+            helper = sharedDecoders.poll();
         }
         return helper;
     }
 
     /** After a failure of the sink, the later chunks are dropped. */
     private void deliverOldest(Sink sink) throws IOException {
-        Decoding oldest = decoding.remove();
+        Decoding oldest = inFlight.remove();
         oldest.finish();
         try {
             sink.accept(oldest);
         } catch (IOException | RuntimeException e) {
-            decoding.forEach(Decoding::finish);
-            decoding.clear();
+            inFlight.forEach(Decoding::finish);
+            inFlight.clear();
             throw e;
         }
     }
@@ -107,9 +107,9 @@ final class ChunkFetcher implements AutoCloseable {
         }
 
         @Override
-        public byte[] plain() throws StoreException.Corrupt {
+        public byte[] decoded() throws StoreException.Corrupt {
             if (plain == null) {
-                plain = own.data(reference, frame);
+                plain = ownDecoder.data(reference, frame);
             }
             return plain;
         }
@@ -133,11 +133,11 @@ final class ChunkFetcher implements AutoCloseable {
         /** Waits for the result, and gives the decoder back. */
         void finish() {
             var _ = result.exceptionally(_ -> new byte[0]).join();
-            shared.add(decoder);
+            sharedDecoders.add(decoder);
         }
 
         @Override
-        public byte[] plain() throws StoreException.Corrupt {
+        public byte[] decoded() throws StoreException.Corrupt {
             try {
                 return result.join();
             } catch (CompletionException e) {
@@ -151,6 +151,6 @@ final class ChunkFetcher implements AutoCloseable {
 
     @Override
     public void close() {
-        own.close();
+        ownDecoder.close();
     }
 }

@@ -15,7 +15,7 @@ final class ChunkStoreExclusion {
     private static final byte[] MARKER = "STORE".getBytes(UTF_8);
     private static final Pattern MARKER_TEXT =
             Pattern.compile("holdfastStore \\d+\nincarnation (\\S+)\n");
-    private static final Set<String> PARTS =
+    private static final Set<String> STORE_ENTRIES =
             Set.of("STORE", "LOCK", "RECORD", "RECORD.before", "KEYS", "packs", "index", "nodes");
 
     private ChunkStoreExclusion() {}
@@ -29,9 +29,9 @@ final class ChunkStoreExclusion {
      *
      * @param isSource whether the folder is a source or an ancestor of one
      */
-    static Predicate<byte[]> withoutStore(
+    static Predicate<byte[]> nameFilter(
             BackupJob.Pass pass, FolderHandles folders, byte[] path, boolean isSource) {
-        Optional<String> store = incarnation(folders, path);
+        Optional<String> store = readIncarnation(folders, path);
         boolean receives = store.equals(Optional.of(pass.store().toString()));
         if (store.isEmpty() || (isSource && !receives)) {
             return _ -> true;
@@ -47,10 +47,10 @@ final class ChunkStoreExclusion {
         } else {
             pass.monitor().info(path, own);
         }
-        return name -> !PARTS.contains(new String(name, UTF_8));
+        return name -> !STORE_ENTRIES.contains(new String(name, UTF_8));
     }
 
-    private static Optional<String> incarnation(FolderHandles folders, byte[] path) {
+    private static Optional<String> readIncarnation(FolderHandles folders, byte[] path) {
         try (OpenFile marker = OpenFile.open(folders.open(path), MARKER)) {
             Matcher text = MARKER_TEXT.matcher(new String(marker.data().readNBytes(100), UTF_8));
             // In a shared folder, one user must not hide the files of another.

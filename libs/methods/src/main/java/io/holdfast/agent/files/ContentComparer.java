@@ -30,13 +30,13 @@ final class ContentComparer implements AutoCloseable {
     }
 
     /** Whether the file has the entry's content. Its type and size must already match. */
-    boolean isSame(ManifestEntry entry, int folder, byte[] name) {
+    boolean hasSameContent(ManifestEntry entry, int folderFd, byte[] name) {
         try {
             return switch (entry.type()) {
-                case FILE -> isSameFile(entry, folder, name);
-                case SYMLINK -> Arrays.equals(entry.linkTarget(), Posix.readlinkat(folder, name));
+                case FILE -> isSameFile(entry, folderFd, name);
+                case SYMLINK -> Arrays.equals(entry.linkTarget(), Posix.readlinkat(folderFd, name));
                 case CHARACTER_DEVICE, BLOCK_DEVICE ->
-                        entry.device() == Posix.stat(folder, name).special();
+                        entry.device() == Posix.stat(folderFd, name).special();
                 case DIRECTORY, FIFO, SOCKET -> true;
             };
         } catch (IOException | UncheckedIOException e) {
@@ -44,16 +44,16 @@ final class ContentComparer implements AutoCloseable {
         }
     }
 
-    private boolean isSameFile(ManifestEntry entry, int folder, byte[] name) throws IOException {
-        try (OpenFile file = OpenFile.open(folder, name)) {
+    private boolean isSameFile(ManifestEntry entry, int folderFd, byte[] name) throws IOException {
+        try (OpenFile file = OpenFile.open(folderFd, name)) {
             for (ManifestEntry.Hole hole : entry.holes()) {
                 if (!file.isZero(hole, monitor::checkCancelled)) {
                     return false;
                 }
             }
             InputStream data = file.data(entry.holes());
-            if (entry.digest() != 0 && entry.size() <= SmallFileBundler.FILE_BYTES) {
-                byte[] bytes = data.readNBytes(SmallFileBundler.FILE_BYTES);
+            if (entry.digest() != 0 && entry.size() <= SmallFileBundler.MAX_FILE_BYTES) {
+                byte[] bytes = data.readNBytes(SmallFileBundler.MAX_FILE_BYTES);
                 return ManifestEntry.digestOf(bytes, bytes.length) == entry.digest();
             }
             return hasChunks(data, entry.content());

@@ -19,39 +19,39 @@ import org.jspecify.annotations.Nullable;
  * the storage. Uses at most 6 MB. Not thread-safe.
  */
 final class EarlierChunks implements PieceWriter.Earlier {
-    private static final int SAMPLES = 1 << 14;
-    private static final int WINDOW = 1 << 11;
+    private static final int MAX_SAMPLES = 1 << 14;
+    private static final int WINDOW_CHUNKS = 1 << 11;
 
     private record Found(int index, Reference reference) {}
 
     private final List<KnownChunk> chunks;
-    private final Set<ChunkId> lacking;
-    private final int step;
+    private final Set<ChunkId> lostChunks;
+    private final int sampleStep;
     private final Map<ByteBuffer, Found> samples = new HashMap<>();
     private final Map<ByteBuffer, Found> window = new HashMap<>();
     private int windowStart;
 
-    private EarlierChunks(List<KnownChunk> chunks, Set<ChunkId> lacking) {
+    private EarlierChunks(List<KnownChunk> chunks, Set<ChunkId> lostChunks) {
         this.chunks = chunks;
-        this.lacking = lacking;
-        this.step = Math.max(1, Math.ceilDiv(chunks.size(), SAMPLES));
+        this.lostChunks = lostChunks;
+        this.sampleStep = Math.max(1, Math.ceilDiv(chunks.size(), MAX_SAMPLES));
         int index = 0;
         for (KnownChunk chunk : chunks) {
-            if (index % step == 0) {
+            if (index % sampleStep == 0) {
                 samples.putIfAbsent(chunk.fingerprint(), new Found(index, chunk.reference()));
             }
             index++;
         }
-        if (step > 1) {
+        if (sampleStep > 1) {
             moveWindow(0);
         }
     }
 
     /** @param lostChunks chunks that the storage has lost, which are never returned */
-    static PieceWriter.Earlier of(FileCache.@Nullable Known before, Set<ChunkId> lacking) {
+    static PieceWriter.Earlier of(FileCache.@Nullable Known before, Set<ChunkId> lostChunks) {
         return before == null
                 ? PieceWriter.Earlier.NONE
-                : new EarlierChunks(before.content(), lacking);
+                : new EarlierChunks(before.content(), lostChunks);
     }
 
     @Override
@@ -64,10 +64,10 @@ final class EarlierChunks implements PieceWriter.Earlier {
             return null;
         }
         int ahead = found.index() - windowStart;
-        if (step > 1 && (ahead < 0 || ahead >= WINDOW / 2)) {
+        if (sampleStep > 1 && (ahead < 0 || ahead >= WINDOW_CHUNKS / 2)) {
             moveWindow(found.index());
         }
-        return lacking.contains(found.reference().id()) ? null : found.reference();
+        return lostChunks.contains(found.reference().id()) ? null : found.reference();
     }
 
     private void moveWindow(int start) {
@@ -75,7 +75,7 @@ final class EarlierChunks implements PieceWriter.Earlier {
         windowStart = start;
         Iterator<KnownChunk> each =
                 chunks instanceof ChunkList list ? list.from(start) : chunks.listIterator(start);
-        for (int i = 0; i < WINDOW && each.hasNext(); i++) {
+        for (int i = 0; i < WINDOW_CHUNKS && each.hasNext(); i++) {
             KnownChunk chunk = each.next();
             // The first of equal chunks: a run of zeros must not pull the window ahead.
             window.putIfAbsent(chunk.fingerprint(), new Found(start + i, chunk.reference()));

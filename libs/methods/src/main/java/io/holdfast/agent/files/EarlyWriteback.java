@@ -8,27 +8,27 @@ import org.jspecify.annotations.Nullable;
  * and the final sync would wait for all of them with idle processors. Thread-safe.
  */
 final class EarlyWriteback implements AutoCloseable {
-    private static final long EVERY_BYTES = 128L << 20;
-    private static final byte[] HERE = {'.'};
+    private static final long SYNC_INTERVAL_BYTES = 128L << 20;
+    private static final byte[] CURRENT_FOLDER = {'.'};
 
     private long unsyncedBytes;
-    private @Nullable Thread syncing;
+    private @Nullable Thread syncThread;
 
-    /** @param target descriptor of the restore's target, open until {@link #close} */
-    synchronized void wrote(int target, long bytes) {
+    /** @param targetFd descriptor of the restore's target, open until {@link #close} */
+    synchronized void recordWrite(int targetFd, long bytes) {
         unsyncedBytes += bytes;
-        if (unsyncedBytes >= EVERY_BYTES && (syncing == null || !syncing.isAlive())) {
+        if (unsyncedBytes >= SYNC_INTERVAL_BYTES && (syncThread == null || !syncThread.isAlive())) {
             unsyncedBytes = 0;
-            syncing = Thread.ofPlatform().daemon().name("writeback").start(() -> sync(target));
+            syncThread = Thread.ofPlatform().daemon().name("writeback").start(() -> sync(targetFd));
         }
     }
 
     /** Uses a separate descriptor: the kernel reports a write error once per descriptor, and the final sync must see it. */
-    private static void sync(int target) {
+    private static void sync(int targetFd) {
         try {
-            int own = Posix.openat(target, HERE, Posix.O_DIRECTORY, 0);
+            int own = Posix.openat(targetFd, CURRENT_FOLDER, Posix.O_DIRECTORY, 0);
             try {
-                Posix.syncfs(own, HERE);
+                Posix.syncfs(own, CURRENT_FOLDER);
             } finally {
                 Posix.close(own);
             }
@@ -39,8 +39,8 @@ final class EarlyWriteback implements AutoCloseable {
 
     @Override
     public synchronized void close() {
-        if (syncing != null) {
-            JobThreadJoiner.join(syncing);
+        if (syncThread != null) {
+            JobThreadJoiner.join(syncThread);
         }
     }
 }

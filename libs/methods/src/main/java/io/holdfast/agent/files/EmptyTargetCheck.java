@@ -20,24 +20,24 @@ final class EmptyTargetCheck {
      *
      * @throws JobFailed if the target has conflicting files
      */
-    static void check(int target, RestoreJob.Spec spec, PieceReader piece, RestoreRoot start)
+    static void check(int targetFd, RestoreJob.Spec spec, PieceReader piece, RestoreRoot root)
             throws IOException {
-        requireOwnPlace(target, spec, piece, start);
-        if (spec.overwrite() != Overwrite.REFUSE || Posix.isEmpty(target, spec.target())) {
+        rejectFolderIntoParent(targetFd, spec, piece, root);
+        if (spec.overwrite() != Overwrite.REFUSE || Posix.isEmpty(targetFd, spec.target())) {
             return;
         }
-        IncludeFilter include = start.include();
-        if (start.top().type() != ManifestEntry.Type.DIRECTORY) {
-            requireFree(RestoreJob.nameOfSingle(piece), target, spec);
+        IncludeFilter include = root.include();
+        if (root.top().type() != ManifestEntry.Type.DIRECTORY) {
+            requireAbsent(RestoreJob.singleFileName(piece), targetFd, spec);
             return;
         }
-        if (spec.from().isEmpty() && include.everything()) {
-            throw refused(spec, "is not empty");
+        if (spec.from().isEmpty() && include.includesEverything()) {
+            throw refusal(spec, "is not empty");
         }
         try {
-            for (ManifestEntry entry : piece.entries(start.top())) {
-                if (include.wants(entry.name()) || include.leadsTo(entry.name())) {
-                    requireFree(entry.name(), target, spec);
+            for (ManifestEntry entry : piece.entries(root.top())) {
+                if (include.includes(entry.name()) || include.leadsToInclude(entry.name())) {
+                    requireAbsent(entry.name(), targetFd, spec);
                 }
             }
         } catch (UncheckedIOException e) {
@@ -49,17 +49,17 @@ final class EmptyTargetCheck {
      * A user who restores {@code /etc/motd} into {@code /etc} expects a file. A compromised client could make it a folder, and so
      * write arbitrary files into {@code /etc}.
      */
-    private static void requireOwnPlace(
-            int target, RestoreJob.Spec spec, PieceReader piece, RestoreRoot start)
+    private static void rejectFolderIntoParent(
+            int targetFd, RestoreJob.Spec spec, PieceReader piece, RestoreRoot root)
             throws IOException {
-        String path = RestoreRoot.path(piece.header().record(), spec);
-        String above = RestoreRoot.normal(path.substring(0, path.lastIndexOf('/') + 1));
-        if (start.top().type() == ManifestEntry.Type.DIRECTORY
-                && start.include().everything()
+        String path = RestoreRoot.startPath(piece.header().record(), spec);
+        String above = RestoreRoot.normalize(path.substring(0, path.lastIndexOf('/') + 1));
+        if (root.top().type() == ManifestEntry.Type.DIRECTORY
+                && root.include().includesEverything()
                 && !path.equals("/")
-                && TargetSymlinkTrace.direct(RestoreFolderManager.utf8(above))
-                        .equals(TargetSymlinkTrace.direct(spec.target()))
-                && !Posix.isEmpty(target, spec.target())) {
+                && TargetSymlinkTrace.normalize(RestoreFolderManager.utf8(above))
+                        .equals(TargetSymlinkTrace.normalize(spec.target()))
+                && !Posix.isEmpty(targetFd, spec.target())) {
             throw JobFailed.refusal(
                     "%s is a folder in this backup, and all that is in it would be put into %s; nothing was restored. Name %s as the target, or an empty folder"
                             .formatted(path, above, path));
@@ -67,28 +67,28 @@ final class EmptyTargetCheck {
     }
 
     /** Checks each name separately: restoring a crafted piece may have left more names than fit in the heap. */
-    private static void requireFree(byte[] name, int target, RestoreJob.Spec spec)
+    private static void requireAbsent(byte[] name, int targetFd, RestoreJob.Spec spec)
             throws IOException {
         if (!PathBytes.isSafeName(name)) {
             return; // the restore rejects it later
         }
         try {
-            Posix.stat(target, name);
+            Posix.stat(targetFd, name);
         } catch (Posix.Failure e) {
             if (e.errno() == Posix.ENOENT) {
                 return;
             }
             throw e;
         }
-        throw refused(spec, "has '" + PathBytes.text(name) + "' already");
+        throw refusal(spec, "has '" + PathBytes.text(name) + "' already");
     }
 
-    private static JobFailed refused(RestoreJob.Spec spec, String why) {
+    private static JobFailed refusal(RestoreJob.Spec spec, String reason) {
         return JobFailed.refusal(
                 "Target "
                         + PathBytes.text(spec.target())
                         + " "
-                        + why
+                        + reason
                         + "; nothing was restored. Name an empty folder, or say what to replace"
                         + " with --overwrite (never, older, changed, always)");
     }

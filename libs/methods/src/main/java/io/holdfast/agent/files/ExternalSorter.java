@@ -22,7 +22,7 @@ final class ExternalSorter implements AutoCloseable {
     private final ScratchFile scratch;
     private final int memoryBytes;
     private final List<StoredStrings> runs = new ArrayList<>(0);
-    private List<byte[]> run = new ArrayList<>();
+    private List<byte[]> currentRun = new ArrayList<>();
     private long runBytes;
 
     ExternalSorter(Path scratchFolder, int memoryBytes) {
@@ -32,27 +32,27 @@ final class ExternalSorter implements AutoCloseable {
 
     /** @param string at most 65,535 bytes */
     void add(byte[] string) {
-        run.add(string);
+        currentRun.add(string);
         runBytes += OBJECT_BYTES + string.length;
         if (runBytes >= memoryBytes) {
-            endRun();
+            spillRun();
         }
     }
 
-    private void endRun() {
-        run.sort(Arrays::compareUnsigned);
-        runs.add(StoredStrings.append(scratch, run));
-        run = new ArrayList<>();
+    private void spillRun() {
+        currentRun.sort(Arrays::compareUnsigned);
+        runs.add(StoredStrings.append(scratch, currentRun));
+        currentRun = new ArrayList<>();
         runBytes = 0;
     }
 
     /** Returns the strings in unsigned order, without duplicates: a listing can repeat a file that is recreated meanwhile. */
     Iterator<byte[]> sorted() {
         if (runs.isEmpty()) {
-            run.sort(Arrays::compareUnsigned);
-            return distinct(run.iterator());
+            currentRun.sort(Arrays::compareUnsigned);
+            return distinct(currentRun.iterator());
         }
-        endRun();
+        spillRun();
         int bufferBytes = memoryBytes / runs.size();
         return distinct(
                 Iterators.mergeSorted(

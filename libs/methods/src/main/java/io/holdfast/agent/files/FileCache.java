@@ -61,30 +61,30 @@ import org.jspecify.annotations.Nullable;
  */
 public final class FileCache implements Closeable {
     /** Folders with longer paths are not cached, so their files are read in every backup. */
-    static final int MOST_PATH_BYTES = 16 << 10;
+    static final int MAX_PATH_BYTES = 16 << 10;
 
     /** The name of the entry that lists a folder's own manifest nodes. */
-    static final Name NODES = new Name(new byte[0]);
+    static final Name NODES_ENTRY = new Name(new byte[0]);
 
     private static final long MAGIC = 0x48464341_43484537L; // HFCACHE7
-    private static final long WITH_LENGTHS = MAGIC - 1;
-    private static final long WITH_DIGESTS = MAGIC - 2;
-    private static final long WITHOUT_BUNDLES = MAGIC - 4;
+    private static final long MAGIC_WITH_LENGTHS = MAGIC - 1;
+    private static final long MAGIC_WITH_DIGESTS = MAGIC - 2;
+    private static final long MAGIC_WITHOUT_BUNDLES = MAGIC - 4;
 
     /** Linux reserves this inode flag for user space; older readers ignore it. */
-    private static final int BARE = 1 << 31;
+    private static final int NO_XATTRS_FLAG = 1 << 31;
 
     private static final int ENTRIES_PER_BLOCK = 4096;
-    private static final int USUAL_BLOCK_BYTES = 2 << 20;
+    private static final int TARGET_BLOCK_BYTES = 2 << 20;
     private static final int MAX_BLOCK_BYTES = 64 << 20;
 
     /** The size of a chunk list's offset and checksum. */
-    private static final int LIST_BYTES = 12;
+    private static final int LIST_POINTER_BYTES = 12;
 
     /** The size of a file entry without its name, holes and chunks. */
-    private static final int FILE_BYTES = 58;
+    private static final int FILE_ENTRY_BYTES = 58;
 
-    private static final int END_BYTES = ChunkId.BYTES + 16;
+    private static final int TRAILER_BYTES = ChunkId.BYTES + 16;
 
     /** Reads up to this size skip the file length and heap checks. */
     private static final int SMALL_READ_BYTES = 1 << 16;
@@ -132,7 +132,7 @@ public final class FileCache implements Closeable {
      * One file as it was when it was read. Times in nanoseconds since 1970.
      *
      * @param digest as in its manifest entry
-     * @param bare whether it is known to have no extended attributes; adding one changes its ctime
+     * @param noXattrs whether it is known to have no extended attributes; adding one changes its ctime
      */
     @SuppressWarnings("ArrayRecordComponent")
     public record Known(
@@ -143,7 +143,7 @@ public final class FileCache implements Closeable {
             long inode,
             long digest,
             int flags,
-            boolean bare,
+            boolean noXattrs,
             List<Hole> holes,
             List<KnownChunk> content,
             SmallFileBundler.Place place) {
@@ -155,7 +155,7 @@ public final class FileCache implements Closeable {
         /** A folder's own entry. */
         static Known ofNodes(List<KnownChunk> nodes) {
             return new Known(
-                    NODES.bytes(),
+                    NODES_ENTRY.bytes(),
                     0,
                     0,
                     0,
@@ -169,7 +169,7 @@ public final class FileCache implements Closeable {
         }
 
         /** Whether a file with these attributes is unchanged. The device number is ignored, because a remount may change it. */
-        public boolean same(long size, long mtimeNanos, long ctimeNanos, long inode) {
+        public boolean isUnchanged(long size, long mtimeNanos, long ctimeNanos, long inode) {
             return this.size == size
                     && this.mtimeNanos == mtimeNanos
                     && this.ctimeNanos == ctimeNanos
@@ -178,13 +178,14 @@ public final class FileCache implements Closeable {
     }
 
     /** Indexes an entry's chunks by fingerprint, except lost ones. For short lists only. */
-    static Map<ByteBuffer, Reference> byFingerprint(@Nullable Known before, Set<ChunkId> lacking) {
+    static Map<ByteBuffer, Reference> byFingerprint(
+            @Nullable Known before, Set<ChunkId> lostChunks) {
         if (before == null) {
             return Map.of();
         }
         Map<ByteBuffer, Reference> chunks = new HashMap<>();
         for (KnownChunk chunk : before.content()) {
-            if (!lacking.contains(chunk.reference().id())) {
+            if (!lostChunks.contains(chunk.reference().id())) {
                 chunks.put(chunk.fingerprint(), chunk.reference());
             }
         }
@@ -220,16 +221,16 @@ public final class FileCache implements Closeable {
     }
 
     private static FileCache read(Path path, FileChannel file, Key key) throws IOException {
-        ByteBuffer head = at(file, 0, 12);
+        ByteBuffer head = readBuffer(file, 0, 12);
         long magic = head.getLong();
-        if (magic > MAGIC || magic < WITHOUT_BUNDLES) {
+        if (magic > MAGIC || magic < MAGIC_WITHOUT_BUNDLES) {
             throw new Unusable(path, "not a file cache of this version");
         }
         int keyBytes = head.getInt();
         if (keyBytes < 0 || keyBytes > MAX_KEY_BYTES) {
             throw new Unusable(path, "damaged (length of the key)");
         }
-        ByteBuffer keyPart = at(file, 12, keyBytes + 4);
+        ByteBuffer keyPart = readBuffer(file, 12, keyBytes + 4);
         byte[] stored = new byte[keyBytes];
         keyPart.get(stored);
         if (keyPart.getInt() != crc(stored)) {
@@ -239,14 +240,14 @@ public final class FileCache implements Closeable {
             throw new Unusable(path, "it belongs to another key, chunking or source");
         }
         long size = file.size();
-        byte[] end = read(file, size - END_BYTES, END_BYTES);
+        byte[] end = read(file, size - TRAILER_BYTES, TRAILER_BYTES);
         ByteBuffer tail = ByteBuffer.wrap(end, ChunkId.BYTES, 16);
         long indexOffset = tail.getLong();
-        if (tail.getLong() != magic || indexOffset < 0 || indexOffset > size - END_BYTES - 8) {
+        if (tail.getLong() != magic || indexOffset < 0 || indexOffset > size - TRAILER_BYTES - 8) {
             throw new Unusable(path, "damaged (end of the file)");
         }
         FileCacheIndex index =
-                new FileCacheIndex(records(file), indexOffset, size - END_BYTES - indexOffset);
+                new FileCacheIndex(records(file), indexOffset, size - TRAILER_BYTES - indexOffset);
         return new FileCache(file, index, ChunkId.of(end, 0, ChunkId.BYTES), magic);
     }
 
@@ -256,15 +257,15 @@ public final class FileCache implements Closeable {
      * @param folder path below the source; empty for the source itself
      * @throws IOException if its block is damaged; treat the folder as not cached
      */
-    public Map<Name, Known> folder(byte[] folder) throws IOException {
-        List<Long> blocks = index.blocks(hash(folder));
+    public Map<Name, Known> readFolder(byte[] folder) throws IOException {
+        List<Long> blocks = index.blockOffsets(hash(folder));
         if (blocks.isEmpty()) {
             return Map.of();
         }
         Map<Name, Known> found = new HashMap<>();
         try {
             for (long offset : blocks) {
-                block(offset, folder, found);
+                readBlock(offset, folder, found);
             }
         } catch (RuntimeException e) {
             throw new IOException("damaged block of the file cache: " + e.getMessage(), e);
@@ -273,7 +274,7 @@ public final class FileCache implements Closeable {
     }
 
     /** Whether the heap can spare these bytes and still keep a tenth free for reading files. */
-    private static boolean hasRoom(long bytes) {
+    private static boolean hasSpareHeap(long bytes) {
         long enough = bytes + Runtime.getRuntime().maxMemory() / 10;
         return bytes < SMALL_READ_BYTES || HeapGuard.HEAP.spare(enough) >= enough;
     }
@@ -292,15 +293,15 @@ public final class FileCache implements Closeable {
         }
     }
 
-    private void block(long offset, byte[] folder, Map<Name, Known> into) throws IOException {
-        ByteBuffer head = at(file, offset, 8);
+    private void readBlock(long offset, byte[] folder, Map<Name, Known> into) throws IOException {
+        ByteBuffer head = readBuffer(file, offset, 8);
         int length = head.getInt();
         int crc = head.getInt();
         if (length < 8 || length > MAX_BLOCK_BYTES) {
             throw new IOException("damaged block of the file cache (length)");
         }
         // The raw block, plus twice that once decoded. Hard links that shared a list get one each.
-        if (!hasRoom(3L * length)) {
+        if (!hasSpareHeap(3L * length)) {
             throw new IOException("no memory for more of the file cache");
         }
         byte[] bytes = read(file, offset + 8, length);
@@ -322,7 +323,7 @@ public final class FileCache implements Closeable {
             long digest = payload.getLong();
             int flags = payload.getInt();
             SmallFileBundler.Place place =
-                    magic != WITHOUT_BUNDLES
+                    magic != MAGIC_WITHOUT_BUNDLES
                             ? new SmallFileBundler.Place(payload.getChar(), payload.getChar())
                             : SmallFileBundler.Place.NONE;
             int holeCount = payload.getInt();
@@ -333,7 +334,7 @@ public final class FileCache implements Closeable {
             for (int k = 0; k < holeCount; k++) {
                 holes.add(new Hole(payload.getLong(), payload.getLong()));
             }
-            List<KnownChunk> content = chunks(payload);
+            List<KnownChunk> content = readChunks(payload);
             into.put(
                     new Name(name),
                     new Known(
@@ -342,32 +343,32 @@ public final class FileCache implements Closeable {
                             mtime,
                             ctime,
                             inode,
-                            magic >= WITH_DIGESTS ? digest : 0,
-                            flags & ~BARE,
-                            magic >= WITH_DIGESTS && (flags & BARE) != 0,
+                            magic >= MAGIC_WITH_DIGESTS ? digest : 0,
+                            flags & ~NO_XATTRS_FLAG,
+                            magic >= MAGIC_WITH_DIGESTS && (flags & NO_XATTRS_FLAG) != 0,
                             holes,
                             content,
                             place));
         }
     }
 
-    private List<KnownChunk> chunks(ByteBuffer payload) throws IOException {
+    private List<KnownChunk> readChunks(ByteBuffer payload) throws IOException {
         int count = payload.getInt();
         if (magic == MAGIC && count > ChunkList.FEW) {
-            return list(count, payload.getLong(), payload.getInt());
+            return openChunkList(count, payload.getLong(), payload.getInt());
         }
         if (count < 0 || count > payload.remaining() / (ChunkList.RECORD_BYTES - Integer.BYTES)) {
             throw new IOException("damaged block of the file cache (chunks)");
         }
         List<KnownChunk> content = new ArrayList<>(count);
         for (int k = 0; k < count; k++) {
-            content.add(ChunkList.decode(payload, magic >= WITH_LENGTHS));
+            content.add(ChunkList.decode(payload, magic >= MAGIC_WITH_LENGTHS));
         }
         return content;
     }
 
     /** Verifies the whole list up front: by the time it is used, it is too late to read the file instead. */
-    private ChunkList list(int count, long offset, int checksum) throws IOException {
+    private ChunkList openChunkList(int count, long offset, int checksum) throws IOException {
         CRC32C crc = new CRC32C();
         long end = offset + (long) ChunkList.RECORD_BYTES * count;
         for (long at = offset; at < end; at += SMALL_READ_BYTES) {
@@ -393,7 +394,8 @@ public final class FileCache implements Closeable {
         return bytes;
     }
 
-    private static ByteBuffer at(FileChannel file, long offset, int length) throws IOException {
+    private static ByteBuffer readBuffer(FileChannel file, long offset, int length)
+            throws IOException {
         return ByteBuffer.wrap(read(file, offset, length));
     }
 
@@ -475,35 +477,38 @@ public final class FileCache implements Closeable {
          *
          * @param folder path below the source; empty for the source itself
          */
-        public void folder(byte[] folder, List<Known> files) throws IOException {
-            if (folder.length > MOST_PATH_BYTES) {
+        public void addFolder(byte[] folder, List<Known> files) throws IOException {
+            if (folder.length > MAX_PATH_BYTES) {
                 return;
             }
             for (int from = 0; from < files.size(); from += ENTRIES_PER_BLOCK) {
                 int to = Math.min(files.size(), from + ENTRIES_PER_BLOCK);
-                block(folder, files.subList(from, to));
+                writeBlock(folder, files.subList(from, to));
             }
         }
 
-        private void block(byte[] folder, List<Known> files) throws IOException {
+        private void writeBlock(byte[] folder, List<Known> files) throws IOException {
             long length = 8L + folder.length;
             for (Known known : files) {
-                length += FILE_BYTES + known.name().length + 16L * known.holes().size();
+                length += FILE_ENTRY_BYTES + known.name().length + 16L * known.holes().size();
                 int chunks = known.content().size();
-                length += chunks > ChunkList.FEW ? LIST_BYTES : ChunkList.RECORD_BYTES * chunks;
+                length +=
+                        chunks > ChunkList.FEW
+                                ? LIST_POINTER_BYTES
+                                : ChunkList.RECORD_BYTES * chunks;
             }
-            if (length > USUAL_BLOCK_BYTES && files.size() > 1) {
-                block(folder, files.subList(0, files.size() / 2));
-                block(folder, files.subList(files.size() / 2, files.size()));
+            if (length > TARGET_BLOCK_BYTES && files.size() > 1) {
+                writeBlock(folder, files.subList(0, files.size() / 2));
+                writeBlock(folder, files.subList(files.size() / 2, files.size()));
                 return;
             }
-            if (length > MAX_BLOCK_BYTES || !hasRoom(length)) {
+            if (length > MAX_BLOCK_BYTES || !hasSpareHeap(length)) {
                 return; // its files are read again next time
             }
             ByteBuffer data = ByteBuffer.allocate((int) length);
             data.putInt(folder.length).put(folder).putInt(files.size());
             for (Known known : files) {
-                put(known, data);
+                encode(known, data);
             }
             byte[] payload = data.array();
             synchronized (this) {
@@ -513,11 +518,14 @@ public final class FileCache implements Closeable {
             }
         }
 
-        private void put(Known known, ByteBuffer data) throws IOException {
+        private void encode(Known known, ByteBuffer data) throws IOException {
             data.putShort((short) known.name().length).put(known.name());
             data.putLong(known.size()).putLong(known.mtimeNanos()).putLong(known.ctimeNanos());
             data.putLong(known.inode()).putLong(known.digest());
-            data.putInt(known.bare() ? known.flags() | BARE : known.flags() & ~BARE);
+            data.putInt(
+                    known.noXattrs()
+                            ? known.flags() | NO_XATTRS_FLAG
+                            : known.flags() & ~NO_XATTRS_FLAG);
             data.putChar((char) known.place().offset()).putChar((char) known.place().total());
             data.putInt(known.holes().size());
             for (Hole hole : known.holes()) {
@@ -525,14 +533,14 @@ public final class FileCache implements Closeable {
             }
             data.putInt(known.content().size());
             if (known.content().size() > ChunkList.FEW) {
-                list(known.content(), data);
+                writeChunkList(known.content(), data);
             } else {
                 known.content().forEach(chunk -> ChunkList.encode(chunk, data));
             }
         }
 
         /** Writes a list, and puts its offset and checksum into a block. */
-        private synchronized void list(List<KnownChunk> chunks, ByteBuffer block)
+        private synchronized void writeChunkList(List<KnownChunk> chunks, ByteBuffer block)
                 throws IOException {
             block.putLong(position);
             CRC32C crc = new CRC32C();
@@ -549,7 +557,7 @@ public final class FileCache implements Closeable {
             position += bytes.length;
         }
 
-        public synchronized int blocks() {
+        public synchronized int blockCount() {
             return index.count();
         }
 
@@ -561,7 +569,7 @@ public final class FileCache implements Closeable {
          * @param blocks the block count when the part piece was begun; later blocks are not indexed in the copy
          * @param unfinished the files of incomplete folders, by path
          */
-        public synchronized void copy(
+        public synchronized void saveCopy(
                 Path to, ChunkId piece, int blocks, Map<Name, List<Known>> unfinished)
                 throws IOException {
             out.flush();
@@ -572,9 +580,9 @@ public final class FileCache implements Closeable {
                     }
                 }
                 copy.position = position;
-                copy.index.addFirst(index, blocks);
+                copy.index.copyFirst(index, blocks);
                 for (Map.Entry<Name, List<Known>> folder : unfinished.entrySet()) {
-                    copy.folder(folder.getKey().bytes(), folder.getValue());
+                    copy.addFolder(folder.getKey().bytes(), folder.getValue());
                 }
                 copy.commit(piece);
             }
@@ -588,7 +596,7 @@ public final class FileCache implements Closeable {
         public synchronized void commit(ChunkId piece) throws IOException {
             index.writeTo(out);
             out.write(
-                    ByteBuffer.allocate(END_BYTES)
+                    ByteBuffer.allocate(TRAILER_BYTES)
                             .put(piece.bytes())
                             .putLong(position)
                             .putLong(MAGIC)
@@ -597,7 +605,7 @@ public final class FileCache implements Closeable {
             file.force(true);
             file.close();
             Files.move(temporary, path, StandardCopyOption.ATOMIC_MOVE);
-            forceFolder(path);
+            syncParent(path);
         }
 
         /** Drops what was written, unless it was committed. */
@@ -614,7 +622,7 @@ public final class FileCache implements Closeable {
     }
 
     /** Makes the names in a file's folder durable. */
-    static void forceFolder(Path file) throws IOException {
+    static void syncParent(Path file) throws IOException {
         Path folder = file.toAbsolutePath().getParent();
         if (folder != null) {
             try (FileChannel channel = FileChannel.open(folder, StandardOpenOption.READ)) {

@@ -20,14 +20,14 @@ final class FileCacheIndex {
     private static final int PAGE_ENTRIES = 64;
 
     private final ChunkList.Records file;
-    private final long start;
+    private final long entriesOffset;
     private final int count;
     private final long[] firstHashes;
 
     /** Checks the index that fills this range of the file. */
     FileCacheIndex(ChunkList.Records file, long offset, long bytes) throws IOException {
         this.file = file;
-        this.start = offset + Integer.BYTES;
+        this.entriesOffset = offset + Integer.BYTES;
         ByteBuffer head = read(offset, Integer.BYTES);
         this.count = head.getInt(0);
         if (count < 0 || 8 + (long) ENTRY_BYTES * count != bytes) {
@@ -37,7 +37,7 @@ final class FileCacheIndex {
         CRC32C crc = new CRC32C();
         crc.update(head);
         for (int page = 0; page < firstHashes.length; page++) {
-            ByteBuffer entries = page(page);
+            ByteBuffer entries = readPage(page);
             firstHashes[page] = entries.getLong(0);
             crc.update(entries);
         }
@@ -47,7 +47,7 @@ final class FileCacheIndex {
     }
 
     /** The offsets of the blocks with this hash, in the order in which they were written. */
-    List<Long> blocks(long hash) throws IOException {
+    List<Long> blockOffsets(long hash) throws IOException {
         int found = Arrays.binarySearch(firstHashes, hash);
         int page = Math.max(0, found < 0 ? -found - 2 : found);
         while (page > 0 && firstHashes[page] == hash) {
@@ -55,7 +55,7 @@ final class FileCacheIndex {
         }
         List<Long> offsets = new ArrayList<>(1);
         for (; page < firstHashes.length && firstHashes[page] <= hash; page++) {
-            ByteBuffer entries = page(page);
+            ByteBuffer entries = readPage(page);
             for (int at = 0; at < entries.limit(); at += ENTRY_BYTES) {
                 if (entries.getLong(at) == hash) {
                     offsets.add(entries.getLong(at + Long.BYTES));
@@ -65,10 +65,10 @@ final class FileCacheIndex {
         return offsets;
     }
 
-    private ByteBuffer page(int page) throws IOException {
+    private ByteBuffer readPage(int page) throws IOException {
         int first = page * PAGE_ENTRIES;
         return read(
-                start + (long) ENTRY_BYTES * first,
+                entriesOffset + (long) ENTRY_BYTES * first,
                 ENTRY_BYTES * Math.min(PAGE_ENTRIES, count - first));
     }
 
@@ -107,7 +107,7 @@ final class FileCacheIndex {
             return count;
         }
 
-        void addFirst(Builder other, int entries) {
+        void copyFirst(Builder other, int entries) {
             Iterables.limit(other.added(), entries).forEach(this::add);
         }
 

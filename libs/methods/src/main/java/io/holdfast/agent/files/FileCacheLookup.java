@@ -26,10 +26,10 @@ final class FileCacheLookup implements AutoCloseable {
     private final List<FileCache> caches;
 
     /** The cache of the last complete backup. A part piece may lack the nodes that its cache names. */
-    private final @Nullable FileCache whole;
+    private final @Nullable FileCache completeCache;
 
-    private FileCacheLookup(List<FileCache> caches, @Nullable FileCache whole) {
-        this.whole = whole;
+    private FileCacheLookup(List<FileCache> caches, @Nullable FileCache completeCache) {
+        this.completeCache = completeCache;
         this.caches = caches;
     }
 
@@ -41,11 +41,11 @@ final class FileCacheLookup implements AutoCloseable {
     static FileCacheLookup open(List<Path> files, FileCache.Key key, JobStorage storage)
             throws IOException {
         List<FileCache> found = new ArrayList<>();
-        FileCache whole = null;
+        FileCache completeCache = null;
         for (Path file : files) {
             try {
                 found.add(FileCache.open(file, key));
-                whole = file.equals(files.getLast()) ? found.getLast() : null;
+                completeCache = file.equals(files.getLast()) ? found.getLast() : null;
             } catch (NoSuchFileException e) {
                 // There was no such backup yet.
             } catch (FileCache.Unusable e) {
@@ -65,16 +65,16 @@ final class FileCacheLookup implements AutoCloseable {
                 cache.close();
             }
         }
-        return new FileCacheLookup(used, whole);
+        return new FileCacheLookup(used, completeCache);
     }
 
-    Map<FileCache.Name, FileCache.Known> folder(byte[] folder) {
+    Map<FileCache.Name, FileCache.Known> cachedFiles(byte[] folder) {
         Map<FileCache.Name, FileCache.Known> known = Map.of();
         for (FileCache cache : caches.reversed()) {
             try {
-                Map<FileCache.Name, FileCache.Known> more = cache.folder(folder);
-                if (!cache.equals(whole) && !more.isEmpty()) {
-                    more.remove(FileCache.NODES);
+                Map<FileCache.Name, FileCache.Known> more = cache.readFolder(folder);
+                if (!cache.equals(completeCache) && !more.isEmpty()) {
+                    more.remove(FileCache.NODES_ENTRY);
                 }
                 if (known.isEmpty()) {
                     known = more;

@@ -24,7 +24,7 @@ final class FileCacheWriter implements PartPieces.Notes {
     private final Set<FolderInProgress> unfinished = ConcurrentHashMap.newKeySet();
 
     /** Folders whose nodes are not yet sent, in send order. Guarded by {@code this}. */
-    private final Queue<Finished> waiting = new ArrayDeque<>();
+    private final Queue<Finished> awaitingSend = new ArrayDeque<>();
 
     private record Finished(FolderInProgress folder, ChunkId node) {}
 
@@ -34,57 +34,57 @@ final class FileCacheWriter implements PartPieces.Notes {
         this.partFile = partFile;
     }
 
-    void begun(FolderInProgress folder) {
+    void onFolderStarted(FolderInProgress folder) {
         unfinished.add(folder);
     }
 
     /** Called when a folder's manifest node has been created. */
-    void finished(FolderInProgress folder, ChunkId node, Predicate<ChunkId> unsent)
+    void onFolderFinished(FolderInProgress folder, ChunkId node, Predicate<ChunkId> unsent)
             throws IOException {
         if (unsent.test(node)) {
             synchronized (this) {
-                waiting.add(new Finished(folder, node));
+                awaitingSend.add(new Finished(folder, node));
             }
         } else {
             write(folder);
         }
-        writeSent(unsent);
+        writeSentFolders(unsent);
     }
 
     /** Writes the folders whose nodes are sent by now. */
-    void writeSent(Predicate<ChunkId> unsent) throws IOException {
+    void writeSentFolders(Predicate<ChunkId> unsent) throws IOException {
         for (FolderInProgress next = nextSent(unsent); next != null; next = nextSent(unsent)) {
             write(next);
         }
     }
 
     private synchronized @Nullable FolderInProgress nextSent(Predicate<ChunkId> unsent) {
-        return waiting.isEmpty() || unsent.test(waiting.element().node())
+        return awaitingSend.isEmpty() || unsent.test(awaitingSend.element().node())
                 ? null
-                : waiting.remove().folder();
+                : awaitingSend.remove().folder();
     }
 
     private void write(FolderInProgress folder) throws IOException {
-        List<FileCache.Known> known = folder.knownSoFar();
+        List<FileCache.Known> known = folder.cacheEntriesSoFar();
         if (!known.isEmpty()) {
-            cache.folder(folder.cachePath(), known);
+            cache.addFolder(folder.cachePath(), known);
         }
         unfinished.remove(folder);
     }
 
     @Override
     public PartPieces.Note take(Predicate<ChunkId> unsent) {
-        int blocks = cache.blocks();
+        int blocks = cache.blockCount();
         Map<FileCache.Name, List<FileCache.Known>> known = new HashMap<>();
         for (FolderInProgress folder : unfinished) {
-            List<FileCache.Known> inFolder = folder.knownSoFar();
+            List<FileCache.Known> inFolder = folder.cacheEntriesSoFar();
             inFolder.removeIf(file ->
                     file.content().stream().anyMatch(chunk -> unsent.test(chunk.reference().id())));
             byte[] path = inFolder.isEmpty() ? new byte[0] : folder.cachePath();
-            if (!inFolder.isEmpty() && path.length <= FileCache.MOST_PATH_BYTES) {
+            if (!inFolder.isEmpty() && path.length <= FileCache.MAX_PATH_BYTES) {
                 known.put(new FileCache.Name(path), inFolder);
             }
         }
-        return part -> cache.copy(partFile, part, blocks, known);
+        return part -> cache.saveCopy(partFile, part, blocks, known);
     }
 }

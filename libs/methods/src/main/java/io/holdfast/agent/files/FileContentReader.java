@@ -27,15 +27,15 @@ import org.jspecify.annotations.Nullable;
  * {@link BackupTreeReader}; not thread-safe.
  */
 final class FileContentReader {
-    private static final long RACY_NANOS = 2_000_000_000L;
+    private static final long CTIME_GRANULARITY_NANOS = 2_000_000_000L;
 
     /** Longer than the kernel's default lease-break-time of 45 s. */
-    private static final Duration LEASE_BREAK = Duration.ofSeconds(60);
+    private static final Duration LEASE_BREAK_TIMEOUT = Duration.ofSeconds(60);
 
     private static final long LEASE_POLL_NANOS = 20_000_000;
 
     private final Path source;
-    private final Set<ChunkId> lacking;
+    private final Set<ChunkId> lostChunks;
     private final JobMonitor monitor;
     private final InstantSource clock;
     private final BackupJob.Hook hook;
@@ -43,9 +43,9 @@ final class FileContentReader {
     private final FolderHandles folders;
     private final PieceWriter.Lane lane;
     private final PartPieces parts;
-    private final byte[] small;
-    private final byte[] bundle =
-            new byte[SmallFileBundler.MOST_FILES * SmallFileBundler.FILE_BYTES];
+    private final byte[] smallBuffer;
+    private final byte[] bundleBuffer =
+            new byte[SmallFileBundler.MAX_FILES * SmallFileBundler.MAX_FILE_BYTES];
 
     FileContentReader(
             BackupJob.Pass pass,
@@ -54,7 +54,7 @@ final class FileContentReader {
             PieceWriter.Lane lane,
             PartPieces parts) {
         this.source = pass.source();
-        this.lacking = pass.lacking();
+        this.lostChunks = pass.lostChunks();
         this.monitor = pass.monitor();
         this.clock = pass.clock();
         this.hook = pass.hook();
@@ -62,44 +62,46 @@ final class FileContentReader {
         this.folders = folders;
         this.lane = lane;
         this.parts = parts;
-        this.small = new byte[pass.spec().chunking().minBytes() + 1];
+        this.smallBuffer = new byte[pass.spec().chunking().minBytes() + 1];
     }
 
     /** Reads a file; logs and returns empty if it vanished or is unreadable. */
     Optional<FileReadResult> read(
             FolderInProgress folder, byte[] name, byte[] relative, FileCache.@Nullable Known known)
             throws IOException {
-        return read(folder, name, relative, EarlierChunks.of(known, lacking), false);
+        return read(folder, name, relative, EarlierChunks.of(known, lostChunks), false);
     }
 
     /** Reads a bundle's files into one chunk. A file that has grown too large gets its own chunks. */
     List<Optional<FileReadResult>> read(List<FileToRead> files) throws IOException {
         List<Optional<FileReadResult>> read = new ArrayList<>(files.size());
-        Map<ByteBuffer, Reference> had = new HashMap<>();
+        Map<ByteBuffer, Reference> earlierChunks = new HashMap<>();
         int total = 0;
         for (FileToRead file : files) {
             FileCache.Known before = file.before();
             if (before != null && before.content().size() == 1) {
-                had.putAll(FileCache.byFingerprint(before, lacking));
+                earlierChunks.putAll(FileCache.byFingerprint(before, lostChunks));
             }
             Optional<FileReadResult> content =
-                    read(file.folder(), file.name(), file.path(), had::get, true);
+                    read(file.folder(), file.name(), file.path(), earlierChunks::get, true);
             read.add(content);
-            int size = content.map(FileContentReader::waitingBytes).orElse(0);
-            System.arraycopy(small, 0, bundle, total, size);
+            int size = content.map(FileContentReader::pendingBytes).orElse(0);
+            System.arraycopy(smallBuffer, 0, bundleBuffer, total, size);
             total += size;
         }
         if (total > 0) {
-            KnownChunk chunk = lane.small(bundle, total, had);
+            KnownChunk chunk = lane.small(bundleBuffer, total, earlierChunks);
             for (int i = 0, offset = 0; i < read.size(); i++) {
-                int size = read.get(i).map(FileContentReader::waitingBytes).orElse(0);
+                int size = read.get(i).map(FileContentReader::pendingBytes).orElse(0);
                 if (size > 0) {
                     read.set(
                             i,
                             Optional.of(
                                     read.get(i)
                                             .orElseThrow()
-                                            .in(chunk, new SmallFileBundler.Place(offset, total))));
+                                            .inBundle(
+                                                    chunk,
+                                                    new SmallFileBundler.Place(offset, total))));
                     offset += size;
                 }
             }
@@ -108,16 +110,16 @@ final class FileContentReader {
     }
 
     /** Returns the bytes of a file that still have to be added to its bundle's chunk. */
-    private static int waitingBytes(FileReadResult file) {
+    private static int pendingBytes(FileReadResult file) {
         return file.chunks().isEmpty() && file.holes().isEmpty() ? (int) file.size() : 0;
     }
 
-    /** @param bundled whether the bytes of a tiny file are left in {@link #small}, and get no chunk */
+    /** @param bundled whether the bytes of a tiny file are left in {@link #smallBuffer}, and get no chunk */
     private Optional<FileReadResult> read(
             FolderInProgress folder,
             byte[] name,
             byte[] relative,
-            PieceWriter.Earlier had,
+            PieceWriter.Earlier earlierChunks,
             boolean bundled)
             throws IOException {
         Path path = PathBytes.child(source, relative);
@@ -128,27 +130,31 @@ final class FileContentReader {
                 try (OpenFile file = open(folder, name)) {
                     FileScanner.Stat before = file.stat();
                     List<KnownChunk> chunks = lane.newList();
-                    if (before.size() > small.length) {
+                    if (before.size() > smallBuffer.length) {
                         parts.reading(chunks);
                     }
-                    OpenFile.Data read = content(file, relative, had, chunks, bundled);
+                    OpenFile.Data read =
+                            readContent(file, relative, earlierChunks, chunks, bundled);
                     hook.afterRead(path);
                     int flags = file.flags();
-                    boolean bare = file.isBare();
+                    boolean noXattrs = file.hasNoXattrs();
                     FileScanner.Stat after = file.statNow();
-                    boolean still = before.same(after) && read.position() == after.size();
-                    if (still || attempt == 2) {
-                        if (!still) {
+                    boolean unchanged =
+                            before.isUnchanged(after) && read.position() == after.size();
+                    if (unchanged || attempt == 2) {
+                        if (!unchanged) {
                             monitor.lacks(
                                     relative,
                                     "changed while it was read, twice; kept as it was" + " read");
                         }
-                        boolean settled = still && before.ctimeNanos() < nowNanos - RACY_NANOS;
+                        boolean settled =
+                                unchanged
+                                        && before.ctimeNanos() < nowNanos - CTIME_GRANULARITY_NANOS;
                         return Optional.of(
                                 new FileReadResult(
                                         after,
                                         flags,
-                                        bare,
+                                        noXattrs,
                                         read.position(),
                                         read.holes(),
                                         chunks,
@@ -176,7 +182,7 @@ final class FileContentReader {
                 return scanner.openFile(FileScanner.open(folders, folder.path()), name);
             } catch (Posix.Failure e) {
                 if (e.errno() != Posix.EAGAIN
-                        || System.nanoTime() - start > LEASE_BREAK.toNanos()) {
+                        || System.nanoTime() - start > LEASE_BREAK_TIMEOUT.toNanos()) {
                     throw e;
                 }
                 monitor.checkCancelled();
@@ -185,17 +191,18 @@ final class FileContentReader {
         }
     }
 
-    /** The digest of a tiny file that was just read into {@link #small}; 0 for others. */
+    /** The digest of a tiny file that was just read into {@link #smallBuffer}; 0 for others. */
     private long digest(FileScanner.Stat stat, OpenFile.Data read) {
         long size = stat.size();
-        boolean tiny = size > 0 && size <= SmallFileBundler.FILE_BYTES && size < small.length;
+        boolean tiny =
+                size > 0 && size <= SmallFileBundler.MAX_FILE_BYTES && size < smallBuffer.length;
         return tiny && read.position() == size && read.holes().isEmpty()
-                ? ManifestEntry.digestOf(small, (int) size)
+                ? ManifestEntry.digestOf(smallBuffer, (int) size)
                 : 0;
     }
 
     /** Reads the file's data, skipping holes. */
-    private OpenFile.Data content(
+    private OpenFile.Data readContent(
             OpenFile file,
             byte[] path,
             PieceWriter.Earlier before,
@@ -203,18 +210,20 @@ final class FileContentReader {
             boolean bundled)
             throws IOException {
         OpenFile.Data in = file.data();
-        lane.requireSize(in.expected());
+        lane.requireSize(in.expectedBytes());
         boolean inspects = monitor.encryptedPaths().isEnabled();
-        if (inspects || file.stat().size() < small.length || in.expected() < small.length) {
-            int size = in.readNBytes(small, 0, small.length);
+        if (inspects
+                || file.stat().size() < smallBuffer.length
+                || in.expectedBytes() < smallBuffer.length) {
+            int size = in.readNBytes(smallBuffer, 0, smallBuffer.length);
             if (inspects) {
-                monitor.encryptedPaths().inspect(path, small, size);
+                monitor.encryptedPaths().inspect(path, smallBuffer, size);
             }
-            if (size < small.length) {
+            if (size < smallBuffer.length) {
                 boolean waits =
-                        bundled && size <= SmallFileBundler.FILE_BYTES && in.holes().isEmpty();
+                        bundled && size <= SmallFileBundler.MAX_FILE_BYTES && in.holes().isEmpty();
                 if (size > 0 && !waits) {
-                    chunks.add(lane.small(small, size, before));
+                    chunks.add(lane.small(smallBuffer, size, before));
                 }
                 return in;
             }

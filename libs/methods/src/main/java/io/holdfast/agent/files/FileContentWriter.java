@@ -21,40 +21,40 @@ import org.jspecify.annotations.Nullable;
  * is complete and has its attributes. One for each thread; not thread-safe.
  */
 final class FileContentWriter implements AutoCloseable {
-    private static final String DAMAGED = ".holdfast-damaged";
-    private static final int SLICE_CHUNKS = 1024;
-    private static final int HOLE_BYTES = 64 << 10;
+    private static final String DAMAGED_SUFFIX = ".holdfast-damaged";
+    private static final int MAX_CHUNKS_PER_FETCH = 1024;
+    private static final int MIN_HOLE_BYTES = 64 << 10;
     private static final byte[] ZEROS = new byte[1 << 20];
 
-    private final SharedRestoreContext state;
+    private final SharedRestoreContext context;
     private final RestoreJob.Spec spec;
     private final JobMonitor monitor;
-    private final AttributeWriter attributes;
-    private final FileFlagWriter flags;
-    private final ChunkFetcher chunks;
-    private final LongConsumer written;
+    private final AttributeWriter attributeWriter;
+    private final FileFlagWriter flagWriter;
+    private final ChunkFetcher fetcher;
+    private final LongConsumer onWritten;
     private final RestoreFolderManager folders;
-    private @Nullable Open open;
+    private @Nullable Open currentFile;
 
     /**
      * @param fetcher closed with this writer
      * @param onWritten receives the size of each write
      */
     FileContentWriter(
-            SharedRestoreContext state,
-            ChunkFetcher chunks,
-            LongConsumer written,
-            int target,
-            AttributeWriter attributes,
-            FileFlagWriter flags) {
-        this.state = state;
-        this.spec = state.spec();
-        this.monitor = state.monitor();
-        this.attributes = attributes;
-        this.flags = flags;
-        this.chunks = chunks;
-        this.written = written;
-        this.folders = new RestoreFolderManager(target, state::temporaryName);
+            SharedRestoreContext context,
+            ChunkFetcher fetcher,
+            LongConsumer onWritten,
+            int targetFd,
+            AttributeWriter attributeWriter,
+            FileFlagWriter flagWriter) {
+        this.context = context;
+        this.spec = context.spec();
+        this.monitor = context.monitor();
+        this.attributeWriter = attributeWriter;
+        this.flagWriter = flagWriter;
+        this.fetcher = fetcher;
+        this.onWritten = onWritten;
+        this.folders = new RestoreFolderManager(targetFd, context::temporaryName);
     }
 
     /**
@@ -62,7 +62,7 @@ final class FileContentWriter implements AutoCloseable {
      * files.
      */
     private record Wanted(Reference chunk, int file, int index, int files) {
-        Wanted forOneMore() {
+        Wanted withOneMoreFile() {
             return new Wanted(chunk, file, index, files + 1);
         }
     }
@@ -75,7 +75,7 @@ final class FileContentWriter implements AutoCloseable {
         boolean closed;
         long position;
         long dataBytes;
-        int holes;
+        int nextHole;
         boolean endsInHole;
 
         Open(FileToRestore task, int fd, RestoreFolderManager.Place place) {
@@ -85,23 +85,23 @@ final class FileContentWriter implements AutoCloseable {
         }
 
         /** Skips a hole at the current position, and returns the number of data bytes before the next one. */
-        long untilHole() {
+        long bytesUntilHole() {
             List<ManifestEntry.Hole> all = task.entry().holes();
-            if (holes < all.size() && all.get(holes).offset() == position) {
-                position += all.get(holes).length();
-                holes++;
+            if (nextHole < all.size() && all.get(nextHole).offset() == position) {
+                position += all.get(nextHole).length();
+                nextHole++;
             }
-            return holes < all.size() ? all.get(holes).offset() - position : Long.MAX_VALUE;
+            return nextHole < all.size() ? all.get(nextHole).offset() - position : Long.MAX_VALUE;
         }
     }
 
     /** Writes the files. A failure that affects only one file is logged, and the rest continue. */
-    void batch(List<FileToRestore> files) throws IOException {
+    void writeBatch(List<FileToRestore> files) throws IOException {
         List<FileToRestore> withContent = new ArrayList<>();
         for (FileToRestore file : files) {
             if (file.entry().content().isEmpty()) {
-                if (begin(file)) {
-                    finish();
+                if (beginFile(file)) {
+                    finishFile();
                 }
             } else {
                 withContent.add(file);
@@ -113,20 +113,20 @@ final class FileContentWriter implements AutoCloseable {
             List<Wanted> wanted = new ArrayList<>();
             int f = fileAt;
             int c = chunkAt;
-            while (f < withContent.size() && wanted.size() < SLICE_CHUNKS) {
+            while (f < withContent.size() && wanted.size() < MAX_CHUNKS_PER_FETCH) {
                 List<Reference> content = withContent.get(f).entry().content();
                 try {
                     if (!wanted.isEmpty()
                             && sharesChunk(
                                     withContent.get(f), withContent.get(Math.max(0, f - 1)))) {
-                        wanted.add(wanted.removeLast().forOneMore());
+                        wanted.add(wanted.removeLast().withOneMoreFile());
                         f++;
                         continue;
                     }
                     wanted.add(new Wanted(content.get(c), f, c, 1));
                 } catch (UncheckedIOException e) {
                     if (wanted.isEmpty()) {
-                        throughDamagedList(
+                        handleDamagedList(
                                 withContent.get(f), c, Objects.requireNonNull(e.getCause()));
                         f++;
                         c = 0;
@@ -142,7 +142,7 @@ final class FileContentWriter implements AutoCloseable {
             }
             int[] done = {0};
             try {
-                chunks.fetch(
+                fetcher.fetch(
                         wanted.stream().map(Wanted::chunk).toList(),
                         withContent.size() == 1
                                 && wanted.size() > 1
@@ -150,11 +150,11 @@ final class FileContentWriter implements AutoCloseable {
                         chunk -> {
                             Wanted one = wanted.get(done[0]++);
                             for (int i = 0; i < one.files(); i++) {
-                                chunk(withContent.get(one.file() + i), one.index(), chunk);
+                                writeChunk(withContent.get(one.file() + i), one.index(), chunk);
                             }
                         });
                 // Skip the rest of a failed file: those reads would not count against any limit.
-                boolean failed = c > 0 && open == null;
+                boolean failed = c > 0 && currentFile == null;
                 fileAt = failed ? f + 1 : f;
                 chunkAt = failed ? 0 : c;
             } catch (IOException e) {
@@ -166,9 +166,9 @@ final class FileContentWriter implements AutoCloseable {
                 Wanted lost = wanted.get(done[0]);
                 FileToRestore file = withContent.get(lost.file());
                 if (lost.index() == 0) {
-                    begin(file);
+                    beginFile(file);
                 }
-                damaged(file, damage);
+                handleDamage(file, damage);
                 fileAt = lost.file() + 1;
                 chunkAt = 0;
             }
@@ -189,49 +189,50 @@ final class FileContentWriter implements AutoCloseable {
     }
 
     /** Handles a chunk list that is damaged from index {@code chunk} on. */
-    private void throughDamagedList(FileToRestore file, int chunk, IOException e)
+    private void handleDamagedList(FileToRestore file, int chunk, IOException e)
             throws IOException {
         String damage = PieceReader.damage(e);
         if (damage == null) {
             throw e;
         }
         if (chunk == 0) {
-            begin(file);
+            beginFile(file);
         }
-        damaged(file, damage);
+        handleDamage(file, damage);
     }
 
     /** A failure that affects only this file is logged, not thrown. */
-    private void chunk(FileToRestore file, int index, ChunkFetcher.Chunk chunk) throws IOException {
+    private void writeChunk(FileToRestore file, int index, ChunkFetcher.Chunk chunk)
+            throws IOException {
         monitor.checkCancelled();
         monitor.checkBytes();
-        if (index == 0 && !begin(file)) {
+        if (index == 0 && !beginFile(file)) {
             return;
         }
-        Open at = open;
-        if (at == null || at.task != file) {
+        Open output = currentFile;
+        if (output == null || output.task != file) {
             return; // the file has already failed and was reported
         }
         byte[] plain;
         try {
-            plain = chunk.plain();
+            plain = chunk.decoded();
         } catch (StoreException.Corrupt e) {
-            damaged(file, String.valueOf(e.getMessage()));
+            handleDamage(file, String.valueOf(e.getMessage()));
             return;
         }
-        append(at, index, plain);
+        append(output, index, plain);
     }
 
-    private void append(Open at, int index, byte[] plain) throws IOException {
-        FileToRestore file = at.task;
+    private void append(Open output, int index, byte[] plain) throws IOException {
+        FileToRestore file = output.task;
         if (plain.length == 0 && file.entry().content().size() > 1) {
-            damaged(file, "one of its chunks is empty");
+            handleDamage(file, "one of its chunks is empty");
             return;
         }
         try {
-            write(at, plain);
+            write(output, plain);
             if (index == file.entry().content().size() - 1) {
-                finish();
+                finishFile();
             }
         } catch (IOException e) {
             if (e instanceof Posix.Failure failure && failure.errno() == Posix.ENOSPC) {
@@ -240,15 +241,15 @@ final class FileContentWriter implements AutoCloseable {
                                 + PathBytes.text(file.path())
                                 + "; what was restored stays, and no other file was changed. Free space, then restore again with --overwrite changed");
             }
-            drop(file, "not restored: " + FileScanner.reason(e));
+            failFile(file, "not restored: " + FileScanner.reason(e));
         }
     }
 
-    private boolean begin(FileToRestore file) throws IOException {
-        abandon();
+    private boolean beginFile(FileToRestore file) throws IOException {
+        discardIncomplete();
         byte[] path = file.path();
         try {
-            RestoreFolderManager.Place place = folders.place(path, true);
+            RestoreFolderManager.Place place = folders.stage(path, true);
             int fd =
                     Posix.openat(
                             place.folder(),
@@ -257,14 +258,14 @@ final class FileContentWriter implements AutoCloseable {
                             0600);
             try {
                 // Some flags can be set on empty files alone.
-                flags.setFirst(fd, path, file.entry());
+                flagWriter.applyImmediate(fd, path, file.entry());
                 monitor.holes(file.entry().holes().size());
                 if (!file.entry().holes().isEmpty()) {
                     // XFS preallocates space after a growing file, and would leave it allocated in
                     // the next hole.
                     Posix.ftruncate(fd, file.entry().size(), path);
                 }
-                open = new Open(file, fd, place);
+                currentFile = new Open(file, fd, place);
                 return true;
             } catch (IOException e) {
                 Posix.close(fd);
@@ -272,138 +273,146 @@ final class FileContentWriter implements AutoCloseable {
                 throw e;
             }
         } catch (IOException e) {
-            state.failed(file.entry());
+            context.markFailed(file.entry());
             monitor.error(file.path(), "not restored: " + FileScanner.reason(e));
             return false;
         }
     }
 
     /** Writes a chunk, or the part of it that is the file's, between the holes. */
-    private void write(Open at, byte[] plain) throws IOException {
-        ManifestEntry entry = at.task.entry();
+    private void write(Open output, byte[] plain) throws IOException {
+        ManifestEntry entry = output.task.entry();
         boolean alone = entry.content().size() > 1;
         int from = alone ? 0 : Math.min(entry.offset(), plain.length);
         int to = alone ? plain.length : (int) Math.min(plain.length, from + entry.dataBytes());
-        boolean hole = to - from >= HOLE_BYTES && isZero(plain, from, to);
-        at.endsInHole = hole;
-        at.dataBytes += to - from;
+        boolean hole = to - from >= MIN_HOLE_BYTES && isZero(plain, from, to);
+        output.endsInHole = hole;
+        output.dataBytes += to - from;
         monitor.countRead(to - from);
-        written.accept(hole ? 0 : to - from);
+        onWritten.accept(hole ? 0 : to - from);
         while (from < to) {
-            int length = (int) Math.min(to - from, at.untilHole());
+            int length = (int) Math.min(to - from, output.bytesUntilHole());
             if (!hole) {
-                length = Posix.pwrite(at.fd, plain, from, length, at.position, entry.name());
+                length =
+                        Posix.pwrite(output.fd, plain, from, length, output.position, entry.name());
             }
-            at.position += length;
+            output.position += length;
             from += length;
         }
-        state.wrote();
+        context.recordFirstWrite();
     }
 
     /** Gives the completed file its attributes and final name. */
-    private void finish() throws IOException {
-        Open at = open;
-        if (at == null) {
+    private void finishFile() throws IOException {
+        Open output = currentFile;
+        if (output == null) {
             return;
         }
-        FileToRestore file = at.task;
+        FileToRestore file = output.task;
         ManifestEntry entry = file.entry();
         byte[] path = file.path();
-        if (at.dataBytes != entry.dataBytes()) {
-            damaged(
+        if (output.dataBytes != entry.dataBytes()) {
+            handleDamage(
                     file,
-                    "its chunks hold " + at.dataBytes + " bytes instead of " + entry.dataBytes());
+                    "its chunks hold "
+                            + output.dataBytes
+                            + " bytes instead of "
+                            + entry.dataBytes());
             return;
         }
         try {
-            if (at.endsInHole || at.position < entry.size()) {
-                Posix.ftruncate(at.fd, entry.size(), path);
+            if (output.endsInHole || output.position < entry.size()) {
+                Posix.ftruncate(output.fd, entry.size(), path);
             }
-            attributes.set(at.fd, path, entry, false);
-            if (FileFlagWriter.hasLast(entry)) {
-                flags.setLater(file.at(), entry, Posix.fstat(at.fd, path));
+            attributeWriter.apply(output.fd, path, entry, false);
+            if (FileFlagWriter.hasDeferredFlags(entry)) {
+                flagWriter.defer(file.treePath(), entry, Posix.fstat(output.fd, path));
             }
-            if (spec.overwrite().replaces() && OverwriteCheck.at(folders, path) != null) {
+            if (spec.overwrite().replaces() && OverwriteCheck.statOrNull(folders, path) != null) {
                 // Otherwise a power loss or a late write error could cost both the old and the new
                 // file.
-                Posix.fsync(at.fd, path);
+                Posix.fsync(output.fd, path);
             }
             if (spec.overwrite() == Overwrite.OLDER) {
-                FileScanner.Stat now = OverwriteCheck.at(folders, path);
-                if (now != null && OverwriteCheck.stays(Overwrite.OLDER, entry, now)) {
-                    state.failed(entry); // nothing may become a link to it
+                FileScanner.Stat now = OverwriteCheck.statOrNull(folders, path);
+                if (now != null && OverwriteCheck.shouldKeep(Overwrite.OLDER, entry, now)) {
+                    context.markFailed(entry); // nothing may become a link to it
                     monitor.countUnchanged();
-                    abandon();
+                    discardIncomplete();
                     return;
                 }
             }
-            at.closed = true;
-            Posix.closeWritten(at.fd, path);
-            folders.publish(at.place, path, spec.overwrite().replaces(), false);
-            open = null;
+            output.closed = true;
+            Posix.closeChecked(output.fd, path);
+            folders.publish(output.place, path, spec.overwrite().replaces(), false);
+            currentFile = null;
             monitor.countFile();
         } catch (IOException e) {
-            drop(file, "not restored: " + FileScanner.reason(e));
+            failFile(file, "not restored: " + FileScanner.reason(e));
         }
     }
 
     /** Reports the damage, and keeps the data before it in a file with {@link #DAMAGED_SUFFIX}. */
-    private void damaged(FileToRestore file, String why) {
-        state.failed(file.entry());
-        Open at = open;
+    private void handleDamage(FileToRestore file, String reason) {
+        context.markFailed(file.entry());
+        Open output = currentFile;
         String kept = "nothing of it is kept";
-        if (at != null && at.task == file) {
+        if (output != null && output.task == file) {
             byte[] aside =
                     concat(
-                            RestoreFolderManager.last(file.path()),
-                            RestoreFolderManager.utf8(DAMAGED));
+                            RestoreFolderManager.fileName(file.path()),
+                            RestoreFolderManager.utf8(DAMAGED_SUFFIX));
             try {
                 int folder = folders.open(RestoreFolderManager.parent(file.path()));
-                if (at.position > 0 && PathBytes.isSafeName(aside)) {
-                    Posix.ftruncate(at.fd, at.position, aside);
-                    Posix.renameat(at.place.folder(), at.place.name(), folder, aside);
-                    kept = "its first " + at.position + " bytes are in " + PathBytes.text(aside);
+                if (output.position > 0 && PathBytes.isSafeName(aside)) {
+                    Posix.ftruncate(output.fd, output.position, aside);
+                    Posix.renameat(output.place.folder(), output.place.name(), folder, aside);
+                    kept =
+                            "its first "
+                                    + output.position
+                                    + " bytes are in "
+                                    + PathBytes.text(aside);
                 } else {
-                    Posix.unlinkat(at.place.folder(), at.place.name(), false);
+                    Posix.unlinkat(output.place.folder(), output.place.name(), false);
                 }
             } catch (Posix.Failure e) {
                 kept = "its rest could not be set aside: " + e.getMessage();
             }
-            close(at);
+            close(output);
         }
-        monitor.error(file.path(), "damaged: " + why + "; " + kept);
+        monitor.error(file.path(), "damaged: " + reason + "; " + kept);
     }
 
-    private void drop(FileToRestore file, String why) {
-        state.failed(file.entry());
-        monitor.error(file.path(), why);
-        abandon();
+    private void failFile(FileToRestore file, String reason) {
+        context.markFailed(file.entry());
+        monitor.error(file.path(), reason);
+        discardIncomplete();
     }
 
-    private void abandon() {
-        Open at = open;
-        if (at != null) {
+    private void discardIncomplete() {
+        Open output = currentFile;
+        if (output != null) {
             try {
-                Posix.unlinkat(at.place.folder(), at.place.name(), false);
+                Posix.unlinkat(output.place.folder(), output.place.name(), false);
             } catch (Posix.Failure e) {
-                monitor.warning(at.task.path(), "an incomplete file stays: " + e.getMessage());
+                monitor.warning(output.task.path(), "an incomplete file stays: " + e.getMessage());
             }
-            close(at);
+            close(output);
         }
     }
 
-    private void close(Open at) {
-        if (!at.closed) {
-            Posix.close(at.fd);
+    private void close(Open output) {
+        if (!output.closed) {
+            Posix.close(output.fd);
         }
-        open = null;
+        currentFile = null;
     }
 
     @Override
     public void close() {
-        abandon();
+        discardIncomplete();
         folders.close();
-        chunks.close();
+        fetcher.close();
     }
 
     private static byte[] concat(byte[] a, byte[] b) {

@@ -15,23 +15,23 @@ final class FileFlagWriter {
     private static final int ENTRY_BYTES = 180;
 
     /** Immutable and append-only would block the restore; the sync flags would slow it down. */
-    private static final int LAST_FLAGS = 0x10 | 0x20 | 0x8 | 0x10000;
+    private static final int DEFERRED_FLAGS = 0x10 | 0x20 | 0x8 | 0x10000;
 
     /** The chattr letter of each flag, by bit number. */
     private static final String FLAG_LETTERS = "sucSiadA..m...jtDT.....C";
 
-    private final SharedRestoreContext state;
+    private final SharedRestoreContext context;
     private final JobMonitor monitor;
-    private final long mostLinked;
-    private final Waiting single = new Waiting();
+    private final long maxLinkedBytes;
+    private final Waiting pendingUnlinked = new Waiting();
 
     /** Files that may still get hard links, so their flags wait until the very end. */
-    private final Waiting linked = new Waiting();
+    private final Waiting pendingLinked = new Waiting();
 
     /** A file whose deferred flags are still to be set. Holds no manifest data, because there may be many. */
-    private record Flagged(TreePath at, FileScanner.Stat found, int flags) {
+    private record Flagged(TreePath treePath, FileScanner.Stat stat, int flags) {
         byte[] path() {
-            return at.bytes();
+            return treePath.bytes();
         }
     }
 
@@ -43,9 +43,11 @@ final class FileFlagWriter {
         synchronized void add(Flagged one) {
             bytes +=
                     ENTRY_BYTES
-                            + one.at()
-                                    .memoryBeside(
-                                            all.isEmpty() ? TreePath.TOP : all.getLast().at());
+                            + one.treePath()
+                                    .unsharedHeapBytes(
+                                            all.isEmpty()
+                                                    ? TreePath.ROOT
+                                                    : all.getLast().treePath());
             all.add(one);
         }
 
@@ -53,7 +55,7 @@ final class FileFlagWriter {
             return bytes;
         }
 
-        synchronized List<Flagged> take() {
+        synchronized List<Flagged> drain() {
             List<Flagged> taken = all;
             all = new ArrayList<>();
             bytes = 0;
@@ -62,45 +64,46 @@ final class FileFlagWriter {
     }
 
     /** Files with hard links may take a twelfth of the memory. */
-    FileFlagWriter(SharedRestoreContext state) {
-        this(state, Runtime.getRuntime().maxMemory() / 12);
+    FileFlagWriter(SharedRestoreContext context) {
+        this(context, Runtime.getRuntime().maxMemory() / 12);
     }
 
-    FileFlagWriter(SharedRestoreContext state, long mostLinked) {
-        this.mostLinked = mostLinked;
-        this.state = state;
-        this.monitor = state.monitor();
+    FileFlagWriter(SharedRestoreContext context, long maxLinkedBytes) {
+        this.maxLinkedBytes = maxLinkedBytes;
+        this.context = context;
+        this.monitor = context.monitor();
     }
 
     /** Sets and clears the flags that do not interfere with the rest of the restore. */
-    void setFirst(int fd, byte[] path, ManifestEntry entry) throws Posix.Failure {
-        setFlags(fd, path, entry.attributes().flags() & ~LAST_FLAGS, entry.attributes().flags());
+    void applyImmediate(int fd, byte[] path, ManifestEntry entry) throws Posix.Failure {
+        setFlags(
+                fd, path, entry.attributes().flags() & ~DEFERRED_FLAGS, entry.attributes().flags());
     }
 
-    static boolean hasLast(ManifestEntry entry) {
-        return (entry.attributes().flags() & LAST_FLAGS) != 0;
+    static boolean hasDeferredFlags(ManifestEntry entry) {
+        return (entry.attributes().flags() & DEFERRED_FLAGS) != 0;
     }
 
     /** Queues the entry's deferred flags for {@link #applyDeferred}. */
-    void setLater(TreePath at, ManifestEntry entry, FileScanner.Stat found) {
-        if (!hasLast(entry)) {
+    void defer(TreePath treePath, ManifestEntry entry, FileScanner.Stat stat) {
+        if (!hasDeferredFlags(entry)) {
             return;
         }
-        Flagged one = new Flagged(at, found, entry.attributes().flags());
+        Flagged one = new Flagged(treePath, stat, entry.attributes().flags());
         if (entry.hardlink() == 0) {
-            single.add(one);
-        } else if (linked.bytes() < mostLinked) {
-            linked.add(one);
+            pendingUnlinked.add(one);
+        } else if (pendingLinked.bytes() < maxLinkedBytes) {
+            pendingLinked.add(one);
         } else {
             monitor.warning(
-                    at.bytes(),
+                    treePath.bytes(),
                     "flags not restored: this agent has no memory for more files with flags and hard links; restore it by its path");
         }
     }
 
     /** Returns the memory that {@link #applyDeferred} could free now. The caller keeps it small. */
-    long waitingKilobytes() {
-        return single.bytes() >> 10;
+    long deferredKilobytes() {
+        return pendingUnlinked.bytes() >> 10;
     }
 
     /**
@@ -108,10 +111,10 @@ final class FileFlagWriter {
      *
      * @param linksDone whether all hard links exist; an immutable file cannot get more
      */
-    void setLast(FolderHandles folders, boolean last) {
-        set(single.take(), folders);
-        if (last) {
-            set(linked.take(), folders);
+    void applyDeferred(FolderHandles folders, boolean linksDone) {
+        set(pendingUnlinked.drain(), folders);
+        if (linksDone) {
+            set(pendingLinked.drain(), folders);
         }
     }
 
@@ -119,7 +122,7 @@ final class FileFlagWriter {
         for (Flagged one : flagged) {
             try {
                 int folder = folders.open(RestoreFolderManager.parent(one.path()));
-                byte[] name = RestoreFolderManager.last(one.path());
+                byte[] name = RestoreFolderManager.fileName(one.path());
                 int fd =
                         Posix.openat(
                                 folder,
@@ -127,8 +130,9 @@ final class FileFlagWriter {
                                 Posix.O_RDONLY | Posix.O_NONBLOCK | Posix.O_NOFOLLOW,
                                 0);
                 try {
-                    if (state.isSame(one.path(), one.found(), Posix.fstat(fd, one.path()))) {
-                        setFlags(fd, one.path(), one.flags(), LAST_FLAGS);
+                    if (context.verifySameFile(
+                            one.path(), one.stat(), Posix.fstat(fd, one.path()))) {
+                        setFlags(fd, one.path(), one.flags(), DEFERRED_FLAGS);
                     }
                 } finally {
                     Posix.close(fd);
@@ -144,7 +148,7 @@ final class FileFlagWriter {
      *
      * @param reportMask the flags whose failure is logged; others were inherited and may stay
      */
-    private void setFlags(int fd, byte[] path, int flags, int told) throws Posix.Failure {
+    private void setFlags(int fd, byte[] path, int flags, int reportMask) throws Posix.Failure {
         int now = Posix.flags(fd, path);
         int wanted = now & ~FileAttributes.SETTABLE_FLAGS | flags;
         if (now == wanted) {
@@ -161,7 +165,7 @@ final class FileFlagWriter {
                     Posix.setFlags(fd, now ^ bit, path);
                     now ^= bit;
                 } catch (Posix.Failure e) {
-                    if ((told & bit) != 0) {
+                    if ((reportMask & bit) != 0) {
                         lost.append(FLAG_LETTERS.charAt(Integer.numberOfTrailingZeros(bit)));
                     }
                 }

@@ -7,12 +7,12 @@ import java.util.List;
 /**
  * The content that a backup has read from a file, and when its attributes were observed.
  *
- * @param bare whether it is known to have no extended attributes
+ * @param noXattrs whether it is known to have no extended attributes
  */
 record FileReadResult(
         FileScanner.Stat stat,
         int flags,
-        boolean bare,
+        boolean noXattrs,
         long size,
         List<ManifestEntry.Hole> holes,
         List<KnownChunk> chunks,
@@ -24,7 +24,7 @@ record FileReadResult(
         return new FileReadResult(
                 stat,
                 known.flags(),
-                known.bare(),
+                known.noXattrs(),
                 stat.size(),
                 known.holes(),
                 known.content(),
@@ -33,13 +33,13 @@ record FileReadResult(
                 true);
     }
 
-    FileReadResult in(KnownChunk bundle, SmallFileBundler.Place at) {
+    FileReadResult inBundle(KnownChunk bundle, SmallFileBundler.Place at) {
         return new FileReadResult(
-                stat, flags, bare, size, holes, List.of(bundle), at, digest, cacheable);
+                stat, flags, noXattrs, size, holes, List.of(bundle), at, digest, cacheable);
     }
 
     /** @param seesAllXattrs whether the agent can see extended attributes of every namespace */
-    FileCache.Known known(byte[] name, boolean seenAll) {
+    FileCache.Known toCacheEntry(byte[] name, boolean seesAllXattrs) {
         return new FileCache.Known(
                 name,
                 stat.size(),
@@ -48,7 +48,7 @@ record FileReadResult(
                 stat.inode(),
                 digest,
                 flags,
-                bare && seenAll,
+                noXattrs && seesAllXattrs,
                 holes,
                 chunks,
                 place);

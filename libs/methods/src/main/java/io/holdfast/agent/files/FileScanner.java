@@ -66,12 +66,12 @@ public class FileScanner {
                     "security.nfs4acl_ndr",
                     "security.nfs4acl_xdr");
 
-    private static final int MOST_SKIPPED_NAMES = 20;
+    private static final int MAX_SKIPPED_XATTR_NAMES = 20;
 
     /** The maximum number of cached owner names; every file of a crafted tree may have a different owner. */
-    private static final int MOST_OWNERS = 50_000;
+    private static final int MAX_CACHED_OWNERS = 50_000;
 
-    private static final int MOST_XATTR_BYTES = 1 << 20;
+    private static final int MAX_XATTR_BYTES = 1 << 20;
     private static final Set<String> KERNEL_FILE_SYSTEMS =
             Set.of(
                     "proc",
@@ -96,17 +96,17 @@ public class FileScanner {
                     "selinuxfs",
                     "nsfs");
 
-    private static final byte[] HERE = {};
+    private static final byte[] EMPTY_PATH = {};
     static final byte[] CACHE_TAG = RestoreFolderManager.utf8("CACHEDIR.TAG");
     private static final byte[] CACHE_SIGNATURE =
             RestoreFolderManager.utf8("Signature: 8a477f597d28d172789f06886806bc55");
 
     private final Rules rules;
     private final List<Rule> patterns = new ArrayList<>();
-    private final Set<String> unmatched = ConcurrentHashMap.newKeySet();
+    private final Set<String> unmatchedPatterns = ConcurrentHashMap.newKeySet();
     private final Map<String, Long> skippedXattrs = new ConcurrentSkipListMap<>();
-    private final Map<Integer, String> users = new ConcurrentHashMap<>();
-    private final Map<Integer, String> groups = new ConcurrentHashMap<>();
+    private final Map<Integer, String> userNames = new ConcurrentHashMap<>();
+    private final Map<Integer, String> groupNames = new ConcurrentHashMap<>();
 
     /**
      * The exclusion rules.
@@ -134,10 +134,11 @@ public class FileScanner {
      * @param nameOnly whether it matches the file name instead of the path
      * @param excludes false if it re-includes its matches
      */
-    private record Rule(String text, Pattern glob, boolean ofName, boolean ofFolders, boolean out) {
-        boolean fits(String relative) {
+    private record Rule(
+            String text, Pattern glob, boolean nameOnly, boolean foldersOnly, boolean excludes) {
+        boolean matches(String relative) {
             return glob.matcher(
-                            ofName ? relative.substring(relative.lastIndexOf('/') + 1) : relative)
+                            nameOnly ? relative.substring(relative.lastIndexOf('/') + 1) : relative)
                     .matches();
         }
     }
@@ -145,17 +146,19 @@ public class FileScanner {
     /** @throws IllegalArgumentException if a pattern is invalid */
     public FileScanner(Rules rules) {
         this.rules = rules;
-        unmatched.addAll(rules.exclude());
+        unmatchedPatterns.addAll(rules.exclude());
         for (String pattern : rules.exclude()) {
-            boolean out = !pattern.startsWith("!");
-            String trimmed = pattern.substring(out ? 0 : 1).replaceAll("/+$", "");
+            boolean excludes = !pattern.startsWith("!");
+            String trimmed = pattern.substring(excludes ? 0 : 1).replaceAll("/+$", "");
             if (trimmed.isEmpty()) {
                 throw new IllegalArgumentException(
                         "exclude pattern '" + pattern + "' would exclude everything, or nothing");
             }
             try {
-                boolean ofName = trimmed.indexOf('/') < 0;
-                patterns.add(new Rule(pattern, glob(trimmed), ofName, pattern.endsWith("/"), out));
+                boolean nameOnly = trimmed.indexOf('/') < 0;
+                patterns.add(
+                        new Rule(
+                                pattern, glob(trimmed), nameOnly, pattern.endsWith("/"), excludes));
             } catch (PatternSyntaxException e) {
                 throw new IllegalArgumentException(
                         "exclude pattern '" + pattern + "' is not a glob: " + e.getDescription(),
@@ -209,7 +212,7 @@ public class FileScanner {
         }
 
         /** Whether {@code later} shows that the file was neither modified nor replaced. */
-        public boolean same(Stat later) {
+        public boolean isUnchanged(Stat later) {
             return size == later.size
                     && modified.equals(later.modified)
                     && changed.equals(later.changed)
@@ -221,10 +224,20 @@ public class FileScanner {
             return inode == other.inode && device == other.device;
         }
 
-        Stat mounted(boolean is) {
+        Stat withMountRoot(boolean isMountRoot) {
             return new Stat(
-                    mode, uid, gid, size, modified, changed, inode, device, special, links, blocks,
-                    is);
+                    mode,
+                    uid,
+                    gid,
+                    size,
+                    modified,
+                    changed,
+                    inode,
+                    device,
+                    special,
+                    links,
+                    blocks,
+                    isMountRoot);
         }
 
         boolean isSparse() {
@@ -246,11 +259,11 @@ public class FileScanner {
     }
 
     /** Does not follow symlinks. */
-    Stat stat(int folder, byte[] name) throws IOException {
+    Stat stat(int folderFd, byte[] name) throws IOException {
         try {
-            return Posix.stat(folder, name);
+            return Posix.stat(folderFd, name);
         } catch (Posix.Failure e) {
-            throw asOfTheJdk(e, name);
+            throw toJdkException(e, name);
         }
     }
 
@@ -259,20 +272,20 @@ public class FileScanner {
         try {
             return folders.open(path);
         } catch (Posix.Failure e) {
-            throw asOfTheJdk(e, path);
+            throw toJdkException(e, path);
         }
     }
 
-    OpenFile openFile(int folder, byte[] name) throws IOException {
-        return OpenFile.open(folder, name);
+    OpenFile openFile(int folderFd, byte[] name) throws IOException {
+        return OpenFile.open(folderFd, name);
     }
 
     /** Passes each name in an open folder to the visitor until it returns false. */
-    void list(int folder, byte[] path, Predicate<byte[]> goesOn) throws IOException {
+    void list(int folderFd, byte[] path, Predicate<byte[]> visitor) throws IOException {
         try {
-            Posix.eachName(folder, path, goesOn);
+            Posix.forEachName(folderFd, path, visitor);
         } catch (Posix.Failure e) {
-            throw asOfTheJdk(e, path);
+            throw toJdkException(e, path);
         }
     }
 
@@ -291,7 +304,7 @@ public class FileScanner {
     }
 
     /** Converts a failure to the matching JDK exception, if there is one. */
-    static IOException asOfTheJdk(Posix.Failure e, byte[] path) {
+    static IOException toJdkException(Posix.Failure e, byte[] path) {
         String text = PathBytes.text(path);
         if (e.isGone()) {
             return new NoSuchFileException(text);
@@ -303,33 +316,33 @@ public class FileScanner {
      * @param relative a non-empty path below the source
      * @param isFolder evaluated only if a pattern needs it
      */
-    boolean excluded(byte[] relative, BooleanSupplier isFolder) {
+    boolean isExcluded(byte[] relative, BooleanSupplier isFolder) {
         String path = new String(relative, StandardCharsets.UTF_8);
-        boolean out = false;
+        boolean excludes = false;
         for (Rule pattern : patterns) {
-            if ((pattern.out() != out || unmatched.contains(pattern.text()))
-                    && pattern.fits(path)
-                    && (!pattern.ofFolders() || isFolder.getAsBoolean())) {
-                out = pattern.out();
-                unmatched.remove(pattern.text());
+            if ((pattern.excludes() != excludes || unmatchedPatterns.contains(pattern.text()))
+                    && pattern.matches(path)
+                    && (!pattern.foldersOnly() || isFolder.getAsBoolean())) {
+                excludes = pattern.excludes();
+                unmatchedPatterns.remove(pattern.text());
             }
         }
-        return out;
+        return excludes;
     }
 
     /** At the end of a walk, logs the patterns that matched nothing and the attributes that were not kept. */
-    void report(JobMonitor monitor) {
-        if (!unmatched.isEmpty()) {
+    void logSummary(JobMonitor monitor) {
+        if (!unmatchedPatterns.isEmpty()) {
             monitor.info(
-                    HERE,
+                    EMPTY_PATH,
                     "exclude patterns that matched nothing: "
-                            + unmatched.stream()
+                            + unmatchedPatterns.stream()
                                     .sorted()
                                     .collect(Collectors.joining("', '", "'", "'")));
         }
         if (!skippedXattrs.isEmpty()) {
             monitor.info(
-                    HERE,
+                    EMPTY_PATH,
                     "extended attributes that are not backed up, with their number of files: "
                             + skippedXattrs.entrySet().stream()
                                     .map(skipped ->
@@ -339,7 +352,7 @@ public class FileScanner {
         }
     }
 
-    public boolean excludesAnything() {
+    public boolean hasExcludePatterns() {
         return !patterns.isEmpty();
     }
 
@@ -353,11 +366,11 @@ public class FileScanner {
      * @param folderFd an open folder that contains a {@code CACHEDIR.TAG}
      * @see <a href="https://bford.info/cachedir/">Cache Directory Tagging Specification</a>
      */
-    boolean isCache(int folder) {
+    boolean isCache(int folderFd) {
         if (!rules.excludeCaches()) {
             return false;
         }
-        try (OpenFile tag = OpenFile.open(folder, CACHE_TAG)) {
+        try (OpenFile tag = OpenFile.open(folderFd, CACHE_TAG)) {
             return Arrays.equals(tag.data().readNBytes(CACHE_SIGNATURE.length), CACHE_SIGNATURE);
         } catch (IOException e) {
             return false; // not excluded, so the error is reported when it is read
@@ -369,24 +382,24 @@ public class FileScanner {
     }
 
     /** Returns why the file system mounted on an open folder is not entered; empty if it is. */
-    String barrier(int folder) throws IOException {
+    String mountSkipReason(int folderFd) throws IOException {
         if (rules.oneFileSystem()) {
             return "another file system is mounted here; one-file-system keeps an empty folder";
         }
-        String type = Files.getFileStore(path(folder, HERE)).type();
+        String type = Files.getFileStore(path(folderFd, EMPTY_PATH)).type();
         return KERNEL_FILE_SYSTEMS.contains(type)
                 ? "a file system of the kernel (" + type + ") is mounted here; kept as empty folder"
                 : "";
     }
 
     FileAttributes attributes(
-            int folder, byte[] name, Stat stat, int flags, SortedMap<String, byte[]> xattrs) {
+            int folderFd, byte[] name, Stat stat, int flags, SortedMap<String, byte[]> xattrs) {
         return new FileAttributes(
                 stat.mode() & 07777,
                 stat.uid(),
                 stat.gid(),
-                name(users, stat.uid(), folder, name, "uid", "owner"),
-                name(groups, stat.gid(), folder, name, "gid", "group"),
+                ownerName(userNames, stat.uid(), folderFd, name, "uid", "owner"),
+                ownerName(groupNames, stat.gid(), folderFd, name, "gid", "group"),
                 stat.modified(),
                 flags & FileAttributes.SETTABLE_FLAGS,
                 xattrs);
@@ -397,8 +410,8 @@ public class FileScanner {
      *
      * @param name empty for the folder itself
      */
-    SortedMap<String, byte[]> xattrs(int folder, byte[] name) throws IOException {
-        byte[] path = Posix.below(folder, name);
+    SortedMap<String, byte[]> xattrs(int folderFd, byte[] name) throws IOException {
+        byte[] path = Posix.procPath(folderFd, name);
         List<String> all = Posix.llistxattr(path);
         if (all.isEmpty()) {
             return Collections.emptySortedMap();
@@ -406,16 +419,16 @@ public class FileScanner {
         SortedMap<String, byte[]> found = new TreeMap<>();
         long bytes = 0;
         for (String attribute : all) {
-            if (isKept(attribute)) {
+            if (isBackedUpXattr(attribute)) {
                 byte[] value = Posix.lgetxattr(path, attribute);
                 bytes += attribute.length() + value.length;
-                if (bytes > MOST_XATTR_BYTES) {
+                if (bytes > MAX_XATTR_BYTES) {
                     throw new IOException("more than 1 MiB of them");
                 }
                 found.put(attribute, value);
             } else {
                 boolean named =
-                        skippedXattrs.size() < MOST_SKIPPED_NAMES
+                        skippedXattrs.size() < MAX_SKIPPED_XATTR_NAMES
                                 || skippedXattrs.containsKey(attribute);
                 skippedXattrs.merge(named ? attribute : "others", 1L, Long::sum);
             }
@@ -424,7 +437,7 @@ public class FileScanner {
     }
 
     /** Whether an attribute belongs to the file rather than to the machine. */
-    static boolean isKept(String xattr) {
+    static boolean isBackedUpXattr(String xattr) {
         return xattr.startsWith("user.")
                 || xattr.startsWith("trusted.")
                 || xattr.equals("security.capability")
@@ -433,42 +446,46 @@ public class FileScanner {
                 || xattr.equals(DEFAULT_ACL);
     }
 
-    private static Path path(int folder, byte[] name) {
-        return PathBytes.path(Posix.below(folder, name));
+    private static Path path(int folderFd, byte[] name) {
+        return PathBytes.path(Posix.procPath(folderFd, name));
     }
 
     /** Name of a user or group, from any file that it owns; empty when it has none. */
-    private static String name(
-            Map<Integer, String> known,
+    private static String ownerName(
+            Map<Integer, String> cache,
             int id,
-            int folder,
+            int folderFd,
             byte[] file,
-            String number,
-            String key) {
-        String name = known.get(id);
+            String idAttribute,
+            String nameAttribute) {
+        String name = cache.get(id);
         if (name == null) {
-            name = name(id, path(folder, file), number, key);
+            name = ownerName(id, path(folderFd, file), idAttribute, nameAttribute);
             if (name == null) {
                 return "";
             }
-            if (known.size() >= MOST_OWNERS) {
-                known.clear();
+            if (cache.size() >= MAX_CACHED_OWNERS) {
+                cache.clear();
             }
-            known.put(id, name);
+            cache.put(id, name);
         }
         return name;
     }
 
     /** Returns null if the file has just vanished or changed its owner. */
-    private static @Nullable String name(int id, Path file, String number, String key) {
+    private static @Nullable String ownerName(
+            int id, Path file, String idAttribute, String nameAttribute) {
         try {
             Map<String, Object> at =
                     Files.readAttributes(
-                            file, "unix:" + number + "," + key, LinkOption.NOFOLLOW_LINKS);
-            if (!(at.get(number) instanceof Integer found) || found != id) {
+                            file,
+                            "unix:" + idAttribute + "," + nameAttribute,
+                            LinkOption.NOFOLLOW_LINKS);
+            if (!(at.get(idAttribute) instanceof Integer found) || found != id) {
                 return null;
             }
-            String name = at.get(key) instanceof Principal principal ? principal.getName() : "";
+            String name =
+                    at.get(nameAttribute) instanceof Principal principal ? principal.getName() : "";
             // The JDK returns the numeric id if there is no name.
             return name.equals(Integer.toString(id)) || name.equals(Integer.toUnsignedString(id))
                     ? ""

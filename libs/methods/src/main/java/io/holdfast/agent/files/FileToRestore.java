@@ -4,20 +4,20 @@ import io.holdfast.chunk.ManifestEntry;
 
 /** A file that a restore has to write; compared by identity. */
 final class FileToRestore {
-    private final TreePath at;
+    private final TreePath treePath;
     private final ManifestEntry entry;
 
-    FileToRestore(TreePath at, ManifestEntry entry) {
-        this.at = at;
+    FileToRestore(TreePath treePath, ManifestEntry entry) {
+        this.treePath = treePath;
         this.entry = entry;
     }
 
-    TreePath at() {
-        return at;
+    TreePath treePath() {
+        return treePath;
     }
 
     byte[] path() {
-        return at.bytes();
+        return treePath.bytes();
     }
 
     ManifestEntry entry() {

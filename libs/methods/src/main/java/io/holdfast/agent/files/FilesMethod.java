@@ -24,15 +24,15 @@ import java.util.stream.Stream;
  * RestorePreview}, and the job's result into an outcome.
  */
 public final class FilesMethod implements Method {
-    private static final String ONE_FILE_SYSTEM = "one-file-system";
+    private static final String ONE_FILE_SYSTEM_FLAG = "one-file-system";
 
     /** For a restore from a rescue system, whose users are not those of the disk that it fills. */
-    private static final String NUMERIC_OWNERS = "numeric-owners";
+    private static final String NUMERIC_OWNERS_FLAG = "numeric-owners";
 
-    private static final String UNPRIVILEGED = "unprivileged";
+    private static final String UNPRIVILEGED_FLAG = "unprivileged";
 
     /** A repeatable parameter that limits the backup to a path below the input's location. */
-    private static final String SOURCE = "source";
+    private static final String SOURCE_PARAM = "source";
 
     private final String version;
     private final Path cacheFolder;
@@ -62,7 +62,7 @@ public final class FilesMethod implements Method {
 
     @Override
     public Parameters sourceParameters() {
-        return new Parameters(List.of(ONE_FILE_SYSTEM), List.of(SOURCE));
+        return new Parameters(List.of(ONE_FILE_SYSTEM_FLAG), List.of(SOURCE_PARAM));
     }
 
     @Override
@@ -70,7 +70,7 @@ public final class FilesMethod implements Method {
         // The node copies all except numeric-owners and unprivileged into the order's fields; copy
         // and program are for owners' copies.
         return new Parameters(
-                List.of("overwrite", "dry-run", NUMERIC_OWNERS, UNPRIVILEGED),
+                List.of("overwrite", "dry-run", NUMERIC_OWNERS_FLAG, UNPRIVILEGED_FLAG),
                 List.of("overwrite", "from", "include", "without", "copy", "program"));
     }
 
@@ -85,7 +85,7 @@ public final class FilesMethod implements Method {
     BackupJob.Spec spec(Backup backup) {
         UUID id = backup.piece().job();
         Identifier input = backup.input();
-        BackupOrder what = backup.order();
+        BackupOrder order = backup.order();
         if (!input.location().startsWith("/")) {
             throw RpcErrors.refused(
                     "Refused input " + input + ": its location is not an absolute path",
@@ -93,12 +93,12 @@ public final class FilesMethod implements Method {
         }
         FileScanner.Rules rules =
                 new FileScanner.Rules(
-                        what.getExcludeList(),
-                        input.has(ONE_FILE_SYSTEM),
-                        what.getExcludeCaches(),
-                        what.getExcludeLarger());
+                        order.getExcludeList(),
+                        input.has(ONE_FILE_SYSTEM_FLAG),
+                        order.getExcludeCaches(),
+                        order.getExcludeLarger());
         try {
-            new FileScanner(rules).excludesAnything();
+            new FileScanner(rules).hasExcludePatterns();
         } catch (IllegalArgumentException e) {
             throw RpcErrors.refused(
                     "Refused job " + id + ": " + e.getMessage(), "Correct the pattern");
@@ -112,7 +112,7 @@ public final class FilesMethod implements Method {
                 backup.piece().chunking(),
                 sources(input),
                 rules,
-                what.getMountedList(),
+                order.getMountedList(),
                 cacheFolder,
                 workers,
                 backup.piece().beside());
@@ -140,8 +140,8 @@ public final class FilesMethod implements Method {
     public Transfer target(Restore restore) {
         UUID id = restore.job();
         Identifier output = restore.output();
-        RestoreOrder what = restore.order();
-        String target = what.getTarget().isEmpty() ? output.location() : what.getTarget();
+        RestoreOrder order = restore.order();
+        String target = order.getTarget().isEmpty() ? output.location() : order.getTarget();
         if (!output.location().isEmpty() && !target.equals(output.location())) {
             throw RpcErrors.refused(
                     "Refused job "
@@ -163,29 +163,30 @@ public final class FilesMethod implements Method {
                         restore.piece(),
                         restore.header(),
                         target.getBytes(StandardCharsets.UTF_8),
-                        what.getFrom(),
-                        what.getIncludeList(),
-                        overwrite(what),
-                        output.has(NUMERIC_OWNERS),
-                        output.has(UNPRIVILEGED),
-                        isForeign(what),
+                        order.getFrom(),
+                        order.getIncludeList(),
+                        overwriteMode(order),
+                        output.has(NUMERIC_OWNERS_FLAG),
+                        output.has(UNPRIVILEGED_FLAG),
+                        isForeign(order),
                         workers);
         return (storage, monitor) -> {
             // The folder for owners' copies is an administrator's choice, and nothing else is
             // restored above it.
             if (spec.foreign() && output.param("copy").isEmpty()) {
-                TargetSymlinkTrace.requireDirect(spec.target());
+                TargetSymlinkTrace.requireNoSymlinks(spec.target());
             }
-            if (what.getDryRun()) {
+            if (order.getDryRun()) {
                 RestorePreview.Result seen =
                         new RestorePreview(spec, restore.key(), storage, monitor).run();
-                return withCautions(outcome(seen, target), what, seen.privileged(), seen.detour());
+                return withCautions(
+                        outcome(seen, target), order, seen.privileged(), seen.symlinkNotice());
             }
-            if (what.hasGrant()) {
-                RestoreSpaceBudget.keep(target, monitor);
+            if (order.hasGrant()) {
+                RestoreSpaceBudget.enforceReserve(target, monitor);
             }
             RestoreJob.Result done = new RestoreJob(spec, restore.key(), storage, monitor).run();
-            return withCautions(outcome(done), what, done.privileged(), done.detour());
+            return withCautions(outcome(done), order, done.privileged(), done.symlinkNotice());
         };
     }
 
@@ -198,23 +199,23 @@ public final class FilesMethod implements Method {
             Outcome.Builder outcome,
             RestoreOrder order,
             PrivilegedFileCounts privileged,
-            String detour) {
+            String symlinkNotice) {
         return outcome.setMessage(
                 Stream.of(
                                 outcome.getMessage(),
                                 isForeign(order) ? privileged.caution() : "",
-                                detour)
+                                symlinkNotice)
                         .filter(sentence -> !sentence.isEmpty())
                         .collect(Collectors.joining(". ")));
     }
 
-    private static Overwrite overwrite(RestoreOrder what) {
-        if (what.getOverwrite() == RestoreOrder.Overwrite.UNRECOGNIZED) {
+    private static Overwrite overwriteMode(RestoreOrder order) {
+        if (order.getOverwrite() == RestoreOrder.Overwrite.UNRECOGNIZED) {
             throw RpcErrors.refused(
                     "This agent does not support the restore's overwrite mode",
                     "Install its newest version");
         }
-        return Overwrite.valueOf(what.getOverwrite().name());
+        return Overwrite.valueOf(order.getOverwrite().name());
     }
 
     static Outcome.Builder outcome(BackupJob.Result result) {
@@ -243,7 +244,7 @@ public final class FilesMethod implements Method {
     }
 
     /** Returns a sentence about the free space on the target's disk; empty if unknown. */
-    private static String room(String target) {
+    private static String freeSpaceMessage(String target) {
         for (File at = new File(target); at != null; at = at.getParentFile()) {
             if (at.getTotalSpace() > 0) {
                 return String.format(
@@ -257,8 +258,8 @@ public final class FilesMethod implements Method {
         return Outcome.newBuilder()
                 .setState(result.errors() > 0 ? Outcome.State.FAILED : Outcome.State.COMPLETED)
                 .setMessage(
-                        result.text()
-                                + room(target)
+                        result.summary()
+                                + freeSpaceMessage(target)
                                 + (result.errors() > 0
                                         ? ". " + result.errors() + " could not; the log names each"
                                         : ""))

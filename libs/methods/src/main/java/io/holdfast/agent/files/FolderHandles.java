@@ -10,18 +10,18 @@ import java.util.List;
  * descriptor is shared and not closed here.
  */
 class FolderHandles implements AutoCloseable {
-    private final int first;
+    private final int rootFd;
     private final SnapshotView view;
     private final List<byte[]> names = new ArrayList<>();
     private final List<Integer> descriptors = new ArrayList<>();
 
-    FolderHandles(int first) {
-        this(first, SnapshotView.NONE);
+    FolderHandles(int rootFd) {
+        this(rootFd, SnapshotView.NONE);
     }
 
     /** Opens folders through a view that may span several snapshots. */
-    FolderHandles(int first, SnapshotView view) {
-        this.first = first;
+    FolderHandles(int rootFd, SnapshotView view) {
+        this.rootFd = rootFd;
         this.view = view;
     }
 
@@ -45,7 +45,7 @@ class FolderHandles implements AutoCloseable {
                 truncate(depth);
                 int fd =
                         view.open(
-                                depth == 0 ? first : descriptors.get(depth - 1),
+                                depth == 0 ? rootFd : descriptors.get(depth - 1),
                                 name,
                                 relative,
                                 to);
@@ -56,7 +56,7 @@ class FolderHandles implements AutoCloseable {
             from = to + 1;
         }
         truncate(depth);
-        return depth == 0 ? first : descriptors.get(depth - 1);
+        return depth == 0 ? rootFd : descriptors.get(depth - 1);
     }
 
     private void truncate(int depth) {

@@ -14,31 +14,32 @@ import java.util.function.LongUnaryOperator;
  * @see "Choudhury and Hahne, Dynamic queue length thresholds for shared-memory packet switches, 1998"
  */
 final class FolderHeapBudget {
-    private static final int SHARES = 3;
+    private static final int FREE_HEAP_FACTOR = 3;
 
     private static final int CHUNK_BYTES = 200;
     private static final int HOLE_BYTES = 40;
     private static final int XATTR_BYTES = 128;
 
-    private final LongUnaryOperator measure;
-    private final long step;
-    private long held;
-    private long heldThen;
-    private long spareThen = Long.MAX_VALUE / SHARES / 2;
+    private final LongUnaryOperator spareHeap;
+    private final long stepBytes;
+    private long usedBytes;
+    private long usedAtMeasurement;
+    private long spareAtMeasurement = Long.MAX_VALUE / FREE_HEAP_FACTOR / 2;
 
     /**
      * @param spareHeap measures the free heap, like {@code HeapGuard.spare}
      * @param stepBytes the change in usage that triggers a new measurement
      */
-    FolderHeapBudget(LongUnaryOperator measure, long step) {
-        this.measure = measure;
-        this.step = step;
+    FolderHeapBudget(LongUnaryOperator spareHeap, long stepBytes) {
+        this.spareHeap = spareHeap;
+        this.stepBytes = stepBytes;
     }
 
     /** Returns an entry's heap use beyond that of a plain entry. */
-    static long beyondPlain(ManifestEntry entry) {
+    static long extraBytes(ManifestEntry entry) {
         long bytes =
-                entry.linkTarget().length + ofContent(entry.content().size(), entry.holes().size());
+                entry.linkTarget().length
+                        + extraContentBytes(entry.content().size(), entry.holes().size());
         for (Map.Entry<String, byte[]> xattr : entry.attributes().xattrs().entrySet()) {
             bytes += XATTR_BYTES + xattr.getKey().length() + xattr.getValue().length;
         }
@@ -46,7 +47,7 @@ final class FolderHeapBudget {
     }
 
     /** Returns the extra heap use of a file's chunks and holes. Long chunk lists are kept on disk. */
-    static long ofContent(int chunks, int holes) {
+    static long extraContentBytes(int chunks, int holes) {
         int further = chunks > ChunkList.FEW ? 0 : Math.max(0, chunks - 1);
         return (long) CHUNK_BYTES * further + (long) HOLE_BYTES * holes;
     }
@@ -54,27 +55,29 @@ final class FolderHeapBudget {
     /** Must be called before a folder's first entry is added. */
     synchronized void begin(FolderInProgress folder) {
         for (FolderInProgress at = folder.parent; at != null; at = at.parent) {
-            folder.heldAbove += at.held;
+            folder.ancestorHeapBytes += at.heapBytes;
         }
     }
 
     synchronized void add(FolderInProgress folder, long bytes) {
-        folder.held += bytes;
-        held += bytes;
+        folder.heapBytes += bytes;
+        usedBytes += bytes;
     }
 
     /** Releases the memory of a folder that has been written. */
-    synchronized void end(FolderInProgress folder) {
-        held -= folder.held;
-        folder.held = 0;
+    synchronized void release(FolderInProgress folder) {
+        usedBytes -= folder.heapBytes;
+        folder.heapBytes = 0;
     }
 
-    synchronized boolean hasRoom(FolderInProgress folder) {
-        if (Math.abs(held - heldThen) > step) {
-            heldThen = held;
-            spareThen = measure.applyAsLong(held / SHARES + 2 * step);
+    synchronized boolean hasCapacity(FolderInProgress folder) {
+        if (Math.abs(usedBytes - usedAtMeasurement) > stepBytes) {
+            usedAtMeasurement = usedBytes;
+            spareAtMeasurement =
+                    spareHeap.applyAsLong(usedBytes / FREE_HEAP_FACTOR + 2 * stepBytes);
         }
-        return folder.heldAbove + folder.held <= SHARES * (spareThen - (held - heldThen));
+        return folder.ancestorHeapBytes + folder.heapBytes
+                <= FREE_HEAP_FACTOR * (spareAtMeasurement - (usedBytes - usedAtMeasurement));
     }
 
     /**
@@ -82,13 +85,13 @@ final class FolderHeapBudget {
      *
      * @throws JobFailed if no folder has capacity, since the rest of the tree would be skipped
      */
-    synchronized boolean admits(FolderInProgress folder) throws JobFailed {
-        boolean room = hasRoom(folder);
-        if (spareThen < 0) {
+    synchronized boolean checkCapacity(FolderInProgress folder) throws JobFailed {
+        boolean fits = hasCapacity(folder);
+        if (spareAtMeasurement < 0) {
             throw new JobFailed(
                     "This agent's memory is full at '%s'; nothing was backed up. Exclude that folder, or give the agent more: -Xmx in HOLDFAST_JAVA_OPTS"
-                            .formatted(PathBytes.text(folder.at.name())));
+                            .formatted(PathBytes.text(folder.treePath.name())));
         }
-        return room;
+        return fits;
     }
 }

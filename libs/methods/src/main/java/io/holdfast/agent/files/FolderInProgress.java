@@ -25,21 +25,21 @@ final class FolderInProgress implements PartPieces.Unfinished {
                     0, 0, 0, "", "", new Timestamp(0, 0), 0, Collections.emptySortedMap());
 
     final @Nullable FolderInProgress parent;
-    final TreePath at;
+    final TreePath treePath;
     final FileScanner.Stat stat;
-    final AtomicInteger pending = new AtomicInteger(1);
+    final AtomicInteger pendingCount = new AtomicInteger(1);
     final List<ManifestEntry> entries = new ArrayList<>();
-    final List<FileCache.Known> known = new ArrayList<>();
+    final List<FileCache.Known> cacheEntries = new ArrayList<>();
 
     /** The folder's manifest nodes from the last backup; null if the storage may have lost any. */
-    FileCache.@Nullable Known nodesBefore;
+    FileCache.@Nullable Known previousNodes;
 
     // Heap use of this folder, and of its ancestors when it began. Used only by FolderHeapBudget.
-    long held;
-    long heldAbove;
+    long heapBytes;
+    long ancestorHeapBytes;
 
     /** The index of the source that contains this folder; -1 for an ancestor of the sources. */
-    final int source;
+    final int sourceIndex;
 
     /** Null unless this is a slice. */
     final LargeFolderSlicer.@Nullable Slice slice;
@@ -48,27 +48,30 @@ final class FolderInProgress implements PartPieces.Unfinished {
     final List<ManifestWriter.Slice> slices = new ArrayList<>(0);
 
     FolderInProgress(
-            @Nullable FolderInProgress parent, TreePath at, FileScanner.Stat stat, int source) {
-        this(parent, at, stat, source, null);
+            @Nullable FolderInProgress parent,
+            TreePath treePath,
+            FileScanner.Stat stat,
+            int sourceIndex) {
+        this(parent, treePath, stat, sourceIndex, null);
     }
 
     private FolderInProgress(
             @Nullable FolderInProgress parent,
-            TreePath at,
+            TreePath treePath,
             FileScanner.Stat stat,
-            int source,
+            int sourceIndex,
             LargeFolderSlicer.@Nullable Slice slice) {
         this.parent = parent;
-        this.at = at;
+        this.treePath = treePath;
         this.stat = stat;
-        this.source = source;
+        this.sourceIndex = sourceIndex;
         this.slice = slice;
     }
 
     /** Creates a slice that must complete before this folder does. */
-    FolderInProgress cut(LargeFolderSlicer.Slice names) {
-        pending.incrementAndGet();
-        return new FolderInProgress(this, at, stat, source, names);
+    FolderInProgress newSlice(LargeFolderSlicer.Slice names) {
+        pendingCount.incrementAndGet();
+        return new FolderInProgress(this, treePath, stat, sourceIndex, names);
     }
 
     synchronized void add(ManifestWriter.Slice written) {
@@ -80,12 +83,12 @@ final class FolderInProgress implements PartPieces.Unfinished {
         entries.add(entry);
     }
 
-    synchronized void remember(FileCache.Known file) {
-        known.add(file);
+    synchronized void addCacheEntry(FileCache.Known file) {
+        cacheEntries.add(file);
     }
 
     /** Writes the folder's manifest node, and caches it for the next backup. */
-    Reference node(PieceWriter.Lane lane, List<ManifestEntry> sorted) throws IOException {
+    Reference writeNode(PieceWriter.Lane lane, List<ManifestEntry> sorted) throws IOException {
         if (!slices.isEmpty()) {
             slices.sort(
                     Comparator.comparing(ManifestWriter.Slice::firstName, Arrays::compareUnsigned));
@@ -95,15 +98,16 @@ final class FolderInProgress implements PartPieces.Unfinished {
             return lane.top(sorted);
         }
         List<KnownChunk> nodes = new ArrayList<>(1);
-        Reference node = lane.folder(sorted, FileCache.byFingerprint(nodesBefore, Set.of()), nodes);
+        Reference node =
+                lane.folder(sorted, FileCache.byFingerprint(previousNodes, Set.of()), nodes);
         if (!sorted.isEmpty()) {
-            remember(FileCache.Known.ofNodes(nodes));
+            addCacheEntry(FileCache.Known.ofNodes(nodes));
         }
         return node;
     }
 
     byte[] path() {
-        return at.bytes();
+        return treePath.bytes();
     }
 
     /** Returns the folder's key in the {@link FileCache}. A slice's key contains a NUL, so it matches no real path. */
@@ -118,7 +122,7 @@ final class FolderInProgress implements PartPieces.Unfinished {
         return List.copyOf(entries);
     }
 
-    synchronized List<FileCache.Known> knownSoFar() {
-        return new ArrayList<>(known);
+    synchronized List<FileCache.Known> cacheEntriesSoFar() {
+        return new ArrayList<>(cacheEntries);
     }
 }

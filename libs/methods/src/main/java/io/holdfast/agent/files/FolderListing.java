@@ -11,29 +11,29 @@ import java.util.Locale;
 final class FolderListing implements AutoCloseable {
     private final ExternalSorter sorter;
     private final JobMonitor monitor;
-    private final int mostNames;
+    private final int maxNames;
     private long count;
     private boolean hasCacheTag;
     private boolean hasStoreMarker;
 
     FolderListing(BackupJob.Pass pass) {
-        this.sorter = new ExternalSorter(pass.spec().cacheFolder(), pass.hook().sortBytes());
+        this.sorter = new ExternalSorter(pass.spec().cacheFolder(), pass.hook().sortMemoryBytes());
         this.monitor = pass.monitor();
-        this.mostNames = pass.hook().mostNames();
+        this.maxNames = pass.hook().maxNames();
     }
 
     /** Lists an open folder, once. After a failure, the listing is empty. */
-    void read(FileScanner scanner, int folder, byte[] path) throws IOException {
+    void read(FileScanner scanner, int folderFd, byte[] path) throws IOException {
         try {
-            scanner.list(folder, path, this::add);
-            if (count > mostNames) {
+            scanner.list(folderFd, path, this::add);
+            if (count > maxNames) {
                 throw new FileSystemException(
                         PathBytes.text(path),
                         null,
                         String.format(
                                 Locale.ROOT,
                                 "it has more than %,d names, the limit for one folder. Move some into subfolders",
-                                mostNames));
+                                maxNames));
             }
         } catch (IOException e) {
             count = 0;
@@ -48,7 +48,7 @@ final class FolderListing implements AutoCloseable {
         hasCacheTag |= FileScanner.isCacheTag(name);
         hasStoreMarker |= ChunkStoreExclusion.isMarker(name);
         sorter.add(name);
-        return ++count <= mostNames;
+        return ++count <= maxNames;
     }
 
     long count() {

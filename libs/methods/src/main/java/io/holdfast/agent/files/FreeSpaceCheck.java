@@ -10,7 +10,7 @@ import java.util.Set;
 /** Checks before a restore that its data fits. */
 public final class FreeSpaceCheck {
     /** File systems that neither compress nor grow, so that their free space says what fits. */
-    private static final Set<String> FIXED_SIZE =
+    private static final Set<String> FIXED_SIZE_FILE_SYSTEMS =
             Set.of("ext2", "ext3", "ext4", "xfs", "tmpfs", "vfat", "exfat");
 
     private FreeSpaceCheck() {}
@@ -21,7 +21,7 @@ public final class FreeSpaceCheck {
         if (bytes > free) {
             String shortage =
                     "%s has %d bytes free, and the data takes %d".formatted(folder, free, bytes);
-            if (FIXED_SIZE.contains(Files.getFileStore(folder).type())) {
+            if (FIXED_SIZE_FILE_SYSTEMS.contains(Files.getFileStore(folder).type())) {
                 throw JobFailed.refusal(
                         shortage + "; nothing was restored. Free up space, or name another folder");
             }

@@ -12,7 +12,7 @@ import java.util.regex.PatternSyntaxException;
  * @see <a href="https://git-scm.com/docs/gitignore">gitignore</a>
  */
 final class Glob {
-    private static final Map<String, String> CLASSES =
+    private static final Map<String, String> POSIX_CLASSES =
             Map.ofEntries(
                     Map.entry("alnum", "\\p{Alnum}"),
                     Map.entry("alpha", "\\p{Alpha}"),
@@ -29,7 +29,7 @@ final class Glob {
 
     private final String glob;
     private final StringBuilder regex = new StringBuilder();
-    private int at;
+    private int position;
 
     private Glob(String glob) {
         this.glob = glob;
@@ -42,90 +42,91 @@ final class Glob {
      */
     static Pattern compile(String glob) {
         Glob reader = new Glob(glob);
-        while (reader.at < glob.length()) {
-            reader.next();
+        while (reader.position < glob.length()) {
+            reader.parseNext();
         }
         return Pattern.compile(reader.regex.toString(), Pattern.DOTALL);
     }
 
-    private void next() {
-        boolean begins = at == 0 || glob.charAt(at - 1) == '/';
-        if (begins && glob.startsWith("**/", at)) {
+    private void parseNext() {
+        boolean begins = position == 0 || glob.charAt(position - 1) == '/';
+        if (begins && glob.startsWith("**/", position)) {
             regex.append("(?:.*/)?");
-            at += 3;
-        } else if (begins && at > 0 && glob.substring(at).equals("**")) {
+            position += 3;
+        } else if (begins && position > 0 && glob.substring(position).equals("**")) {
             regex.append(".+");
-            at += 2;
+            position += 2;
         } else {
-            int sign = glob.codePointAt(at);
-            at += Character.charCount(sign);
-            switch (sign) {
+            int codePoint = glob.codePointAt(position);
+            position += Character.charCount(codePoint);
+            switch (codePoint) {
                 case '*' -> regex.append("[^/]*");
                 case '?' -> regex.append("[^/]");
-                case '[' -> oneOf();
-                case '\\' -> literal(escaped());
-                default -> literal(sign);
+                case '[' -> parseCharacterClass();
+                case '\\' -> appendLiteral(readEscaped());
+                default -> appendLiteral(codePoint);
             }
         }
     }
 
-    private void literal(int sign) {
-        regex.append(Pattern.quote(Character.toString(sign)));
+    private void appendLiteral(int codePoint) {
+        regex.append(Pattern.quote(Character.toString(codePoint)));
     }
 
-    private int escaped() {
-        return sign("nothing follows the backslash");
+    private int readEscaped() {
+        return readCodePoint("nothing follows the backslash");
     }
 
-    private int sign(String missing) {
-        if (at >= glob.length()) {
-            throw new PatternSyntaxException(missing, glob, glob.length());
+    private int readCodePoint(String errorAtEnd) {
+        if (position >= glob.length()) {
+            throw new PatternSyntaxException(errorAtEnd, glob, glob.length());
         }
-        int sign = glob.codePointAt(at);
-        at += Character.charCount(sign);
-        return sign;
+        int codePoint = glob.codePointAt(position);
+        position += Character.charCount(codePoint);
+        return codePoint;
     }
 
-    private void oneOf() {
-        boolean not = glob.startsWith("!", at) || glob.startsWith("^", at);
+    private void parseCharacterClass() {
+        boolean not = glob.startsWith("!", position) || glob.startsWith("^", position);
         if (not) {
-            at++;
+            position++;
         }
         regex.append("(?!/)[").append(not ? "^" : "");
         for (boolean first = true; ; first = false) {
-            int sign = sign("a '[' without its ']'");
-            if (sign == ']' && !first) {
+            int codePoint = readCodePoint("a '[' without its ']'");
+            if (codePoint == ']' && !first) {
                 regex.append(']');
                 return;
             }
-            if (sign == '[' && glob.startsWith(":", at)) {
-                int end = glob.indexOf(":]", at);
-                String known = end < 0 ? null : CLASSES.get(glob.substring(at + 1, end));
+            if (codePoint == '[' && glob.startsWith(":", position)) {
+                int end = glob.indexOf(":]", position);
+                String known =
+                        end < 0 ? null : POSIX_CLASSES.get(glob.substring(position + 1, end));
                 if (known == null) {
                     throw new PatternSyntaxException(
                             "no such class; there are "
-                                    + CLASSES.keySet().stream().sorted().toList(),
+                                    + POSIX_CLASSES.keySet().stream().sorted().toList(),
                             glob,
-                            at);
+                            position);
                 }
                 regex.append(known);
-                at = end + 2;
+                position = end + 2;
                 continue;
             }
-            among(sign == '\\' ? escaped() : sign);
-            if (glob.startsWith("-", at) && !glob.startsWith("-]", at)) {
-                at++;
-                int end = sign("a '[' without its ']'");
+            appendClassMember(codePoint == '\\' ? readEscaped() : codePoint);
+            if (glob.startsWith("-", position) && !glob.startsWith("-]", position)) {
+                position++;
+                int end = readCodePoint("a '[' without its ']'");
                 regex.append('-');
-                among(end == '\\' ? escaped() : end);
+                appendClassMember(end == '\\' ? readEscaped() : end);
             }
         }
     }
 
-    private void among(int sign) {
-        if (!Character.isLetterOrDigit(sign)) {
+    private void appendClassMember(int codePoint) {
+        if (!Character.isLetterOrDigit(codePoint)) {
             regex.append('\\');
         }
-        regex.appendCodePoint(sign);
+        regex.appendCodePoint(codePoint);
     }
 }

@@ -12,36 +12,36 @@ final class HardLinkIndex {
     /** The heap use of a map entry, excluding the name. */
     private static final int ENTRY_BYTES = 80;
 
-    private final Map<Integer, TreePath> names = new HashMap<>();
-    private final long most;
-    private long bytes;
-    private TreePath last = TreePath.TOP;
+    private final Map<Integer, TreePath> firstNamesByInode = new HashMap<>();
+    private final long maxBytes;
+    private long usedBytes;
+    private TreePath lastAdded = TreePath.ROOT;
 
     /** Uses up to a quarter of the heap: about 400,000 inodes in an agent. */
     HardLinkIndex() {
         this(Runtime.getRuntime().maxMemory() / 4);
     }
 
-    HardLinkIndex(long most) {
-        this.most = most;
+    HardLinkIndex(long maxBytes) {
+        this.maxBytes = maxBytes;
     }
 
     /** Returns the inode's first name, or null if this is the first, which is recorded unless the index is full. */
-    @Nullable TreePath before(int inode, TreePath name) {
-        TreePath first = names.get(inode);
+    @Nullable TreePath putIfAbsent(int inode, TreePath name) {
+        TreePath first = firstNamesByInode.get(inode);
         if (first == null && !isFull()) {
-            names.put(inode, name);
-            bytes += ENTRY_BYTES + name.memoryBeside(last);
-            last = name;
+            firstNamesByInode.put(inode, name);
+            usedBytes += ENTRY_BYTES + name.unsharedHeapBytes(lastAdded);
+            lastAdded = name;
         }
         return first;
     }
 
-    @Nullable TreePath of(int inode) {
-        return names.get(inode);
+    @Nullable TreePath firstName(int inode) {
+        return firstNamesByInode.get(inode);
     }
 
     boolean isFull() {
-        return bytes >= most;
+        return usedBytes >= maxBytes;
     }
 }

@@ -10,43 +10,43 @@ import java.util.List;
  * only by the walking thread.
  */
 final class HardLinkRestorer {
-    private final SharedRestoreContext state;
+    private final SharedRestoreContext context;
     private final JobMonitor monitor;
-    private final int target;
+    private final int targetFd;
     private final HardLinkIndex firstNames;
-    private final SourceAncestorPaths places;
-    private final List<Link> links = new ArrayList<>();
-    private boolean linksLost;
+    private final SourceAncestorPaths ancestorPaths;
+    private final List<Link> pendingLinks = new ArrayList<>();
+    private boolean warnedIndexFull;
 
-    private record Link(TreePath at, int inode) {
+    private record Link(TreePath treePath, int inode) {
         byte[] path() {
-            return at.bytes();
+            return treePath.bytes();
         }
     }
 
     HardLinkRestorer(
-            SharedRestoreContext state,
-            int target,
+            SharedRestoreContext context,
+            int targetFd,
             HardLinkIndex firstNames,
-            SourceAncestorPaths places) {
-        this.places = places;
-        this.state = state;
-        this.monitor = state.monitor();
-        this.target = target;
+            SourceAncestorPaths ancestorPaths) {
+        this.ancestorPaths = ancestorPaths;
+        this.context = context;
+        this.monitor = context.monitor();
+        this.targetFd = targetFd;
         this.firstNames = firstNames;
     }
 
     /** Queues an additional name of a file for linking. Returns false if the caller must create the file itself. */
-    boolean takes(TreePath at, ManifestEntry entry) {
+    boolean tryQueue(TreePath treePath, ManifestEntry entry) {
         if (entry.hardlink() != 0) {
-            if (firstNames.before(entry.hardlink(), at) != null) {
-                links.add(new Link(at, entry.hardlink()));
+            if (firstNames.putIfAbsent(entry.hardlink(), treePath) != null) {
+                pendingLinks.add(new Link(treePath, entry.hardlink()));
                 return true;
             }
-            if (firstNames.isFull() && !linksLost) {
-                linksLost = true;
+            if (firstNames.isFull() && !warnedIndexFull) {
+                warnedIndexFull = true;
                 monitor.warning(
-                        at.bytes(),
+                        treePath.bytes(),
                         "more hard links than this agent has memory for: from here on each name"
                                 + " becomes a file of its own. Restore folder by folder, or give"
                                 + " the agent more memory (-Xmx)");
@@ -55,16 +55,16 @@ final class HardLinkRestorer {
         return false;
     }
 
-    int waiting() {
-        return links.size();
+    int pendingCount() {
+        return pendingLinks.size();
     }
 
-    void make(FolderHandles folders) {
-        try (FolderHandles from = new FolderHandles(target)) {
-            for (Link link : links) {
+    void createPendingLinks(FolderHandles folders) {
+        try (FolderHandles from = new FolderHandles(targetFd)) {
+            for (Link link : pendingLinks) {
                 monitor.checkCancelled();
-                TreePath firstName = firstNames.of(link.inode());
-                if (firstName == null || state.isLost(link.inode())) {
+                TreePath firstName = firstNames.firstName(link.inode());
+                if (firstName == null || context.isFailedInode(link.inode())) {
                     monitor.error(
                             link.path(),
                             "not restored: the target of this hard link was not restored");
@@ -73,21 +73,23 @@ final class HardLinkRestorer {
                 byte[] first = firstName.bytes();
                 try {
                     int source = from.open(RestoreFolderManager.parent(first));
-                    if (places.barsLink(link.path())
-                            && (Posix.stat(source, RestoreFolderManager.last(first)).mode()
+                    if (ancestorPaths.forbidsSymlink(link.path())
+                            && (Posix.stat(source, RestoreFolderManager.fileName(first)).mode()
                                             & Posix.S_IFMT)
                                     == Posix.S_IFLNK) {
-                        monitor.error(link.path(), "refused: " + SourceAncestorPaths.REDIRECTS);
+                        monitor.error(
+                                link.path(), "refused: " + SourceAncestorPaths.SYMLINK_REFUSAL);
                         continue;
                     }
                     int folder = folders.open(RestoreFolderManager.parent(link.path()));
-                    byte[] name = RestoreFolderManager.last(link.path());
-                    if (state.spec().overwrite().replaces()) {
-                        byte[] temporary = state.temporaryName();
-                        Posix.linkat(source, RestoreFolderManager.last(first), folder, temporary);
+                    byte[] name = RestoreFolderManager.fileName(link.path());
+                    if (context.spec().overwrite().replaces()) {
+                        byte[] temporary = context.temporaryName();
+                        Posix.linkat(
+                                source, RestoreFolderManager.fileName(first), folder, temporary);
                         replace(folder, temporary, name);
                     } else {
-                        Posix.linkat(source, RestoreFolderManager.last(first), folder, name);
+                        Posix.linkat(source, RestoreFolderManager.fileName(first), folder, name);
                     }
                     monitor.countFile();
                 } catch (Posix.Failure e) {
@@ -95,7 +97,7 @@ final class HardLinkRestorer {
                 }
             }
         }
-        links.clear();
+        pendingLinks.clear();
     }
 
     /** Renames over the old name, then unlinks the temporary one: rename(2) does nothing if both are links to one file. */

@@ -9,7 +9,7 @@ final class HardLinkedFile {
     final int number;
 
     /** Used only by {@link HardLinkTracker}, for heap accounting. */
-    long moreBytes;
+    long extraBytes;
 
     private @Nullable FileReadResult content;
     private boolean claimed;
@@ -34,10 +34,10 @@ final class HardLinkedFile {
      * Returns the content if known. Otherwise returns null, and {@code task} either becomes the reader or is queued, which runs
      * {@code onQueued}.
      */
-    synchronized @Nullable FileReadResult claim(FileToRead task, Runnable waits) {
+    synchronized @Nullable FileReadResult claim(FileToRead task, Runnable onQueued) {
         if (content == null && claimed) {
             waiting.add(task);
-            waits.run();
+            onQueued.run();
         }
         claimed = true;
         return content;

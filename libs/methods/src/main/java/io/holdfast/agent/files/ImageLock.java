@@ -13,9 +13,9 @@ import java.nio.file.Path;
  * 200 + N for each that it denies to others. It takes its own locks first, and then tests for those of others.
  */
 public final class ImageLock implements AutoCloseable {
-    private static final int FIRST_BYTE = 100;
-    private static final int BYTES = 200;
-    private static final int WRITER_BYTE = 101;
+    private static final int LOCK_RANGE_START = 100;
+    private static final int LOCK_RANGE_BYTES = 200;
+    private static final int WRITE_PERMISSION_BYTE = 101;
 
     private static final int F_OFD_GETLK = 36;
     private static final int F_OFD_SETLK = 37;
@@ -35,13 +35,13 @@ public final class ImageLock implements AutoCloseable {
 
     /** Keeps QEMU from opening the image until {@link #close}. @return false if another program has any lock on it */
     public boolean tryLock() throws IOException {
-        var _ = fcntl(F_OFD_SETLK, F_RDLCK, FIRST_BYTE, BYTES);
+        var _ = fcntl(F_OFD_SETLK, F_RDLCK, LOCK_RANGE_START, LOCK_RANGE_BYTES);
         return fcntl(F_OFD_GETLK, F_WRLCK, 0, 0) == F_UNLCK;
     }
 
     /** Whether a QEMU process has the image open for writing. */
     public boolean hasWriter() throws IOException {
-        return fcntl(F_OFD_GETLK, F_WRLCK, WRITER_BYTE, 1) != F_UNLCK;
+        return fcntl(F_OFD_GETLK, F_WRLCK, WRITE_PERMISSION_BYTE, 1) != F_UNLCK;
     }
 
     /** Returns the lock type that the kernel leaves in the {@code struct flock}. A length of 0 means to the end of the file. */

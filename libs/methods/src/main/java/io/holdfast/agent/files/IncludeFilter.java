@@ -14,46 +14,46 @@ import java.util.stream.IntStream;
 
 /** Selects the wanted paths of a tree. Thread-safe. */
 final class IncludeFilter {
-    private final List<byte[]> wanted;
+    private final List<byte[]> includes;
 
     /** Nothing outside these paths is included; empty for no restriction. */
     private final List<byte[]> bounds;
 
-    private final Set<Integer> found = ConcurrentHashMap.newKeySet();
+    private final Set<Integer> foundIndexes = ConcurrentHashMap.newKeySet();
 
     /** @param includes paths below the tree's root; empty for everything */
-    IncludeFilter(List<byte[]> wanted) {
-        this(wanted, List.of());
+    IncludeFilter(List<byte[]> includes) {
+        this(includes, List.of());
     }
 
-    private IncludeFilter(List<byte[]> wanted, List<byte[]> bounds) {
-        this.wanted = List.copyOf(wanted);
+    private IncludeFilter(List<byte[]> includes, List<byte[]> bounds) {
+        this.includes = List.copyOf(includes);
         this.bounds = List.copyOf(bounds);
     }
 
     /** @param include paths below the piece's root; empty for everything */
     IncludeFilter(List<String> include, PieceReader piece, ManifestEntry top) throws IOException {
-        this(meant(include, piece, top));
+        this(resolvePaths(include, piece, top));
     }
 
-    private static List<byte[]> meant(List<String> include, PieceReader piece, ManifestEntry top)
-            throws IOException {
-        List<byte[]> wanted = new ArrayList<>();
+    private static List<byte[]> resolvePaths(
+            List<String> include, PieceReader piece, ManifestEntry top) throws IOException {
+        List<byte[]> includes = new ArrayList<>();
         for (String path : include) {
             List<byte[]> readings = PathEscaper.readings(path.replaceAll("^/+|/+$", ""));
-            byte[] meant = readings.getFirst();
-            if (readings.size() > 1 && piece.steps(top, meant).isEmpty()) {
-                meant = readings.getLast();
+            byte[] resolved = readings.getFirst();
+            if (readings.size() > 1 && piece.steps(top, resolved).isEmpty()) {
+                resolved = readings.getLast();
             }
-            wanted.add(meant);
+            includes.add(resolved);
         }
-        wanted.removeIf(path -> path.length == 0);
-        return wanted;
+        includes.removeIf(path -> path.length == 0);
+        return includes;
     }
 
     /** Returns this filter restricted to the given paths; an empty list restricts nothing. */
-    IncludeFilter within(List<String> paths) {
-        return new IncludeFilter(wanted, paths.stream().map(RestoreFolderManager::utf8).toList());
+    IncludeFilter restrictTo(List<String> paths) {
+        return new IncludeFilter(includes, paths.stream().map(RestoreFolderManager::utf8).toList());
     }
 
     boolean isBounded() {
@@ -65,66 +65,66 @@ final class IncludeFilter {
         return bounds.isEmpty() || bounds.stream().anyMatch(bound -> isAtOrBelow(path, bound));
     }
 
-    boolean everything() {
-        return wanted.isEmpty();
+    boolean includesEverything() {
+        return includes.isEmpty();
     }
 
     /** Whether the path is at or below an include path, which is then marked as found. */
-    boolean wants(byte[] path) {
-        boolean wants = everything();
-        for (int i = 0; i < wanted.size(); i++) {
-            if (isAtOrBelow(path, wanted.get(i)) && (isInBounds(path) || leadsTo(path))) {
-                found.add(i);
-                wants = true;
+    boolean includes(byte[] path) {
+        boolean included = includesEverything();
+        for (int i = 0; i < includes.size(); i++) {
+            if (isAtOrBelow(path, includes.get(i)) && (isInBounds(path) || leadsToInclude(path))) {
+                foundIndexes.add(i);
+                included = true;
             }
         }
-        return wants && isInBounds(path);
+        return included && isInBounds(path);
     }
 
     /** Whether an included path is at or below this one. */
-    boolean leadsTo(byte[] path) {
-        boolean toWanted = wanted.stream().anyMatch(want -> isAtOrBelow(want, path));
+    boolean leadsToInclude(byte[] path) {
+        boolean toWanted = includes.stream().anyMatch(want -> isAtOrBelow(want, path));
         if (isInBounds(path)) {
             return toWanted;
         }
         return bounds.stream().anyMatch(bound -> isAtOrBelow(bound, path))
                 && (toWanted
-                        || everything()
-                        || wanted.stream().anyMatch(want -> isAtOrBelow(path, want)));
+                        || includesEverything()
+                        || includes.stream().anyMatch(want -> isAtOrBelow(path, want)));
     }
 
-    boolean names(byte[] path) {
+    boolean isIncludePath(byte[] path) {
         return indexOf(path) >= 0;
     }
 
     /** Returns the path's index among the include paths, or -1. */
     int indexOf(byte[] path) {
-        return IntStream.range(0, wanted.size())
-                .filter(i -> Arrays.equals(wanted.get(i), path))
+        return IntStream.range(0, includes.size())
+                .filter(i -> Arrays.equals(includes.get(i), path))
                 .findFirst()
                 .orElse(-1);
     }
 
     /** Whether {@link #includes(byte[])} has matched the include path with this index. */
     boolean isFound(int index) {
-        return found.contains(index);
+        return foundIndexes.contains(index);
     }
 
     /** Returns the include paths that have not matched so far. */
     List<byte[]> notFound() {
-        return IntStream.range(0, wanted.size())
+        return IntStream.range(0, includes.size())
                 .filter(i -> !isFound(i))
-                .mapToObj(wanted::get)
+                .mapToObj(includes::get)
                 .toList();
     }
 
-    void tellWhatWasNotFound(JobMonitor monitor) {
+    void reportNotFound(JobMonitor monitor) {
         notFound().forEach(path -> monitor.error(path, "is not in the backup"));
     }
 
-    static boolean isAtOrBelow(byte[] path, byte[] above) {
-        return path.length >= above.length
-                && Arrays.equals(path, 0, above.length, above, 0, above.length)
-                && (path.length == above.length || path[above.length] == '/');
+    static boolean isAtOrBelow(byte[] path, byte[] ancestor) {
+        return path.length >= ancestor.length
+                && Arrays.equals(path, 0, ancestor.length, ancestor, 0, ancestor.length)
+                && (path.length == ancestor.length || path[ancestor.length] == '/');
     }
 }

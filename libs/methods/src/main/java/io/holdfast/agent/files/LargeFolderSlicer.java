@@ -12,16 +12,16 @@ import java.util.List;
  */
 final class LargeFolderSlicer {
     /** A folder with more names is sliced. */
-    static final int FOLDER_NAMES = 1 << 15;
+    static final int SLICE_THRESHOLD = 1 << 15;
 
     /** A folder with more names is refused: its slices would take more than a tenth of the default heap. */
-    static final int MOST_NAMES = 100_000_000;
+    static final int MAX_NAMES = 100_000_000;
 
     /** Heap use per slice until its folder is written. */
     static final int SLICE_BYTES = 1000;
 
     /** After this many slices, the rest are filled completely. Only crafted names reach this limit. */
-    static final int MOST_SHORT_SLICES = 1 << 15;
+    static final int MAX_SHORT_SLICES = 1 << 15;
 
     private LargeFolderSlicer() {}
 
@@ -34,15 +34,15 @@ final class LargeFolderSlicer {
      *
      * @param maxSliceNames a power of two; the average slice has an eighth of it
      */
-    static List<Slice> of(Iterator<byte[]> names, int most, ScratchFile file) {
+    static List<Slice> split(Iterator<byte[]> names, int maxSliceNames, ScratchFile file) {
         List<Slice> slices = new ArrayList<>();
         List<byte[]> slice = new ArrayList<>();
         while (names.hasNext()) {
             byte[] name = names.next();
             boolean begins =
-                    slices.size() < MOST_SHORT_SLICES
-                            && ((ManifestWriter.hash(name) >>> 32) & (most / 8 - 1)) == 0;
-            if (slice.size() == most || begins && !slice.isEmpty()) {
+                    slices.size() < MAX_SHORT_SLICES
+                            && ((ManifestWriter.hash(name) >>> 32) & (maxSliceNames / 8 - 1)) == 0;
+            if (slice.size() == maxSliceNames || begins && !slice.isEmpty()) {
                 slices.add(new Slice(slice.getFirst(), StoredStrings.append(file, slice)));
                 slice.clear();
             }

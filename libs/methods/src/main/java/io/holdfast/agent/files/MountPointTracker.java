@@ -9,17 +9,17 @@ import java.util.concurrent.ConcurrentSkipListSet;
  * Thread-safe.
  */
 final class MountPointTracker {
-    static final int MOST = 200;
+    static final int MAX_MOUNT_POINTS = 200;
 
     private final byte[] source;
-    private final Set<String> before;
-    private final Set<String> now = new ConcurrentSkipListSet<>();
+    private final Set<String> previous;
+    private final Set<String> current = new ConcurrentSkipListSet<>();
     private final Set<String> missing = new ConcurrentSkipListSet<>();
 
     /** @param previous the last backup's {@link #mountPoints} */
-    MountPointTracker(byte[] source, List<String> before) {
+    MountPointTracker(byte[] source, List<String> previous) {
         this.source = source;
-        this.before = Set.copyOf(before);
+        this.previous = Set.copyOf(previous);
     }
 
     /**
@@ -29,19 +29,19 @@ final class MountPointTracker {
      * @param mounted whether it is a mount point, or on another device than its parent
      * @return whether it was a non-empty mount point at the last backup and is not now
      */
-    boolean look(byte[] path, boolean mounted, boolean empty) {
+    boolean visit(byte[] path, boolean mounted, boolean empty) {
         boolean full = mounted && !empty;
-        if (!full && before.isEmpty()) {
+        if (!full && previous.isEmpty()) {
             return false;
         }
         String text = absolute(path);
         if (full) {
-            if (now.size() < MOST) {
-                now.add(text);
+            if (current.size() < MAX_MOUNT_POINTS) {
+                current.add(text);
             }
             return false;
         }
-        return before.contains(text) && missing.add(text);
+        return previous.contains(text) && missing.add(text);
     }
 
     /** Returns the printable absolute form of a path below the source. */
@@ -53,8 +53,8 @@ final class MountPointTracker {
     }
 
     /** Returns the non-empty mount points, as sorted absolute paths. */
-    List<String> now() {
-        return List.copyOf(now);
+    List<String> mountPoints() {
+        return List.copyOf(current);
     }
 
     /** Returns the last backup's mount points that are now unmounted or empty. */

@@ -15,7 +15,7 @@ import java.util.regex.Pattern;
 final class MountTable {
     private static final Pattern ESCAPE = Pattern.compile("\\\\([0-3][0-7]{2})");
 
-    private final Map<Path, String> types = new HashMap<>();
+    private final Map<Path, String> typesByMountPoint = new HashMap<>();
 
     private MountTable() {}
 
@@ -32,7 +32,7 @@ final class MountTable {
                                     Matcher.quoteReplacement(
                                             Character.toString(
                                                     Integer.parseInt(escape.group(1), 8))));
-            table.types.put(
+            table.typesByMountPoint.put(
                     PathBytes.path(point.getBytes(StandardCharsets.ISO_8859_1)),
                     words.get(words.indexOf("-") + 1));
         }
@@ -40,9 +40,9 @@ final class MountTable {
     }
 
     /** The mount point of the file system that a path without symlinks is on. */
-    Path pointOf(Path path) {
+    Path mountPointOf(Path path) {
         Path at = path;
-        while (!types.containsKey(at) && at.getParent() != null) {
+        while (!typesByMountPoint.containsKey(at) && at.getParent() != null) {
             at = at.getParent();
         }
         return at;
@@ -50,12 +50,12 @@ final class MountTable {
 
     /** Returns the type of a path's file system, such as {@code ext4}. */
     String typeOf(Path path) {
-        return types.getOrDefault(pointOf(path), "an unknown file system");
+        return typesByMountPoint.getOrDefault(mountPointOf(path), "an unknown file system");
     }
 
     /** The mount points below a folder, without itself. */
-    List<Path> below(Path folder) {
-        return types.keySet().stream()
+    List<Path> mountPointsBelow(Path folder) {
+        return typesByMountPoint.keySet().stream()
                 .filter(point -> point.startsWith(folder) && !point.equals(folder))
                 .toList();
     }

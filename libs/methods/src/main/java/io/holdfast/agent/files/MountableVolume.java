@@ -27,16 +27,16 @@ import org.slf4j.LoggerFactory;
  * @param name {@code DEVICE}, {@code HOST} or {@code HOST/DISK}
  * @param device a block device, or {@code host:/export}
  */
-record MountableVolume(Path home, String name, String what, String type, List<String> options) {
+record MountableVolume(Path home, String name, String device, String type, List<String> options) {
     /** Volumes mounted here may be malicious, so their symlinks are not followed. */
-    static final Path MOUNTS = Path.of("/run/holdfast-volumes");
+    static final Path MOUNT_ROOT = Path.of("/run/holdfast-volumes");
 
     private static final Logger log = LoggerFactory.getLogger(MountableVolume.class);
-    private static final Duration LIMIT = Duration.ofMinutes(10);
+    private static final Duration COMMAND_TIMEOUT = Duration.ofMinutes(10);
 
     /** @throws JobFailed if the {@code volumes} file has no such entry */
     static MountableVolume named(Path home, String name) throws IOException {
-        return all(home).stream()
+        return readAll(home).stream()
                 .filter(volume -> volume.name().equals(name))
                 .findFirst()
                 .orElseThrow(() ->
@@ -45,7 +45,7 @@ record MountableVolume(Path home, String name, String what, String type, List<St
                                         .formatted(name, name, home.resolve("volumes"))));
     }
 
-    private static List<MountableVolume> all(Path home) throws IOException {
+    private static List<MountableVolume> readAll(Path home) throws IOException {
         Path file = home.resolve("volumes");
         List<String[]> lines =
                 AgentAllowListFiles.lines(file, file).stream()
@@ -63,8 +63,8 @@ record MountableVolume(Path home, String name, String what, String type, List<St
     static void clearLeftovers(Path home) {
         JobMonitor monitor = new JobMonitor((_, who, what) -> log.info("{}: {}", who, what));
         try {
-            for (MountableVolume volume : all(home)) {
-                try (Lease _ = volume.take(monitor)) {
+            for (MountableVolume volume : readAll(home)) {
+                try (Lease _ = volume.acquire(monitor)) {
                     log.debug("volume {} is clear", volume.name());
                 } catch (IOException e) {
                     log.warn("volume {}: {}", volume.name(), e.getMessage());
@@ -77,7 +77,7 @@ record MountableVolume(Path home, String name, String what, String type, List<St
 
     /** Stable across jobs, so that the file cache stays valid. */
     Path mountPoint() {
-        return MOUNTS.resolve(id());
+        return MOUNT_ROOT.resolve(id());
     }
 
     private String id() {
@@ -87,16 +87,16 @@ record MountableVolume(Path home, String name, String what, String type, List<St
     }
 
     /** Waits until no other job, in any of the agent's processes, uses this volume. */
-    Lease take(JobMonitor monitor) throws IOException {
-        Closeable held =
+    Lease acquire(JobMonitor monitor) throws IOException {
+        Closeable lock =
                 MountPointLocks.take(
                         home.resolve("volume-" + id() + ".lock"), monitor::checkCancelled);
-        Lease turn = new Lease(this, held, monitor);
+        Lease lease = new Lease(this, lock, monitor);
         try {
-            turn.clear();
-            return turn;
+            lease.cleanUp();
+            return lease;
         } catch (IOException | RuntimeException e) {
-            held.close();
+            lock.close();
             throw e;
         }
     }
@@ -104,39 +104,39 @@ record MountableVolume(Path home, String name, String what, String type, List<St
     /** One job's exclusive use of a volume. Closing it unmounts the volume and removes the snapshot, even after a cancel. */
     static final class Lease implements AutoCloseable {
         private final MountableVolume volume;
-        private final Closeable held;
+        private final Closeable lock;
         private final JobMonitor monitor;
-        private final JobMonitor lasting;
+        private final JobMonitor uncancellable;
 
         /** Holds the location of a snapshot that still has to be removed. */
-        private final Path owed;
+        private final Path snapshotMarker;
 
-        private Lease(MountableVolume volume, Closeable held, JobMonitor monitor) {
+        private Lease(MountableVolume volume, Closeable lock, JobMonitor monitor) {
             this.volume = volume;
-            this.held = held;
+            this.lock = lock;
             this.monitor = monitor;
-            this.lasting = new JobMonitor((_, who, what) -> monitor.say(who, what));
-            this.owed = volume.home().resolve("snapshot-of-" + volume.id());
+            this.uncancellable = new JobMonitor((_, who, device) -> monitor.say(who, device));
+            this.snapshotMarker = volume.home().resolve("snapshot-of-" + volume.id());
         }
 
         /** Asks the volume's host to create a snapshot at a location within the volume. */
-        void snap(String place) throws IOException {
-            var _ = program("unsnap", place);
+        void createSnapshot(String location) throws IOException {
+            var _ = program("unsnap", location);
             // Not cancellable: the job must know whether it created the snapshot, since it may
             // remove only its own.
-            program("snap", place).run(lasting, InputStream.nullInputStream());
-            DurableFile.write(owed, place.getBytes(StandardCharsets.UTF_8));
+            program("snap", location).run(uncancellable, InputStream.nullInputStream());
+            DurableFile.write(snapshotMarker, location.getBytes(StandardCharsets.UTF_8));
         }
 
-        private ExternalProgram program(String role, String place) throws IOException {
+        private ExternalProgram program(String role, String location) throws IOException {
             String[] names = volume.name().split("/", 2);
             return AgentAllowListFiles.program(volume.home(), names[0], role)
-                    .and(names[names.length - 1], place)
-                    .silentFor(LIMIT);
+                    .and(names[names.length - 1], location)
+                    .silentFor(COMMAND_TIMEOUT);
         }
 
-        void mount(boolean writes) throws IOException {
-            if (writes && !volume.options().contains("rw")) {
+        void mount(boolean writable) throws IOException {
+            if (writable && !volume.options().contains("rw")) {
                 throw JobFailed.refusal(
                         "This client may only read volume %s; nothing was restored. To let it write, add the option rw in %s"
                                 .formatted(volume.name(), volume.home().resolve("volumes")));
@@ -148,7 +148,7 @@ record MountableVolume(Path home, String name, String what, String type, List<St
             String options =
                     String.join(",", volume.options())
                             + ",nosuid,nodev,noexec,"
-                            + (writes ? "rw" : "ro");
+                            + (writable ? "rw" : "ro");
             ExternalProgram.of(
                             "mount",
                             "-t",
@@ -156,40 +156,44 @@ record MountableVolume(Path home, String name, String what, String type, List<St
                             "-o",
                             options,
                             "--",
-                            volume.what(),
+                            volume.device(),
                             volume.mountPoint().toString())
-                    .silentFor(LIMIT)
+                    .silentFor(COMMAND_TIMEOUT)
                     .run(monitor, InputStream.nullInputStream());
         }
 
-        private void clear() throws IOException {
+        private void cleanUp() throws IOException {
             // An unmounted folder is empty and can be deleted. A stale mount's existence is
             // unknown, hence notExists.
             if (!Files.notExists(volume.mountPoint()) && !volume.mountPoint().toFile().delete()) {
                 ExternalProgram.of("umount", "--lazy", volume.mountPoint().toString())
-                        .silentFor(LIMIT)
-                        .run(lasting, InputStream.nullInputStream());
+                        .silentFor(COMMAND_TIMEOUT)
+                        .run(uncancellable, InputStream.nullInputStream());
                 Files.delete(volume.mountPoint());
             }
-            if (Files.exists(owed)) {
-                String place = Files.readString(owed);
+            if (Files.exists(snapshotMarker)) {
+                String location = Files.readString(snapshotMarker);
                 try {
-                    program("unsnap", place).run(lasting, InputStream.nullInputStream());
+                    program("unsnap", location).run(uncancellable, InputStream.nullInputStream());
                 } catch (JobFailed e) {
                     throw new JobFailed(
                             "Snapshot %s of volume %s is not removed: %s. The next job tries again, unless you remove %s"
-                                    .formatted(place, volume.name(), e.getMessage(), owed));
+                                    .formatted(
+                                            location,
+                                            volume.name(),
+                                            e.getMessage(),
+                                            snapshotMarker));
                 }
-                Files.delete(owed);
+                Files.delete(snapshotMarker);
             }
         }
 
         @Override
         public void close() throws IOException {
             try {
-                clear();
+                cleanUp();
             } finally {
-                held.close();
+                lock.close();
             }
         }
     }

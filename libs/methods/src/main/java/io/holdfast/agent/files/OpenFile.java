@@ -14,7 +14,7 @@ import java.util.List;
  */
 final class OpenFile implements AutoCloseable {
     /** The read limit for files of size 0, which kernel files report despite having content. */
-    private static final long UNSIZED_BYTES = 4 << 20;
+    private static final long MAX_UNSIZED_BYTES = 4 << 20;
 
     private final int fd;
     private final byte[] name;
@@ -33,11 +33,14 @@ final class OpenFile implements AutoCloseable {
      *
      * @throws FileSystemException if it has vanished or is not a regular file
      */
-    static OpenFile open(int folder, byte[] name) throws IOException {
+    static OpenFile open(int folderFd, byte[] name) throws IOException {
         try {
             int fd =
                     Posix.openat(
-                            folder, name, Posix.O_RDONLY | Posix.O_NONBLOCK | Posix.O_NOFOLLOW, 0);
+                            folderFd,
+                            name,
+                            Posix.O_RDONLY | Posix.O_NONBLOCK | Posix.O_NOFOLLOW,
+                            0);
             try {
                 FileScanner.Stat stat = Posix.fstat(fd, name);
                 if (stat.type() != ManifestEntry.Type.FILE) {
@@ -50,7 +53,7 @@ final class OpenFile implements AutoCloseable {
                 throw e;
             }
         } catch (Posix.Failure e) {
-            throw FileScanner.asOfTheJdk(e, name);
+            throw FileScanner.toJdkException(e, name);
         }
     }
 
@@ -68,7 +71,7 @@ final class OpenFile implements AutoCloseable {
         return Posix.flags(fd, name);
     }
 
-    boolean isBare() {
+    boolean hasNoXattrs() {
         try {
             return Posix.flistxattr(fd, name).isEmpty();
         } catch (Posix.Failure e) {
@@ -83,16 +86,16 @@ final class OpenFile implements AutoCloseable {
     /** Returns the file's holes; only the largest if there are too many. */
     private List<Hole> findHoles() throws Posix.Failure {
         List<Hole> found = new ArrayList<>();
-        long least = 1;
+        long minLength = 1;
         long at = 0;
         while (at < stat.size()) {
             long data = Posix.seekData(fd, at, stat.size(), name);
-            if (data - at >= least) {
+            if (data - at >= minLength) {
                 found.add(new Hole(at, data - at));
             }
             if (found.size() > ManifestEntry.MAX_HOLES) {
-                least *= 2;
-                long shortest = least;
+                minLength *= 2;
+                long shortest = minLength;
                 found.removeIf(hole -> hole.length() < shortest);
             }
             at = data < stat.size() ? Posix.seekHole(fd, data, stat.size(), name) : data;
@@ -130,16 +133,16 @@ final class OpenFile implements AutoCloseable {
     /** Reads the file's data, skipping holes. */
     final class Data extends InputStream {
         private final List<Hole> holes;
-        private final long end = stat.size() == 0 ? UNSIZED_BYTES : stat.size();
+        private final long end = stat.size() == 0 ? MAX_UNSIZED_BYTES : stat.size();
         private long position;
-        private int passed;
+        private int nextHole;
 
         Data(List<Hole> holes) {
             this.holes = holes;
         }
 
         /** Returns the number of data bytes, assuming that the file does not change. */
-        long expected() {
+        long expectedBytes() {
             return end - holes.stream().mapToLong(Hole::length).sum();
         }
 
@@ -150,7 +153,7 @@ final class OpenFile implements AutoCloseable {
 
         /** The holes before {@link #position}. */
         List<Hole> holes() {
-            return holes.subList(0, passed);
+            return holes.subList(0, nextHole);
         }
 
         @Override
@@ -164,11 +167,11 @@ final class OpenFile implements AutoCloseable {
             if (length == 0) {
                 return 0;
             }
-            if (passed < holes.size() && holes.get(passed).offset() == position) {
-                position += holes.get(passed).length();
-                passed++;
+            if (nextHole < holes.size() && holes.get(nextHole).offset() == position) {
+                position += holes.get(nextHole).length();
+                nextHole++;
             }
-            long until = passed < holes.size() ? holes.get(passed).offset() : end;
+            long until = nextHole < holes.size() ? holes.get(nextHole).offset() : end;
             long wanted = Math.min(length, until - position);
             if (wanted == 0) {
                 return -1;

@@ -10,11 +10,12 @@ final class OverwriteCheck {
     private OverwriteCheck() {}
 
     /** Does not follow symlinks. */
-    static FileScanner.@Nullable Stat at(FolderHandles folders, byte[] path) throws Posix.Failure {
+    static FileScanner.@Nullable Stat statOrNull(FolderHandles folders, byte[] path)
+            throws Posix.Failure {
         try {
             return Posix.stat(
                     folders.open(RestoreFolderManager.parent(path)),
-                    RestoreFolderManager.last(path));
+                    RestoreFolderManager.fileName(path));
         } catch (Posix.Failure e) {
             if (e.errno() == Posix.ENOENT) {
                 return null;
@@ -28,63 +29,67 @@ final class OverwriteCheck {
      *
      * @param hardLinks receives the path if other names may be linked to the kept file
      */
-    static boolean stays(
-            Overwrite how,
+    static boolean shouldKeep(
+            Overwrite mode,
             ManifestEntry backup,
-            TreePath at,
+            TreePath treePath,
             FolderHandles folders,
-            HardLinkIndex names,
+            HardLinkIndex hardLinks,
             OwnerMapper owners,
-            ContentComparer content)
+            ContentComparer comparer)
             throws IOException {
-        FileScanner.Stat found = at(folders, at.bytes());
-        if (found == null || !stays(how, backup, found)) {
+        FileScanner.Stat existing = statOrNull(folders, treePath.bytes());
+        if (existing == null || !shouldKeep(mode, backup, existing)) {
             return false;
         }
-        if (how == Overwrite.CHANGED
+        if (mode == Overwrite.CHANGED
                 && backup.hardlink() != 0
-                && names.of(backup.hardlink()) != null) {
+                && hardLinks.firstName(backup.hardlink()) != null) {
             return false; // it looks unchanged, but may no longer be linked to the first name
         }
-        boolean linkable = backup.hardlink() != 0 && isSameToAll(backup, found, owners);
-        if ((linkable || how == Overwrite.CHANGED)
-                && !content.isSame(
-                        backup, folders.open(RestoreFolderManager.parent(at.bytes())), at.name())) {
-            return how != Overwrite.CHANGED;
+        boolean linkable = backup.hardlink() != 0 && isLinkable(backup, existing, owners);
+        if ((linkable || mode == Overwrite.CHANGED)
+                && !comparer.hasSameContent(
+                        backup,
+                        folders.open(RestoreFolderManager.parent(treePath.bytes())),
+                        treePath.name())) {
+            return mode != Overwrite.CHANGED;
         }
         if (linkable) {
-            names.before(backup.hardlink(), at);
+            hardLinks.putIfAbsent(backup.hardlink(), treePath);
         }
         return true;
     }
 
     /** Decides by attributes alone. Returns false for a folder, so that the restore reports the conflict. */
-    static boolean stays(Overwrite how, ManifestEntry backup, FileScanner.Stat found)
+    static boolean shouldKeep(Overwrite mode, ManifestEntry backup, FileScanner.Stat existing)
             throws IOException {
-        if (found.type() == ManifestEntry.Type.DIRECTORY) {
+        if (existing.type() == ManifestEntry.Type.DIRECTORY) {
             return false;
         }
-        return switch (how) {
+        return switch (mode) {
             case REFUSE, ALWAYS -> false;
             case NEVER -> true;
-            case OLDER -> found.modified().compareTo(backup.attributes().modified()) >= 0;
-            case CHANGED -> isSame(backup, found);
+            case OLDER -> existing.modified().compareTo(backup.attributes().modified()) >= 0;
+            case CHANGED -> looksUnchanged(backup, existing);
         };
     }
 
     /** Whether owner, group and mode match as well, so that other names may be linked to the file. */
-    private static boolean isSameToAll(
-            ManifestEntry backup, FileScanner.Stat found, OwnerMapper owners) throws IOException {
-        return isSame(backup, found)
-                && found.uid() == owners.uid(backup.attributes())
-                && found.gid() == owners.gid(backup.attributes())
-                && (found.mode() & 07777) == backup.attributes().mode();
+    private static boolean isLinkable(
+            ManifestEntry backup, FileScanner.Stat existing, OwnerMapper owners)
+            throws IOException {
+        return looksUnchanged(backup, existing)
+                && existing.uid() == owners.uid(backup.attributes())
+                && existing.gid() == owners.gid(backup.attributes())
+                && (existing.mode() & 07777) == backup.attributes().mode();
     }
 
     /** Compares type, modification time and, for a regular file, size. */
-    private static boolean isSame(ManifestEntry backup, FileScanner.Stat found) throws IOException {
-        return found.type() == backup.type()
-                && found.modified().equals(backup.attributes().modified())
-                && (backup.type() != ManifestEntry.Type.FILE || found.size() == backup.size());
+    private static boolean looksUnchanged(ManifestEntry backup, FileScanner.Stat existing)
+            throws IOException {
+        return existing.type() == backup.type()
+                && existing.modified().equals(backup.attributes().modified())
+                && (backup.type() != ManifestEntry.Type.FILE || existing.size() == backup.size());
     }
 }

@@ -17,57 +17,57 @@ import java.util.concurrent.atomic.AtomicBoolean;
  */
 final class OwnerMapper {
     /** The piece may be malicious: names that cost memory and a look-up are bounded in count and length. */
-    static final int MOST_NAMES = 20_000;
+    static final int MAX_NAMES = 20_000;
 
-    private static final int MOST_NAME_CHARS = 256;
+    private static final int MAX_NAME_CHARS = 256;
 
-    private final boolean numeric;
+    private final boolean numericOwners;
     private final JobMonitor monitor;
-    private final Map<Owner, Integer> numbers = new ConcurrentHashMap<>();
-    private final AtomicBoolean fullTold = new AtomicBoolean();
+    private final Map<Owner, Integer> localIds = new ConcurrentHashMap<>();
+    private final AtomicBoolean warnedCacheFull = new AtomicBoolean();
 
     /** A user or a group, as the backup knew it. */
     private record Owner(SystemAccounts accounts, String name, int number) {}
 
-    OwnerMapper(boolean numeric, JobMonitor monitor) {
-        this.numeric = numeric;
+    OwnerMapper(boolean numericOwners, JobMonitor monitor) {
+        this.numericOwners = numericOwners;
         this.monitor = monitor;
     }
 
     /** The number of a file's user on this system. */
     int uid(FileAttributes file) {
-        return goesByName(file.user(), file.uid())
-                ? number(new Owner(SystemAccounts.USERS, file.user(), file.uid()))
+        return shouldMapByName(file.user(), file.uid())
+                ? localId(new Owner(SystemAccounts.USERS, file.user(), file.uid()))
                 : file.uid();
     }
 
     /** The number of a file's group on this system. */
     int gid(FileAttributes file) {
-        return goesByName(file.group(), file.gid())
-                ? number(new Owner(SystemAccounts.GROUPS, file.group(), file.gid()))
+        return shouldMapByName(file.group(), file.gid())
+                ? localId(new Owner(SystemAccounts.GROUPS, file.group(), file.gid()))
                 : file.gid();
     }
 
-    private boolean goesByName(String name, int number) {
-        return !numeric
+    private boolean shouldMapByName(String name, int number) {
+        return !numericOwners
                 && number != 0
                 && !name.isEmpty()
-                && name.length() <= MOST_NAME_CHARS
+                && name.length() <= MAX_NAME_CHARS
                 && name.indexOf('\0') < 0;
     }
 
-    private int number(Owner owner) {
-        Integer known = numbers.get(owner);
+    private int localId(Owner owner) {
+        Integer known = localIds.get(owner);
         if (known != null) {
             return known;
         }
-        if (numbers.size() < MOST_NAMES) {
-            return numbers.computeIfAbsent(owner, this::lookUp);
+        if (localIds.size() < MAX_NAMES) {
+            return localIds.computeIfAbsent(owner, this::lookUp);
         }
-        if (fullTold.compareAndSet(false, true)) {
+        if (warnedCacheFull.compareAndSet(false, true)) {
             monitor.warn(
                     "the backup names more than "
-                            + MOST_NAMES
+                            + MAX_NAMES
                             + " users and groups: the others keep the numbers of the backup. Restore folder by folder");
         }
         return owner.number();
@@ -77,7 +77,7 @@ final class OwnerMapper {
         String who = owner.accounts().kind() + " " + LogSanitizer.of(owner.name());
         String was = Integer.toUnsignedString(owner.number());
         try {
-            int here = owner.accounts().number(owner.name()).orElse(owner.number());
+            int here = owner.accounts().findId(owner.name()).orElse(owner.number());
             if (here != 0 && here != owner.number()) {
                 monitor.say(who, "is " + Integer.toUnsignedString(here) + " here, and was " + was);
                 return here;

@@ -13,60 +13,67 @@ import java.util.regex.Pattern;
  */
 final class PartialFileCleanup {
     /** A killed restore leaves only a few, but a malicious piece can contain millions of such names. */
-    private static final int MOST_AT_ONCE = 10_000;
+    private static final int MAX_FILES_PER_FOLDER = 10_000;
 
-    private static final String BEFORE = ".holdfast-";
-    private static final Pattern NAME =
+    private static final String NAME_PREFIX = ".holdfast-";
+    private static final Pattern NAME_PATTERN =
             Pattern.compile(
-                    Pattern.quote(BEFORE) + "[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}-\\d+");
+                    Pattern.quote(NAME_PREFIX) + "[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}-\\d+");
 
     /**
      * A time before any restore by this agent or its child processes. The margin is needed because Linux reports the start only
      * to a second, and a supervisor restarts an agent immediately.
      */
-    private static final Optional<Instant> BEGAN =
+    private static final Optional<Instant> AGENT_START =
             ProcessHandle.of(Long.getLong(MethodHost.AGENT_PID, ProcessHandle.current().pid()))
                     .flatMap(agent -> agent.info().startInstant())
                     .map(began -> began.plusSeconds(2));
 
     private PartialFileCleanup() {}
 
-    static boolean isOne(byte[] name) {
-        return name.length > BEFORE.length()
+    static boolean isTemporaryName(byte[] name) {
+        return name.length > NAME_PREFIX.length()
                 && name[0] == '.'
-                && NAME.matcher(new String(name, StandardCharsets.ISO_8859_1)).matches();
+                && NAME_PATTERN.matcher(new String(name, StandardCharsets.ISO_8859_1)).matches();
     }
 
-    static byte[] name(UUID job, long number) {
-        return RestoreFolderManager.utf8(BEFORE + job + "-" + number);
+    static byte[] temporaryName(UUID job, long number) {
+        return RestoreFolderManager.utf8(NAME_PREFIX + job + "-" + number);
     }
 
     /** Removes stale partial files from a folder, on a best-effort basis. */
-    static void remove(int folder, byte[] path) throws Posix.Failure {
-        if (BEGAN.isPresent()) {
-            remove(folder, path, BEGAN.get(), true);
+    static void removeStale(int folderFd, byte[] path) throws Posix.Failure {
+        if (AGENT_START.isPresent()) {
+            removeStale(folderFd, path, AGENT_START.get(), true);
         }
     }
 
     /** @param recursive whether to empty temporary folders first; they nest at most one level */
-    static void remove(int folder, byte[] path, Instant before, boolean deep) throws Posix.Failure {
-        for (byte[] name : Posix.some(folder, path, MOST_AT_ONCE, PartialFileCleanup::isOne)) {
+    static void removeStale(int folderFd, byte[] path, Instant before, boolean recursive)
+            throws Posix.Failure {
+        for (byte[] name :
+                Posix.listMatching(
+                        folderFd,
+                        path,
+                        MAX_FILES_PER_FOLDER,
+                        PartialFileCleanup::isTemporaryName)) {
             try {
-                FileScanner.Stat found = Posix.stat(folder, name);
-                if (found.uid() != Posix.user()
+                FileScanner.Stat found = Posix.stat(folderFd, name);
+                if (found.uid() != Posix.effectiveUid()
                         || found.changed().seconds() >= before.getEpochSecond()) {
                     continue;
                 }
                 boolean isFolder = (found.mode() & Posix.S_IFMT) == Posix.S_IFDIR;
-                if (isFolder && deep) {
-                    int inner = Posix.openat(folder, name, Posix.O_DIRECTORY | Posix.O_NOFOLLOW, 0);
+                if (isFolder && recursive) {
+                    int inner =
+                            Posix.openat(folderFd, name, Posix.O_DIRECTORY | Posix.O_NOFOLLOW, 0);
                     try {
-                        remove(inner, name, before, false);
+                        removeStale(inner, name, before, false);
                     } finally {
                         Posix.close(inner);
                     }
                 }
-                Posix.unlinkat(folder, name, isFolder);
+                Posix.unlinkat(folderFd, name, isFolder);
             } catch (Posix.Failure e) {
                 // Best effort; the name identifies the leftover as Holdfast's.
             }

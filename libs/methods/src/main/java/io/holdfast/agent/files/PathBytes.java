@@ -16,7 +16,7 @@ import java.util.Arrays;
  * every locale, valid UTF-8 or not. Thread-safe.
  */
 public final class PathBytes {
-    private static final int NAME_LIMIT = 255;
+    private static final int MAX_NAME_BYTES = 255;
     private static final byte[] HEX = "0123456789ABCDEF".getBytes(StandardCharsets.US_ASCII);
 
     private PathBytes() {}
@@ -116,7 +116,7 @@ public final class PathBytes {
      * neither {@code .} nor {@code ..}.
      */
     public static boolean isSafeName(byte[] name) {
-        if (name.length == 0 || name.length > NAME_LIMIT) {
+        if (name.length == 0 || name.length > MAX_NAME_BYTES) {
             return false;
         }
         for (byte b : name) {

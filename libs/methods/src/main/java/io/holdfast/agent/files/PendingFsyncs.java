@@ -11,23 +11,23 @@ import java.util.List;
  * that others have written to that file system, which on a busy server can be gigabytes. Confined to the thread that walks the manifest.
  */
 final class PendingFsyncs {
-    private static final int FEW = 32;
-    private static final byte[] HERE = {};
-    private static final byte[] ABOVE = {'.', '.'};
+    private static final int MAX_INDIVIDUAL_SYNCS = 32;
+    private static final byte[] EMPTY_PATH = {};
+    private static final byte[] PARENT_FOLDER = {'.', '.'};
 
     private final List<TreePath> files = new ArrayList<>();
     private final List<TreePath> folders = new ArrayList<>();
-    private boolean many;
+    private boolean needsSyncfs;
 
     /** Records a restored entry. The caller also records each of its ancestors. */
-    void add(TreePath at, ManifestEntry entry) {
+    void add(TreePath treePath, ManifestEntry entry) {
         boolean file = entry.type() == ManifestEntry.Type.FILE;
         // Symlinks, pipes and devices cannot be opened for fsync.
-        many |=
-                files.size() + folders.size() == FEW
+        needsSyncfs |=
+                files.size() + folders.size() == MAX_INDIVIDUAL_SYNCS
                         || !file && entry.type() != ManifestEntry.Type.DIRECTORY;
-        if (!many) {
-            (file ? files : folders).add(at);
+        if (!needsSyncfs) {
+            (file ? files : folders).add(treePath);
         }
     }
 
@@ -36,27 +36,27 @@ final class PendingFsyncs {
      *
      * @param isNew whether the restore created the target, and so perhaps its ancestors
      */
-    void sync(int target, byte[] path, boolean isNew) throws IOException {
-        if (many || !syncEach(target, isNew)) {
-            Posix.syncfs(target, path);
+    void sync(int targetFd, byte[] path, boolean isNew) throws IOException {
+        if (needsSyncfs || !syncEach(targetFd, isNew)) {
+            Posix.syncfs(targetFd, path);
         }
     }
 
     /** Returns false if an entry cannot be opened or synced individually. */
-    private boolean syncEach(int target, boolean isNew) throws IOException {
-        try (FolderHandles open = new FolderHandles(target)) {
-            for (TreePath at : files) {
-                int folder = open.open(RestoreFolderManager.parent(at.bytes()));
-                try (OpenFile file = OpenFile.open(folder, at.name())) {
+    private boolean syncEach(int targetFd, boolean isNew) throws IOException {
+        try (FolderHandles open = new FolderHandles(targetFd)) {
+            for (TreePath treePath : files) {
+                int folder = open.open(RestoreFolderManager.parent(treePath.bytes()));
+                try (OpenFile file = OpenFile.open(folder, treePath.name())) {
                     file.sync();
                 }
             }
-            for (TreePath at : folders) {
-                Posix.fsync(open.open(at.bytes()), HERE);
+            for (TreePath treePath : folders) {
+                Posix.fsync(open.open(treePath.bytes()), EMPTY_PATH);
             }
-            Posix.fsync(target, HERE);
+            Posix.fsync(targetFd, EMPTY_PATH);
             if (isNew) {
-                syncAbove(target);
+                syncAncestors(targetFd);
             }
             return true;
         } catch (Posix.Failure e) {
@@ -69,14 +69,14 @@ final class PendingFsyncs {
         }
     }
 
-    private static void syncAbove(int folder) throws Posix.Failure {
-        int above = Posix.openat(folder, ABOVE, Posix.O_DIRECTORY, 0);
+    private static void syncAncestors(int folder) throws Posix.Failure {
+        int above = Posix.openat(folder, PARENT_FOLDER, Posix.O_DIRECTORY, 0);
         try {
-            FileScanner.Stat here = Posix.fstat(folder, HERE);
-            FileScanner.Stat there = Posix.fstat(above, HERE);
+            FileScanner.Stat here = Posix.fstat(folder, EMPTY_PATH);
+            FileScanner.Stat there = Posix.fstat(above, EMPTY_PATH);
             if (here.device() == there.device() && !here.isSameFile(there)) {
-                Posix.fsync(above, HERE);
-                syncAbove(above);
+                Posix.fsync(above, EMPTY_PATH);
+                syncAncestors(above);
             }
         } finally {
             Posix.close(above);

@@ -59,10 +59,10 @@ public final class PieceListingJob {
     }
 
     /** A folder whose entries are being listed. */
-    private record Level(TreePath path, ManifestReader.EntryIterator entries, long heldAbove) {
+    private record Level(TreePath path, ManifestReader.EntryIterator entries, long ancestorBytes) {
         /** Returns the heap use of this folder and its ancestors. A large folder holds only its current slice. */
-        long held() {
-            return heldAbove + entries.memory();
+        long heapBytes() {
+            return ancestorBytes + entries.memory();
         }
     }
 
@@ -77,18 +77,21 @@ public final class PieceListingJob {
     public void run(ChunkId pieceHeader, String path, boolean recursive) throws IOException {
         try (PieceReader piece = PieceReader.open(storage, key, pieceHeader)) {
             ManifestEntry at = piece.root();
-            TreePath name = TreePath.TOP;
+            TreePath name = TreePath.ROOT;
             for (ManifestEntry step : find(piece, at, path)) {
                 at = step;
                 name = name.child(at.name());
             }
             if (at.type() != ManifestEntry.Type.DIRECTORY) {
-                if (name == TreePath.TOP) {
+                if (name == TreePath.ROOT) {
                     String source = piece.header().record().root();
-                    name = name.child(RestoreFolderManager.last(RestoreFolderManager.utf8(source)));
+                    name =
+                            name.child(
+                                    RestoreFolderManager.fileName(
+                                            RestoreFolderManager.utf8(source)));
                 }
                 entries.accept(
-                        entry(name, at).toBuilder()
+                        toListEntry(name, at).toBuilder()
                                 .setContentId(CONTENT_IDS.hashLong(at.contentId()).asLong())
                                 .build());
                 return;
@@ -104,21 +107,21 @@ public final class PieceListingJob {
                 }
                 ManifestEntry next = level.entries().next();
                 TreePath nextPath = level.path().child(next.name());
-                entries.accept(entry(nextPath, next));
+                entries.accept(toListEntry(nextPath, next));
                 if (!recursive || next.type() != ManifestEntry.Type.DIRECTORY) {
                     continue;
                 }
                 if (nextPath.depth() > RestoreJob.MAX_DEPTH || !PathBytes.isSafeName(next.name())) {
                     closed++;
                 } else {
-                    if (level.held() > MAX_HELD_BYTES) {
+                    if (level.heapBytes() > MAX_HELD_BYTES) {
                         throw new JobFailed(
                                 "The listing ends "
                                         + nextPath.depth()
                                         + " folders deep: this agent has no memory"
                                         + " for more. List the folder that came last on its own");
                     }
-                    levels.push(new Level(nextPath, piece.iterator(next), level.held()));
+                    levels.push(new Level(nextPath, piece.iterator(next), level.heapBytes()));
                 }
             }
             if (closed > 0) {
@@ -140,7 +143,7 @@ public final class PieceListingJob {
         throw new NotFound(path);
     }
 
-    private ListEntry entry(TreePath path, ManifestEntry entry) {
+    private ListEntry toListEntry(TreePath path, ManifestEntry entry) {
         String type =
                 switch (entry.type()) {
                     case FILE -> "file";
@@ -152,7 +155,7 @@ public final class PieceListingJob {
                 };
         byte[] target = entry.linkTarget();
         if (entry.hardlink() != 0) {
-            TreePath first = firstNames.before(entry.hardlink(), path);
+            TreePath first = firstNames.putIfAbsent(entry.hardlink(), path);
             if (first != null) {
                 type = "hardlink";
                 target = first.bytes();

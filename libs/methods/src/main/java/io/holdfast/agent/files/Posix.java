@@ -63,7 +63,7 @@ final class Posix {
     static final int ENODATA = 61;
     static final int EOPNOTSUPP = 95;
 
-    private static final boolean ARM = System.getProperty("os.arch", "").equals("aarch64");
+    private static final boolean IS_ARM64 = System.getProperty("os.arch", "").equals("aarch64");
     static final int O_RDONLY = 0;
     static final int O_WRONLY = 1;
     static final int O_CREAT = 0100;
@@ -71,8 +71,8 @@ final class Posix {
     static final int O_NONBLOCK = 04000;
     static final int O_CLOEXEC = 02000000;
     static final int O_PATH = 010000000;
-    static final int O_DIRECTORY = ARM ? 040000 : 0200000;
-    static final int O_NOFOLLOW = ARM ? 0100000 : 0400000;
+    static final int O_DIRECTORY = IS_ARM64 ? 040000 : 0200000;
+    static final int O_NOFOLLOW = IS_ARM64 ? 0100000 : 0400000;
 
     private static final int AT_SYMLINK_NOFOLLOW = 0x100;
     private static final int AT_REMOVEDIR = 0x200;
@@ -90,12 +90,12 @@ final class Posix {
     private static final long FS_IOC_GETFLAGS = 0x80086601L;
     private static final long FS_IOC_SETFLAGS = 0x40086602L;
     private static final int DIRENT_BYTES = 1 << 16;
-    private static final byte[] HERE = {};
+    private static final byte[] EMPTY_PATH = {};
 
     private static final Linker LINKER = Linker.nativeLinker();
-    static final MemoryLayout STATE = Linker.Option.captureStateLayout();
+    static final MemoryLayout CALL_STATE_LAYOUT = Linker.Option.captureStateLayout();
     private static final VarHandle ERRNO =
-            STATE.varHandle(MemoryLayout.PathElement.groupElement("errno"));
+            CALL_STATE_LAYOUT.varHandle(MemoryLayout.PathElement.groupElement("errno"));
 
     private static final MethodHandle OPENAT =
             variadic("openat", 3, JAVA_INT, JAVA_INT, ADDRESS, JAVA_INT, JAVA_INT);
@@ -202,7 +202,7 @@ final class Posix {
     private static long call(String name, byte[] path, SyscallBuffer arena, Call call)
             throws Failure {
         try {
-            MemorySegment state = arena.state();
+            MemorySegment state = arena.callState();
             long result = call.invoke(arena, state);
             if (result < 0) {
                 throw new Failure(name, path, errno(state));
@@ -216,7 +216,7 @@ final class Posix {
     }
 
     /** Opens; the caller closes. {@code O_CLOEXEC} is added. */
-    static int openat(int folder, byte[] name, int flags, int mode) throws Failure {
+    static int openat(int folderFd, byte[] name, int flags, int mode) throws Failure {
         return (int)
                 call(
                         "open",
@@ -225,22 +225,22 @@ final class Posix {
                                 (int)
                                         OPENAT.invokeExact(
                                                 state,
-                                                folder,
-                                                text(arena, name),
+                                                folderFd,
+                                                cString(arena, name),
                                                 flags | O_CLOEXEC,
                                                 mode));
     }
 
     static void close(int fd) {
         try {
-            closeWritten(fd, HERE);
+            closeChecked(fd, EMPTY_PATH);
         } catch (Failure e) {
             // The descriptor is released regardless.
         }
     }
 
     /** Closes a descriptor and throws any deferred write error, as NFS reports them. */
-    static void closeWritten(int fd, byte[] path) throws Failure {
+    static void closeChecked(int fd, byte[] path) throws Failure {
         call("close", path, (arena, state) -> (int) CLOSE.invokeExact(state, fd));
     }
 
@@ -318,44 +318,46 @@ final class Posix {
      *
      * @throws Failure also when they would take half of the memory
      */
-    static List<byte[]> list(int folder, byte[] path) throws Failure {
+    static List<byte[]> list(int folderFd, byte[] path) throws Failure {
         List<byte[]> names = new ArrayList<>();
-        long[] room = {Runtime.getRuntime().maxMemory() / 2};
-        eachName(
-                folder,
+        long[] capacity = {Runtime.getRuntime().maxMemory() / 2};
+        forEachName(
+                folderFd,
                 path,
                 name -> {
-                    room[0] -= ExternalSorter.OBJECT_BYTES + name.length;
-                    return room[0] >= 0 && names.add(name);
+                    capacity[0] -= ExternalSorter.OBJECT_BYTES + name.length;
+                    return capacity[0] >= 0 && names.add(name);
                 });
-        if (room[0] < 0) {
+        if (capacity[0] < 0) {
             throw new Failure("take the names of all files in memory in", path, ENOMEM);
         }
         return names;
     }
 
     /** Returns up to {@code limit} matching names, so it is safe on a folder of any size. The filter must make no system call. */
-    static List<byte[]> some(int folder, byte[] path, int most, Predicate<byte[]> wanted)
+    static List<byte[]> listMatching(int folderFd, byte[] path, int limit, Predicate<byte[]> filter)
             throws Failure {
         List<byte[]> names = new ArrayList<>();
-        eachName(
-                folder, path, name -> !wanted.test(name) || names.add(name) && names.size() < most);
+        forEachName(
+                folderFd,
+                path,
+                name -> !filter.test(name) || names.add(name) && names.size() < limit);
         return names;
     }
 
-    static boolean isEmpty(int folder, byte[] path) throws Failure {
-        return some(folder, path, 1, _ -> true).isEmpty();
+    static boolean isEmpty(int folderFd, byte[] path) throws Failure {
+        return listMatching(folderFd, path, 1, _ -> true).isEmpty();
     }
 
-    static long count(int folder, byte[] path) throws Failure {
+    static long countEntries(int folderFd, byte[] path) throws Failure {
         long[] names = {0};
-        eachName(folder, path, _ -> ++names[0] > 0);
+        forEachName(folderFd, path, _ -> ++names[0] > 0);
         return names[0];
     }
 
     /** Passes each name to the visitor until it returns false. The visitor must not call this class. */
-    static void eachName(int folder, byte[] path, Predicate<byte[]> goesOn) throws Failure {
-        seek(folder, 0, SEEK_SET, path);
+    static void forEachName(int folderFd, byte[] path, Predicate<byte[]> visitor) throws Failure {
+        seek(folderFd, 0, SEEK_SET, path);
         SyscallBuffer memory = SyscallBuffer.begin();
         MemorySegment entries = memory.content();
         while (true) {
@@ -367,7 +369,7 @@ final class Posix {
                             (arena, state) ->
                                     (long)
                                             GETDENTS.invokeExact(
-                                                    state, folder, entries, (long) DIRENT_BYTES));
+                                                    state, folderFd, entries, (long) DIRENT_BYTES));
             if (size == 0) {
                 return;
             }
@@ -380,7 +382,7 @@ final class Posix {
                 }
                 byte[] name = new byte[end - at - 19];
                 read.get(at + 19, name);
-                if (!isSelfOrParent(name) && !goesOn.test(name)) {
+                if (!isSelfOrParent(name) && !visitor.test(name)) {
                     return;
                 }
             }
@@ -392,12 +394,12 @@ final class Posix {
     }
 
     /** Does not follow symlinks. */
-    static FileScanner.Stat stat(int folder, byte[] name) throws Failure {
-        return stat(folder, name, AT_SYMLINK_NOFOLLOW | AT_NO_AUTOMOUNT, name);
+    static FileScanner.Stat stat(int folderFd, byte[] name) throws Failure {
+        return stat(folderFd, name, AT_SYMLINK_NOFOLLOW | AT_NO_AUTOMOUNT, name);
     }
 
     static FileScanner.Stat fstat(int fd, byte[] path) throws Failure {
-        return stat(fd, HERE, AT_EMPTY_PATH, path);
+        return stat(fd, EMPTY_PATH, AT_EMPTY_PATH, path);
     }
 
     /** Returns the raw {@code struct statvfs} of a path's file system. */
@@ -408,28 +410,28 @@ final class Posix {
                 "statvfs",
                 path,
                 memory,
-                (arena, state) -> (int) STATVFS.invokeExact(state, text(arena, path), found));
+                (arena, state) -> (int) STATVFS.invokeExact(state, cString(arena, path), found));
         return memory.copyOf(found, STATVFS_BYTES);
     }
 
-    private static FileScanner.Stat stat(int folder, byte[] name, int flags, byte[] path)
+    private static FileScanner.Stat stat(int folderFd, byte[] name, int flags, byte[] path)
             throws Failure {
         if (lacksStatx) {
-            return fstatat(folder, name, flags, path);
+            return fstatat(folderFd, name, flags, path);
         }
         try {
-            return statx(folder, name, flags, path);
+            return statx(folderFd, name, flags, path);
         } catch (Failure e) {
             if (e.errno() != ENOSYS && e.errno() != EPERM) {
                 throw e;
             }
-            FileScanner.Stat stat = fstatat(folder, name, flags, path);
+            FileScanner.Stat stat = fstatat(folderFd, name, flags, path);
             lacksStatx = true;
             return stat;
         }
     }
 
-    private static FileScanner.Stat fstatat(int folder, byte[] name, int flags, byte[] path)
+    private static FileScanner.Stat fstatat(int folderFd, byte[] name, int flags, byte[] path)
             throws Failure {
         SyscallBuffer memory = SyscallBuffer.begin();
         MemorySegment found = memory.allocate(STAT_BYTES, 8);
@@ -440,24 +442,24 @@ final class Posix {
                 (arena, state) ->
                         (int)
                                 NEWFSTATAT.invokeExact(
-                                        state, folder, text(arena, name), found, flags));
+                                        state, folderFd, cString(arena, name), found, flags));
         ByteBuffer stat = memory.copyOf(found, STAT_BYTES);
         return new FileScanner.Stat(
-                stat.getInt(ARM ? 16 : 24),
-                stat.getInt(ARM ? 24 : 28),
-                stat.getInt(ARM ? 28 : 32),
+                stat.getInt(IS_ARM64 ? 16 : 24),
+                stat.getInt(IS_ARM64 ? 24 : 28),
+                stat.getInt(IS_ARM64 ? 28 : 32),
                 stat.getLong(48),
                 new Timestamp(stat.getLong(88), stat.getInt(96)),
                 new Timestamp(stat.getLong(104), stat.getInt(112)),
                 stat.getLong(8),
                 stat.getLong(0),
-                stat.getLong(ARM ? 32 : 40),
-                stat.getInt(ARM ? 20 : 16),
+                stat.getLong(IS_ARM64 ? 32 : 40),
+                stat.getInt(IS_ARM64 ? 20 : 16),
                 stat.getLong(64),
                 false);
     }
 
-    private static FileScanner.Stat statx(int folder, byte[] name, int flags, byte[] path)
+    private static FileScanner.Stat statx(int folderFd, byte[] name, int flags, byte[] path)
             throws Failure {
         SyscallBuffer memory = SyscallBuffer.begin();
         MemorySegment found = memory.allocate(STATX_BYTES, 8);
@@ -469,8 +471,8 @@ final class Posix {
                         (int)
                                 STATX.invokeExact(
                                         state,
-                                        folder,
-                                        text(arena, name),
+                                        folderFd,
+                                        cString(arena, name),
                                         flags,
                                         STATX_BASIC_STATS,
                                         found));
@@ -483,15 +485,15 @@ final class Posix {
                 new Timestamp(statx.getLong(112), statx.getInt(120)),
                 new Timestamp(statx.getLong(96), statx.getInt(104)),
                 statx.getLong(32),
-                device(statx.getInt(136), statx.getInt(140)),
-                device(statx.getInt(128), statx.getInt(132)),
+                makedev(statx.getInt(136), statx.getInt(140)),
+                makedev(statx.getInt(128), statx.getInt(132)),
                 statx.getInt(16),
                 statx.getLong(48),
                 (statx.getLong(8) & STATX_ATTR_MOUNT_ROOT) != 0);
     }
 
     /** A device number as {@code mknod} takes it. */
-    private static long device(int major, int minor) {
+    private static long makedev(int major, int minor) {
         return (major & 0xfffff000L) << 32
                 | (major & 0xfffL) << 8
                 | (minor & 0xffffff00L) << 12
@@ -537,26 +539,29 @@ final class Posix {
         return argument.get(JAVA_INT, 0);
     }
 
-    static void mkdirat(int folder, byte[] name, int mode) throws Failure {
+    static void mkdirat(int folderFd, byte[] name, int mode) throws Failure {
         call(
                 "mkdir",
                 name,
                 (arena, state) ->
-                        (int) MKDIRAT.invokeExact(state, folder, text(arena, name), mode));
+                        (int) MKDIRAT.invokeExact(state, folderFd, cString(arena, name), mode));
     }
 
-    static void symlinkat(byte[] target, int folder, byte[] name) throws Failure {
+    static void symlinkat(byte[] target, int folderFd, byte[] name) throws Failure {
         call(
                 "symlink",
                 name,
                 (arena, state) ->
                         (int)
                                 SYMLINKAT.invokeExact(
-                                        state, text(arena, target), folder, text(arena, name)));
+                                        state,
+                                        cString(arena, target),
+                                        folderFd,
+                                        cString(arena, name)));
     }
 
     /** Makes a hard link; a symlink is linked itself, never what it points to. */
-    static void linkat(int fromFolder, byte[] from, int toFolder, byte[] to) throws Failure {
+    static void linkat(int fromFd, byte[] from, int toFd, byte[] to) throws Failure {
         call(
                 "link",
                 to,
@@ -564,10 +569,10 @@ final class Posix {
                         (int)
                                 LINKAT.invokeExact(
                                         state,
-                                        fromFolder,
-                                        text(arena, from),
-                                        toFolder,
-                                        text(arena, to),
+                                        fromFd,
+                                        cString(arena, from),
+                                        toFd,
+                                        cString(arena, to),
                                         0));
     }
 
@@ -576,16 +581,18 @@ final class Posix {
      *
      * @param mode type and permissions
      */
-    static void mknodat(int folder, byte[] name, int mode, long device) throws Failure {
+    static void mknodat(int folderFd, byte[] name, int mode, long device) throws Failure {
         call(
                 "mknod",
                 name,
                 (arena, state) ->
-                        (int) MKNODAT.invokeExact(state, folder, text(arena, name), mode, device));
+                        (int)
+                                MKNODAT.invokeExact(
+                                        state, folderFd, cString(arena, name), mode, device));
     }
 
     /** Atomically replaces an existing file. */
-    static void renameat(int fromFolder, byte[] from, int toFolder, byte[] to) throws Failure {
+    static void renameat(int fromFd, byte[] from, int toFd, byte[] to) throws Failure {
         call(
                 "rename",
                 to,
@@ -593,10 +600,10 @@ final class Posix {
                         (int)
                                 RENAMEAT.invokeExact(
                                         state,
-                                        fromFolder,
-                                        text(arena, from),
-                                        toFolder,
-                                        text(arena, to)));
+                                        fromFd,
+                                        cString(arena, from),
+                                        toFd,
+                                        cString(arena, to)));
     }
 
     /**
@@ -604,10 +611,10 @@ final class Posix {
      *
      * @param directory whether a folder is moved
      */
-    static void moveNew(int fromFolder, byte[] from, int toFolder, byte[] to, boolean directory)
+    static void renameNoReplace(int fromFd, byte[] from, int toFd, byte[] to, boolean directory)
             throws Failure {
         try {
-            rename(fromFolder, from, toFolder, to, RENAME_NOREPLACE);
+            rename(fromFd, from, toFd, to, RENAME_NOREPLACE);
         } catch (Failure e) {
             if (e.errno() != EINVAL && e.errno() != ENOSYS) {
                 throw e;
@@ -615,15 +622,15 @@ final class Posix {
             // NFS and Linux before 3.15 lack the flag. A folder replaces only an empty one,
             // and a hard link replaces nothing.
             if (directory) {
-                renameat(fromFolder, from, toFolder, to);
+                renameat(fromFd, from, toFd, to);
             } else {
-                linkat(fromFolder, from, toFolder, to);
-                unlinkat(fromFolder, from, false);
+                linkat(fromFd, from, toFd, to);
+                unlinkat(fromFd, from, false);
             }
         }
     }
 
-    private static void rename(int fromFolder, byte[] from, int toFolder, byte[] to, int flags)
+    private static void rename(int fromFd, byte[] from, int toFd, byte[] to, int flags)
             throws Failure {
         call(
                 "rename",
@@ -632,14 +639,14 @@ final class Posix {
                         (int)
                                 RENAMEAT2.invokeExact(
                                         state,
-                                        fromFolder,
-                                        text(arena, from),
-                                        toFolder,
-                                        text(arena, to),
+                                        fromFd,
+                                        cString(arena, from),
+                                        toFd,
+                                        cString(arena, to),
                                         flags));
     }
 
-    static void unlinkat(int folder, byte[] name, boolean directory) throws Failure {
+    static void unlinkat(int folderFd, byte[] name, boolean directory) throws Failure {
         call(
                 "unlink",
                 name,
@@ -647,8 +654,8 @@ final class Posix {
                         (int)
                                 UNLINKAT.invokeExact(
                                         state,
-                                        folder,
-                                        text(arena, name),
+                                        folderFd,
+                                        cString(arena, name),
                                         directory ? AT_REMOVEDIR : 0));
     }
 
@@ -659,7 +666,12 @@ final class Posix {
                 (arena, state) ->
                         (int)
                                 FCHOWNAT.invokeExact(
-                                        state, fd, text(arena, HERE), uid, gid, AT_EMPTY_PATH));
+                                        state,
+                                        fd,
+                                        cString(arena, EMPTY_PATH),
+                                        uid,
+                                        gid,
+                                        AT_EMPTY_PATH));
     }
 
     /** Not for symlinks, which have no permissions. */
@@ -670,7 +682,7 @@ final class Posix {
                 (arena, state) -> {
                     int result = (int) FCHMOD.invokeExact(state, fd, mode);
                     return result < 0 && errno(state) == EBADF
-                            ? (int) CHMOD.invokeExact(state, opened(arena, fd), mode)
+                            ? (int) CHMOD.invokeExact(state, procPathOf(arena, fd), mode)
                             : result;
                 });
     }
@@ -686,7 +698,7 @@ final class Posix {
                     return result < 0 && errno(state) == EBADF
                             ? (int)
                                     UTIMENSAT.invokeExact(
-                                            state, AT_FDCWD, opened(arena, fd), times, 0)
+                                            state, AT_FDCWD, procPathOf(arena, fd), times, 0)
                             : result;
                 });
     }
@@ -697,14 +709,14 @@ final class Posix {
                 "setxattr " + name,
                 path,
                 (arena, state) -> {
-                    MemorySegment key = text(arena, latin(name));
-                    MemorySegment bytes = text(arena, value);
+                    MemorySegment key = cString(arena, latin1(name));
+                    MemorySegment bytes = cString(arena, value);
                     long length = value.length;
                     int result = (int) FSETXATTR.invokeExact(state, fd, key, bytes, length, 0);
                     return result < 0 && errno(state) == EBADF
                             ? (int)
                                     SETXATTR.invokeExact(
-                                            state, opened(arena, fd), key, bytes, length, 0)
+                                            state, procPathOf(arena, fd), key, bytes, length, 0)
                             : result;
                 });
     }
@@ -716,7 +728,9 @@ final class Posix {
                     "removexattr " + name,
                     path,
                     (arena, state) ->
-                            (int) FREMOVEXATTR.invokeExact(state, fd, text(arena, latin(name))));
+                            (int)
+                                    FREMOVEXATTR.invokeExact(
+                                            state, fd, cString(arena, latin1(name))));
         } catch (Failure e) {
             if (e.errno() != ENODATA && e.errno() != EOPNOTSUPP) {
                 throw e;
@@ -727,24 +741,25 @@ final class Posix {
     /**
      * Names of a file's extended attributes, each byte one char; empty where there are none.
      *
-     * @param path not followed if it is a symlink; see {@link #below}
+     * @param path not followed if it is a symlink; see {@link #procPath}
      */
     static List<String> llistxattr(byte[] path) throws Failure {
         return listxattr(
                 path,
-                (arena, state, list, room) ->
-                        (long) LLISTXATTR.invokeExact(state, text(arena, path), list, room));
+                (arena, state, list, capacity) ->
+                        (long) LLISTXATTR.invokeExact(state, cString(arena, path), list, capacity));
     }
 
     static List<String> flistxattr(int fd, byte[] path) throws Failure {
         return listxattr(
                 path,
-                (arena, state, list, room) -> (long) FLISTXATTR.invokeExact(state, fd, list, room));
+                (arena, state, list, capacity) ->
+                        (long) FLISTXATTR.invokeExact(state, fd, list, capacity));
     }
 
     private static List<String> listxattr(byte[] path, Filling filling) throws Failure {
         try {
-            return names(grown("listxattr", path, filling));
+            return splitNames(callWithGrowingBuffer("listxattr", path, filling));
         } catch (Failure e) {
             if (e.errno() == EOPNOTSUPP) {
                 return List.of();
@@ -753,7 +768,7 @@ final class Posix {
         }
     }
 
-    private static List<String> names(byte[] list) {
+    private static List<String> splitNames(byte[] list) {
         List<String> names = new ArrayList<>();
         int from = 0;
         for (int i = 0; i < list.length; i++) {
@@ -767,30 +782,31 @@ final class Posix {
 
     /** The value of an extended attribute; {@link #ENODATA} when there is none. */
     static byte[] lgetxattr(byte[] path, String name) throws Failure {
-        return grown(
+        return callWithGrowingBuffer(
                 "getxattr " + name,
                 path,
-                (arena, state, value, room) ->
+                (arena, state, value, capacity) ->
                         (long)
                                 LGETXATTR.invokeExact(
                                         state,
-                                        text(arena, path),
-                                        text(arena, latin(name)),
+                                        cString(arena, path),
+                                        cString(arena, latin1(name)),
                                         value,
-                                        room));
+                                        capacity));
     }
 
     /** A call that fills a buffer, or fails with ERANGE if it is too small. */
     private interface Filling {
-        long invoke(SyscallBuffer arena, MemorySegment state, MemorySegment buffer, long room)
+        long invoke(SyscallBuffer arena, MemorySegment state, MemorySegment buffer, long capacity)
                 throws Throwable;
     }
 
-    private static byte[] grown(String name, byte[] path, Filling filling) throws Failure {
-        for (int room = 512; ; room *= 16) {
+    private static byte[] callWithGrowingBuffer(String name, byte[] path, Filling filling)
+            throws Failure {
+        for (int capacity = 512; ; capacity *= 16) {
             try {
                 SyscallBuffer memory = SyscallBuffer.begin();
-                MemorySegment buffer = memory.allocate(room);
+                MemorySegment buffer = memory.allocate(capacity);
                 long size =
                         call(
                                 name,
@@ -800,14 +816,14 @@ final class Posix {
                                         filling.invoke(arena, state, buffer, buffer.byteSize()));
                 return buffer.asSlice(0, size).toArray(JAVA_BYTE);
             } catch (Failure e) {
-                if (e.errno() != ERANGE || room > 1 << 16) {
+                if (e.errno() != ERANGE || capacity > 1 << 16) {
                     throw e;
                 }
             }
         }
     }
 
-    static byte[] readlinkat(int folder, byte[] name) throws Failure {
+    static byte[] readlinkat(int folderFd, byte[] name) throws Failure {
         SyscallBuffer memory = SyscallBuffer.begin();
         MemorySegment target = memory.allocate(4096);
         long size =
@@ -818,7 +834,11 @@ final class Posix {
                         (arena, state) ->
                                 (long)
                                         READLINKAT.invokeExact(
-                                                state, folder, text(arena, name), target, 4096L));
+                                                state,
+                                                folderFd,
+                                                cString(arena, name),
+                                                target,
+                                                4096L));
         return target.asSlice(0, size).toArray(JAVA_BYTE);
     }
 
@@ -830,16 +850,16 @@ final class Posix {
         call("syncfs", path, (arena, state) -> (int) SYNCFS.invokeExact(state, fd));
     }
 
-    static int user() {
+    static int effectiveUid() {
         try (Arena arena = Arena.ofConfined()) {
-            return (int) GETEUID.invokeExact(arena.allocate(STATE));
+            return (int) GETEUID.invokeExact(arena.allocate(CALL_STATE_LAYOUT));
         } catch (Throwable e) {
             throw new AssertionError(e);
         }
     }
 
     static boolean isRoot() {
-        return user() == 0;
+        return effectiveUid() == 0;
     }
 
     /**
@@ -848,22 +868,23 @@ final class Posix {
      *
      * @param name empty for the folder itself
      */
-    static byte[] below(int folder, byte[] name) {
-        byte[] open = ("/proc/self/fd/" + folder + "/").getBytes(StandardCharsets.US_ASCII);
+    static byte[] procPath(int folderFd, byte[] name) {
+        byte[] open = ("/proc/self/fd/" + folderFd + "/").getBytes(StandardCharsets.US_ASCII);
         byte[] path = Arrays.copyOf(open, open.length + Math.max(1, name.length));
         path[open.length] = '.';
         System.arraycopy(name, 0, path, open.length, name.length);
         return path;
     }
 
-    private static MemorySegment opened(SyscallBuffer arena, int fd) {
-        return text(arena, ("/proc/self/fd/" + fd).getBytes(StandardCharsets.US_ASCII));
+    private static MemorySegment procPathOf(SyscallBuffer arena, int fd) {
+        return cString(arena, ("/proc/self/fd/" + fd).getBytes(StandardCharsets.US_ASCII));
     }
 
     @SuppressWarnings("restricted")
     private static String reason(int errno) {
         try (Arena arena = Arena.ofConfined()) {
-            MemorySegment text = (MemorySegment) STRERROR.invokeExact(arena.allocate(STATE), errno);
+            MemorySegment text =
+                    (MemorySegment) STRERROR.invokeExact(arena.allocate(CALL_STATE_LAYOUT), errno);
             return text.reinterpret(256).getString(0);
         } catch (Throwable e) {
             throw new AssertionError(e);
@@ -874,11 +895,11 @@ final class Posix {
         return (int) ERRNO.get(state, 0L);
     }
 
-    private static byte[] latin(String name) {
+    private static byte[] latin1(String name) {
         return name.getBytes(StandardCharsets.ISO_8859_1);
     }
 
-    private static MemorySegment text(SyscallBuffer arena, byte[] bytes) {
+    private static MemorySegment cString(SyscallBuffer arena, byte[] bytes) {
         MemorySegment segment = arena.allocate(bytes.length + 1L);
         byte[] ended = Arrays.copyOf(bytes, bytes.length + 1);
         MemorySegment.copy(ended, 0, segment, JAVA_BYTE, 0, ended.length);
@@ -895,7 +916,7 @@ final class Posix {
         return times;
     }
 
-    /** A function of the C library; the handle takes a {@link #STATE} before the arguments. */
+    /** A function of the C library; the handle takes a {@link #CALL_STATE_LAYOUT} before the arguments. */
     static MethodHandle handle(String name, MemoryLayout result, MemoryLayout... args) {
         return link(name, FunctionDescriptor.of(result, args), new Linker.Option[0]);
     }
@@ -906,7 +927,9 @@ final class Posix {
         FunctionDescriptor function =
                 FunctionDescriptor.of(result, args).insertArgumentLayouts(0, JAVA_LONG);
         return MethodHandles.insertArguments(
-                link("syscall", function, Linker.Option.firstVariadicArg(1)), 1, ARM ? arm64 : x64);
+                link("syscall", function, Linker.Option.firstVariadicArg(1)),
+                1,
+                IS_ARM64 ? arm64 : x64);
     }
 
     private static MethodHandle variadic(

@@ -13,21 +13,21 @@ public record PrivilegedFileCounts(long programs, long devices) {
     static final PrivilegedFileCounts NONE = new PrivilegedFileCounts(0, 0);
 
     static final int SET_UID_OR_GID = 06000;
-    static final String CAPABILITIES = "security.capability";
+    static final String CAPABILITY_XATTR = "security.capability";
 
     /** Returns the counts with {@code entry} added, if it is privileged. */
-    PrivilegedFileCounts with(ManifestEntry entry) {
+    PrivilegedFileCounts plus(ManifestEntry entry) {
         return switch (entry.type()) {
             case FILE ->
-                    givesRights(entry) ? new PrivilegedFileCounts(programs + 1, devices) : this;
+                    isPrivileged(entry) ? new PrivilegedFileCounts(programs + 1, devices) : this;
             case CHARACTER_DEVICE, BLOCK_DEVICE -> new PrivilegedFileCounts(programs, devices + 1);
             case DIRECTORY, SYMLINK, FIFO, SOCKET -> this;
         };
     }
 
-    private static boolean givesRights(ManifestEntry file) {
+    private static boolean isPrivileged(ManifestEntry file) {
         return (file.attributes().mode() & SET_UID_OR_GID) != 0
-                || file.attributes().xattrs().containsKey(CAPABILITIES);
+                || file.attributes().xattrs().containsKey(CAPABILITY_XATTR);
     }
 
     /** Returns the operator's notice for an untrusted piece; empty if both counts are zero. */

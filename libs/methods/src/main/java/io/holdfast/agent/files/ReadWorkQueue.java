@@ -15,11 +15,11 @@ import org.jspecify.annotations.Nullable;
  * once many are queued. Both queues are bounded by a folder's size. Thread-safe.
  */
 final class ReadWorkQueue {
-    private static final int ENOUGH_FILES = 256;
+    private static final int FILE_PRIORITY_THRESHOLD = 256;
 
     private final UUID job;
     private final JobMonitor monitor;
-    private final Object lists = new Object();
+    private final Object lock = new Object();
     private final Deque<FolderInProgress> folders = new ArrayDeque<>();
     private final Deque<Batch> files = new ArrayDeque<>();
     private boolean ended;
@@ -29,10 +29,10 @@ final class ReadWorkQueue {
 
     /** Processes tasks on one thread. */
     interface Worker {
-        void folder(FolderInProgress folder) throws IOException;
+        void readFolder(FolderInProgress folder) throws IOException;
 
         /** Reads one file, or the files of a {@link SmallFileBundler}. */
-        void unread(List<FileToRead> files) throws IOException;
+        void readFiles(List<FileToRead> files) throws IOException;
 
         /** Sends what the worker has gathered, because it is about to wait. */
         void flush();
@@ -44,29 +44,29 @@ final class ReadWorkQueue {
     }
 
     void offer(FolderInProgress folder) {
-        synchronized (lists) {
+        synchronized (lock) {
             folders.addLast(folder);
-            lists.notify();
+            lock.notify();
         }
     }
 
-    void offer(List<FileToRead> together) {
-        synchronized (lists) {
-            files.addLast(new Batch(together));
-            lists.notify();
+    void offer(List<FileToRead> batch) {
+        synchronized (lock) {
+            files.addLast(new Batch(batch));
+            lock.notify();
         }
     }
 
     /** Stops all workers once the tree is read. */
     void end() {
-        synchronized (lists) {
+        synchronized (lock) {
             ended = true;
-            lists.notifyAll();
+            lock.notifyAll();
         }
     }
 
     /** Runs the workers, the first in the calling thread, until {@link #end} or the first failure, which it throws. */
-    void work(List<? extends Worker> workers) throws IOException {
+    void runWorkers(List<? extends Worker> workers) throws IOException {
         List<Thread> threads = new ArrayList<>();
         for (Worker worker : workers.subList(1, workers.size())) {
             threads.add(
@@ -91,18 +91,18 @@ final class ReadWorkQueue {
                     return;
                 }
                 if (task instanceof FolderInProgress folder) {
-                    worker.folder(folder);
+                    worker.readFolder(folder);
                 } else {
-                    worker.unread(((Batch) task).files());
+                    worker.readFiles(((Batch) task).files());
                 }
             }
         } catch (Throwable e) {
-            synchronized (lists) {
+            synchronized (lock) {
                 if (failure == null) {
                     failure = e;
                 }
                 ended = true;
-                lists.notifyAll();
+                lock.notifyAll();
             }
         }
     }
@@ -111,9 +111,9 @@ final class ReadWorkQueue {
     private @Nullable Object take(Worker worker) throws InterruptedException {
         boolean flushed = false;
         while (true) {
-            synchronized (lists) {
+            synchronized (lock) {
                 while (!ended) {
-                    if (files.size() < ENOUGH_FILES && !folders.isEmpty()) {
+                    if (files.size() < FILE_PRIORITY_THRESHOLD && !folders.isEmpty()) {
                         return folders.pollLast();
                     }
                     if (!files.isEmpty()) {
@@ -122,7 +122,7 @@ final class ReadWorkQueue {
                     if (!flushed) {
                         break;
                     }
-                    lists.wait(200);
+                    lock.wait(200);
                     monitor.checkCancelled();
                 }
                 if (ended) {

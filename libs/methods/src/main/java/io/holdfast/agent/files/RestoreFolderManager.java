@@ -18,18 +18,18 @@ import org.jspecify.annotations.Nullable;
  * folder of mode 0700, from which complete files are moved into place.
  */
 final class RestoreFolderManager extends FolderHandles {
-    private static final int OTHERS = 0077;
+    private static final int GROUP_AND_OTHER_BITS = 0077;
     private static final int S_ISGID = 02000;
-    private static final byte[] HERE = {};
+    private static final byte[] EMPTY_PATH = {};
 
     private final Supplier<byte[]> temporaryNames;
-    private final int user = Posix.user();
+    private final int uid = Posix.effectiveUid();
     private byte @Nullable [] parent;
-    private @Nullable StagingFolder workshop;
+    private @Nullable StagingFolder staging;
 
     /** @param temporaryNames supplies a new name on every call */
-    RestoreFolderManager(int target, Supplier<byte[]> temporaryNames) {
-        super(target);
+    RestoreFolderManager(int targetFd, Supplier<byte[]> temporaryNames) {
+        super(targetFd);
         this.temporaryNames = temporaryNames;
     }
 
@@ -42,22 +42,25 @@ final class RestoreFolderManager extends FolderHandles {
      * @return a descriptor, which the caller closes
      * @throws JobFailed if the path contains an untrusted symlink
      */
-    static int openTarget(byte[] path, boolean makes, TargetSymlinkTrace route) throws IOException {
-        SafePathResolver walk = new SafePathResolver(path);
-        Deque<byte[]> names = walk.names();
+    static int openTarget(byte[] path, boolean create, TargetSymlinkTrace trace)
+            throws IOException {
+        SafePathResolver resolver = new SafePathResolver(path);
+        Deque<byte[]> names = resolver.remainingNames();
         boolean wasInVolume = false;
-        try (walk) {
+        try (resolver) {
             while (!names.isEmpty()) {
                 byte[] name = names.element();
                 FileScanner.Stat stat =
-                        makes
-                                ? statOrMake(walk.folder(), name, route)
-                                : Posix.stat(walk.folder(), name);
+                        create
+                                ? statOrCreate(resolver.currentFd(), name, trace)
+                                : Posix.stat(resolver.currentFd(), name);
                 names.pop();
-                wasInVolume |= route.isInVolume();
-                boolean guarded = walk.isGuardedTo(stat) && !wasInVolume;
+                wasInVolume |= trace.isInVolume();
+                boolean guarded = resolver.isTrustedUpTo(stat) && !wasInVolume;
                 if (stat.type() == ManifestEntry.Type.SYMLINK) {
-                    if (!guarded || !SymlinkPolicy.isOurs(stat) || walk.isEndless()) {
+                    if (!guarded
+                            || !SymlinkPolicy.hasTrustedOwner(stat)
+                            || resolver.isAtSymlinkLimit()) {
                         throw JobFailed.refusal(
                                 "Target "
                                         + PathBytes.text(path)
@@ -70,22 +73,22 @@ final class RestoreFolderManager extends FolderHandles {
                                                 : ", in a place that other users can change")
                                         + "; nothing was restored. Name the real folder");
                     }
-                    route.follow(walk.follow(name));
+                    trace.follow(resolver.follow(name));
                 } else {
-                    walk.enter(name);
-                    route.enter(name);
+                    resolver.enter(name);
+                    trace.enter(name);
                 }
             }
-            return walk.open(Posix.O_DIRECTORY);
+            return resolver.open(Posix.O_DIRECTORY);
         } catch (Posix.Failure e) {
-            names.forEach(route::enter);
+            names.forEach(trace::enter);
             throw e;
         }
     }
 
-    private static FileScanner.Stat statOrMake(int folder, byte[] name, TargetSymlinkTrace route)
+    private static FileScanner.Stat statOrCreate(int folder, byte[] name, TargetSymlinkTrace trace)
             throws Posix.Failure {
-        route.made(false);
+        trace.setCreated(false);
         try {
             return Posix.stat(folder, name);
         } catch (Posix.Failure e) {
@@ -93,13 +96,13 @@ final class RestoreFolderManager extends FolderHandles {
                 throw e;
             }
             Posix.mkdirat(folder, name, 0777);
-            route.made(true);
+            trace.setCreated(true);
             return Posix.stat(folder, name);
         }
     }
 
     /** Pushes a path's components onto the front of the deque, keeping their order. */
-    static void addNames(Deque<byte[]> names, byte[] path) {
+    static void pushComponents(Deque<byte[]> names, byte[] path) {
         int to = path.length;
         for (int i = path.length - 1; i >= -1; i--) {
             if (i < 0 || path[i] == '/') {
@@ -121,30 +124,30 @@ final class RestoreFolderManager extends FolderHandles {
      * @param needsMove whether the entry must be moved to its final name when complete
      */
     @SuppressWarnings("ArrayRecordComponent")
-    record Place(int folder, byte[] name, boolean moves) {}
+    record Place(int folder, byte[] name, boolean needsMove) {}
 
     /**
      * Returns where to create {@code path}.
      *
      * @param replace whether a file may exist there, which must stay until the new one is complete
      */
-    Place place(byte[] path, boolean replaces) throws Posix.Failure {
+    Place stage(byte[] path, boolean replace) throws Posix.Failure {
         byte[] wanted = parent(path);
         int folder = open(wanted);
         if (!Arrays.equals(wanted, parent)) {
-            closeWorkshop();
-            if (!isOurs(folder)) {
-                workshop = openWorkshop(folder);
+            closeStaging();
+            if (!isPrivate(folder)) {
+                staging = openStaging(folder);
             }
             parent = wanted;
         }
-        StagingFolder ours = workshop;
+        StagingFolder ours = staging;
         if (ours != null) {
             return new Place(ours.folder(), temporaryNames.get(), true);
         }
-        return replaces
+        return replace
                 ? new Place(folder, temporaryNames.get(), true)
-                : new Place(folder, last(path), false);
+                : new Place(folder, fileName(path), false);
     }
 
     /**
@@ -152,14 +155,15 @@ final class RestoreFolderManager extends FolderHandles {
      *
      * @param replace whether to replace an existing entry instead of failing
      */
-    void publish(Place place, byte[] path, boolean replaces, boolean directory)
+    void publish(Place place, byte[] path, boolean replace, boolean directory)
             throws Posix.Failure {
-        if (place.moves()) {
+        if (place.needsMove()) {
             int folder = open(parent(path));
-            if (replaces) {
-                Posix.renameat(place.folder(), place.name(), folder, last(path));
+            if (replace) {
+                Posix.renameat(place.folder(), place.name(), folder, fileName(path));
             } else {
-                Posix.moveNew(place.folder(), place.name(), folder, last(path), directory);
+                Posix.renameNoReplace(
+                        place.folder(), place.name(), folder, fileName(path), directory);
             }
         }
     }
@@ -174,46 +178,46 @@ final class RestoreFolderManager extends FolderHandles {
     }
 
     /** Whether only this user can enter the folder, and it has no default ACL. */
-    private boolean isOurs(int folder) throws Posix.Failure {
-        FileScanner.Stat stat = Posix.fstat(folder, HERE);
-        if (stat.uid() != user || (stat.mode() & OTHERS) != 0) {
+    private boolean isPrivate(int folder) throws Posix.Failure {
+        FileScanner.Stat stat = Posix.fstat(folder, EMPTY_PATH);
+        if (stat.uid() != uid || (stat.mode() & GROUP_AND_OTHER_BITS) != 0) {
             return false;
         }
         try {
-            Posix.lgetxattr(Posix.below(folder, HERE), FileScanner.DEFAULT_ACL);
+            Posix.lgetxattr(Posix.procPath(folder, EMPTY_PATH), FileScanner.DEFAULT_ACL);
             return false;
         } catch (Posix.Failure e) {
             return e.errno() == Posix.ENODATA || e.errno() == Posix.EOPNOTSUPP;
         }
     }
 
-    private StagingFolder openWorkshop(int folder) throws Posix.Failure {
+    private StagingFolder openStaging(int folder) throws Posix.Failure {
         byte[] name = temporaryNames.get();
         Posix.mkdirat(folder, name, 0700);
-        int made = Posix.openat(folder, name, Posix.O_DIRECTORY | Posix.O_NOFOLLOW, 0);
+        int stagingFd = Posix.openat(folder, name, Posix.O_DIRECTORY | Posix.O_NOFOLLOW, 0);
         try {
-            FileScanner.Stat stat = Posix.fstat(made, name);
-            if (stat.uid() == user) {
-                Posix.fremovexattr(made, FileScanner.DEFAULT_ACL, name);
-                Posix.fremovexattr(made, FileScanner.ACCESS_ACL, name);
-                Posix.fchmod(made, 0700 | stat.mode() & S_ISGID, name);
+            FileScanner.Stat stat = Posix.fstat(stagingFd, name);
+            if (stat.uid() == uid) {
+                Posix.fremovexattr(stagingFd, FileScanner.DEFAULT_ACL, name);
+                Posix.fremovexattr(stagingFd, FileScanner.ACCESS_ACL, name);
+                Posix.fchmod(stagingFd, 0700 | stat.mode() & S_ISGID, name);
             }
-            if (!isOurs(made)) {
+            if (!isPrivate(stagingFd)) {
                 // Somebody put another folder there.
                 throw new Posix.Failure("make a private folder", name, Posix.EPERM);
             }
             int parentAgain = Posix.openat(folder, utf8("."), Posix.O_DIRECTORY, 0);
-            return new StagingFolder(parentAgain, name, made);
+            return new StagingFolder(parentAgain, name, stagingFd);
         } catch (Posix.Failure e) {
-            Posix.close(made);
+            Posix.close(stagingFd);
             throw e;
         }
     }
 
-    private void closeWorkshop() {
-        StagingFolder ours = workshop;
+    private void closeStaging() {
+        StagingFolder ours = staging;
         if (ours != null) {
-            workshop = null;
+            staging = null;
             Posix.close(ours.folder());
             try {
                 Posix.unlinkat(ours.parent(), ours.name(), true);
@@ -227,7 +231,7 @@ final class RestoreFolderManager extends FolderHandles {
 
     @Override
     public void close() {
-        closeWorkshop();
+        closeStaging();
         super.close();
     }
 
@@ -241,7 +245,7 @@ final class RestoreFolderManager extends FolderHandles {
         return new byte[0];
     }
 
-    static byte[] last(byte[] relative) {
+    static byte[] fileName(byte[] relative) {
         byte[] parent = parent(relative);
         return Arrays.copyOfRange(
                 relative, parent.length == 0 ? 0 : parent.length + 1, relative.length);

@@ -37,23 +37,23 @@ public final class RestoreJob {
     static final int MAX_DEPTH = 4096;
 
     /** Completed folders, pending hard links (about 1 KB each) and deferred flags are finalized and released at this total. */
-    static final int SETTLE_AFTER = 5_000;
+    static final int FINALIZE_THRESHOLD_KB = 5_000;
 
     /**
      * The limit for created folders that wait to be filled: three eighths of the heap, leaving space for {@link HardLinkIndex}.
      * A folder takes about 1 KB, or megabytes with attributes.
      */
-    static final long MAX_WAITING = (Runtime.getRuntime().maxMemory() >> 13) * 3;
+    static final long MAX_PENDING_FOLDERS_KB = (Runtime.getRuntime().maxMemory() >> 13) * 3;
 
     /** Once a folder's pending subfolders reach this size, they are filled before more of its entries are read. */
-    static final int SUBFOLDERS_AT_ONCE = 4096;
+    static final int SUBFOLDER_BATCH_KB = 4096;
 
     private final Spec spec;
     private final PieceKey key;
     private final JobStorage storage;
     private final JobMonitor monitor;
-    private final TargetSymlinkTrace route = new TargetSymlinkTrace();
-    private final SharedRestoreContext state;
+    private final TargetSymlinkTrace symlinkTrace = new TargetSymlinkTrace();
+    private final SharedRestoreContext context;
 
     /**
      * What to restore, and where to.
@@ -125,7 +125,7 @@ public final class RestoreJob {
             int warnings,
             long firstByteMillis,
             PrivilegedFileCounts privileged,
-            String detour) {}
+            String symlinkNotice) {}
 
     /** The time to first byte is measured from this call. */
     public RestoreJob(Spec spec, PieceKey key, JobStorage storage, JobMonitor monitor) {
@@ -133,11 +133,11 @@ public final class RestoreJob {
         this.key = key;
         this.storage = storage;
         this.monitor = monitor;
-        this.state = new SharedRestoreContext(spec, monitor);
+        this.context = new SharedRestoreContext(spec, monitor);
     }
 
     /** Returns an entry's heap use, at least 1 KB. */
-    static int kilobytes(ManifestEntry entry) {
+    static int heapKilobytes(ManifestEntry entry) {
         return (int) (entry.memory() >> 10);
     }
 
@@ -169,16 +169,16 @@ public final class RestoreJob {
             RestoreRoot start = RestoreRoot.of(piece, spec);
             int fd = openTarget();
             try {
-                if (!route.detour().isEmpty()) {
+                if (!symlinkTrace.symlinkNotice().isEmpty()) {
                     // Logged now, because a failed restore has no result to report it in.
-                    monitor.info(spec.target(), route.detour());
+                    monitor.info(spec.target(), symlinkTrace.symlinkNotice());
                 }
                 EmptyTargetCheck.check(fd, spec, piece, start);
                 privileged =
                         new RestoreTreeWriter(
-                                        state, storage, piece, fd, isBlank(fd), start.include())
+                                        context, storage, piece, fd, isBlank(fd), start.include())
                                 .run(start.top());
-                state.unsynced().sync(fd, spec.target(), route.isNew());
+                context.pendingFsyncs().sync(fd, spec.target(), symlinkTrace.isNew());
             } finally {
                 Posix.close(fd);
             }
@@ -189,20 +189,20 @@ public final class RestoreJob {
                 monitor.unchanged(),
                 monitor.errors(),
                 monitor.warnings(),
-                state.firstByteMillis(),
+                context.firstByteMillis(),
                 privileged,
-                route.detour());
+                symlinkTrace.symlinkNotice());
     }
 
     private int openTarget() throws IOException {
         try {
-            return RestoreFolderManager.openTarget(spec.target(), true, route);
+            return RestoreFolderManager.openTarget(spec.target(), true, symlinkTrace);
         } catch (Posix.Failure e) {
-            throw unusable(spec, e);
+            throw unusableTargetError(spec, e);
         }
     }
 
-    static JobFailed unusable(Spec spec, Posix.Failure e) {
+    static JobFailed unusableTargetError(Spec spec, Posix.Failure e) {
         String why =
                 switch (e.errno()) {
                     case Posix.ENOTDIR, Posix.ELOOP ->
@@ -216,9 +216,9 @@ public final class RestoreJob {
     }
 
     /** Returns the name under which a single-file piece is restored. */
-    static byte[] nameOfSingle(PieceReader piece) {
+    static byte[] singleFileName(PieceReader piece) {
         byte[] name =
-                RestoreFolderManager.last(
+                RestoreFolderManager.fileName(
                         RestoreFolderManager.utf8(piece.header().record().root()));
         return PathBytes.isSafeName(name) ? name : RestoreFolderManager.utf8("restored");
     }
@@ -227,14 +227,15 @@ public final class RestoreJob {
      * Also rejects temporary names in another machine's piece: no valid backup has them, and the next backup would count as
      * half restored.
      */
-    static boolean admits(byte[] name, Spec spec) {
-        return PathBytes.isSafeName(name) && !(spec.foreign() && PartialFileCleanup.isOne(name));
+    static boolean isAllowedName(byte[] name, Spec spec) {
+        return PathBytes.isSafeName(name)
+                && !(spec.foreign() && PartialFileCleanup.isTemporaryName(name));
     }
 
     /** Whether the target has nothing to preserve, not even its own attributes. */
     private boolean isBlank(int target) throws IOException {
         return spec.overwrite() == Overwrite.REFUSE
-                ? route.isNew()
+                ? symlinkTrace.isNew()
                 : Posix.isEmpty(target, spec.target());
     }
 }

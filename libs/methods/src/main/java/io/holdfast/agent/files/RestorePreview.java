@@ -23,8 +23,8 @@ public final class RestorePreview {
     private final PieceKey key;
     private final JobStorage storage;
     private final JobMonitor monitor;
-    private final TargetSymlinkTrace route = new TargetSymlinkTrace();
-    private final OwnerMapper owners;
+    private final TargetSymlinkTrace symlinkTrace = new TargetSymlinkTrace();
+    private final OwnerMapper ownerMapper;
     private final HardLinkIndex firstNames = new HardLinkIndex();
     private PrivilegedFileCounts privileged = PrivilegedFileCounts.NONE;
     private long created;
@@ -48,8 +48,8 @@ public final class RestorePreview {
             long bytes,
             int errors,
             PrivilegedFileCounts privileged,
-            String detour) {
-        public String text() {
+            String symlinkNotice) {
+        public String summary() {
             return String.format(
                     Locale.ROOT,
                     "Would restore %,d files of %,d bytes: %,d new, %,d in place of what is there;"
@@ -68,7 +68,7 @@ public final class RestorePreview {
         this.key = key;
         this.storage = storage;
         this.monitor = monitor;
-        this.owners = new OwnerMapper(spec.numericOwners(), monitor);
+        this.ownerMapper = new OwnerMapper(spec.numericOwners(), monitor);
     }
 
     /** @param rest the folder's remaining entries; null if it has not been started */
@@ -82,7 +82,7 @@ public final class RestorePreview {
         }
 
         long kilobytes() {
-            return RestoreJob.kilobytes(entry) + (rest == null ? 0 : rest.memory() >> 10);
+            return RestoreJob.heapKilobytes(entry) + (rest == null ? 0 : rest.memory() >> 10);
         }
     }
 
@@ -99,8 +99,8 @@ public final class RestorePreview {
         try (PieceReader piece =
                         PieceReader.open(
                                 storage, key, spec.pieceHeader(), monitor::checkCancelled);
-                ContentComparer content = new ContentComparer(piece.header(), monitor);
-                FolderHandles there = new FolderHandles(target)) {
+                ContentComparer comparer = new ContentComparer(piece.header(), monitor);
+                FolderHandles targetFolders = new FolderHandles(target)) {
             RestoreRoot start = RestoreRoot.of(piece, spec);
             if (target >= 0) {
                 EmptyTargetCheck.check(target, spec, piece, start);
@@ -108,44 +108,55 @@ public final class RestorePreview {
             ManifestEntry top = start.top();
             IncludeFilter include = start.include();
             if (top.type() == ManifestEntry.Type.DIRECTORY) {
-                tree(piece, new Folder(TreePath.TOP, top, target >= 0), include, there, content);
+                previewTree(
+                        piece,
+                        new Folder(TreePath.ROOT, top, target >= 0),
+                        include,
+                        targetFolders,
+                        comparer);
             } else {
-                TreePath at = TreePath.TOP.child(RestoreJob.nameOfSingle(piece));
-                if (include.wants(at.bytes())) {
-                    file(at, top, target >= 0 ? there : null, content);
+                TreePath at = TreePath.ROOT.child(RestoreJob.singleFileName(piece));
+                if (include.includes(at.bytes())) {
+                    previewFile(at, top, target >= 0 ? targetFolders : null, comparer);
                 }
             }
-            include.tellWhatWasNotFound(monitor);
+            include.reportNotFound(monitor);
         } finally {
             if (target >= 0) {
                 Posix.close(target);
             }
         }
         return new Result(
-                created, replaced, kept, bytes, monitor.errors(), privileged, route.detour());
+                created,
+                replaced,
+                kept,
+                bytes,
+                monitor.errors(),
+                privileged,
+                symlinkTrace.symlinkNotice());
     }
 
     /** Returns -1 if the target does not exist. */
     private int openTarget() throws IOException {
         try {
-            return RestoreFolderManager.openTarget(spec.target(), false, route);
+            return RestoreFolderManager.openTarget(spec.target(), false, symlinkTrace);
         } catch (Posix.Failure e) {
             if (e.errno() == Posix.ENOENT) {
                 return -1;
             }
-            throw RestoreJob.unusable(spec, e);
+            throw RestoreJob.unusableTargetError(spec, e);
         }
     }
 
-    private void tree(
+    private void previewTree(
             PieceReader piece,
             Folder top,
             IncludeFilter include,
-            FolderHandles there,
-            ContentComparer content)
+            FolderHandles targetFolders,
+            ContentComparer comparer)
             throws IOException {
         Deque<Folder> waiting = new ArrayDeque<>();
-        SourceAncestorPaths places = SourceAncestorPaths.of(piece.header().record(), spec);
+        SourceAncestorPaths ancestorPaths = SourceAncestorPaths.of(piece.header().record(), spec);
         long kilobytes = 0;
         waiting.push(top);
         while (!waiting.isEmpty()) {
@@ -157,7 +168,7 @@ public final class RestorePreview {
                 ManifestReader.EntryIterator entries =
                         folder.rest() == null ? piece.iterator(folder.entry()) : folder.rest();
                 while (entries.hasNext()) {
-                    if (kilobytes - before >= RestoreJob.SUBFOLDERS_AT_ONCE) {
+                    if (kilobytes - before >= RestoreJob.SUBFOLDER_BATCH_KB) {
                         waiting.push(
                                 new Folder(folder.at(), folder.entry(), folder.exists(), entries));
                         kilobytes += waiting.element().kilobytes();
@@ -166,45 +177,50 @@ public final class RestorePreview {
                     ManifestEntry entry = entries.next();
                     monitor.checkCancelled();
                     monitor.entry(entry);
-                    if (!RestoreJob.admits(entry.name(), spec)) {
+                    if (!RestoreJob.isAllowedName(entry.name(), spec)) {
                         monitor.error(
                                 PathBytes.join(folder.at().bytes(), entry.name()),
                                 "would be refused: this is not the name of a file");
                         continue;
                     }
                     TreePath at = folder.at().child(entry.name());
-                    boolean wanted = include.wants(at.bytes());
+                    boolean wanted = include.includes(at.bytes());
                     if (entry.type() != ManifestEntry.Type.DIRECTORY) {
-                        Optional<String> refusal = places.refusal(at.bytes(), entry);
+                        Optional<String> refusal = ancestorPaths.refusal(at.bytes(), entry);
                         if (wanted && refusal.isPresent()) {
                             monitor.error(at.bytes(), "would be refused: " + refusal.get());
                         } else if (wanted) {
-                            file(at, entry, folder.exists() ? there : null, content);
+                            previewFile(
+                                    at, entry, folder.exists() ? targetFolders : null, comparer);
                         }
-                    } else if (wanted || include.leadsTo(at.bytes())) {
+                    } else if (wanted || include.leadsToInclude(at.bytes())) {
                         if (at.depth() > RestoreJob.MAX_DEPTH
-                                || kilobytes >= RestoreJob.MAX_WAITING) {
+                                || kilobytes >= RestoreJob.MAX_PENDING_FOLDERS_KB) {
                             throw new JobFailed(
                                     "The backup has too many folders in "
                                             + PathBytes.text(folder.at().bytes())
                                             + " to check; name a path with --include");
                         }
-                        below.add(new Folder(at, entry, folder.exists() && folder(at, there)));
-                        kilobytes += RestoreJob.kilobytes(entry);
+                        below.add(
+                                new Folder(
+                                        at,
+                                        entry,
+                                        folder.exists() && checkFolderExists(at, targetFolders)));
+                        kilobytes += RestoreJob.heapKilobytes(entry);
                     }
                 }
             } catch (Posix.Failure e) {
                 monitor.error(folder.at().bytes(), "cannot be checked: " + e.getMessage());
             } catch (UncheckedIOException e) {
-                damaged(folder, java.util.Objects.requireNonNull(e.getCause()));
+                reportDamage(folder, java.util.Objects.requireNonNull(e.getCause()));
             } catch (IOException e) {
-                damaged(folder, e);
+                reportDamage(folder, e);
             }
             below.forEach(waiting::push);
         }
     }
 
-    private void damaged(Folder folder, IOException e) throws IOException {
+    private void reportDamage(Folder folder, IOException e) throws IOException {
         String damage = PieceReader.damage(e);
         if (damage == null) {
             throw e;
@@ -212,8 +228,8 @@ public final class RestorePreview {
         monitor.error(folder.at().bytes(), "the list of this folder is damaged: " + damage);
     }
 
-    private boolean folder(TreePath at, FolderHandles there) throws IOException {
-        FileScanner.Stat found = OverwriteCheck.at(there, at.bytes());
+    private boolean checkFolderExists(TreePath at, FolderHandles targetFolders) throws IOException {
+        FileScanner.Stat found = OverwriteCheck.statOrNull(targetFolders, at.bytes());
         if (found != null && found.type() != ManifestEntry.Type.DIRECTORY) {
             monitor.error(
                     at.bytes(),
@@ -224,24 +240,32 @@ public final class RestorePreview {
     }
 
     /** @param targetFolders null if the file's parent folder does not exist */
-    private void file(
+    private void previewFile(
             TreePath at,
             ManifestEntry entry,
-            @Nullable FolderHandles there,
-            ContentComparer content)
+            @Nullable FolderHandles targetFolders,
+            ContentComparer comparer)
             throws IOException {
         if (entry.type() == ManifestEntry.Type.SOCKET) {
             return;
         }
-        if (there != null
-                && OverwriteCheck.stays(
-                        spec.overwrite(), entry, at, there, firstNames, owners, content)) {
+        if (targetFolders != null
+                && OverwriteCheck.shouldKeep(
+                        spec.overwrite(),
+                        entry,
+                        at,
+                        targetFolders,
+                        firstNames,
+                        ownerMapper,
+                        comparer)) {
             kept++;
             monitor.countUnchanged();
             return;
         }
-        boolean isLink = entry.hardlink() != 0 && firstNames.before(entry.hardlink(), at) != null;
-        FileScanner.Stat found = there == null ? null : OverwriteCheck.at(there, at.bytes());
+        boolean isLink =
+                entry.hardlink() != 0 && firstNames.putIfAbsent(entry.hardlink(), at) != null;
+        FileScanner.Stat found =
+                targetFolders == null ? null : OverwriteCheck.statOrNull(targetFolders, at.bytes());
         if (found == null) {
             created++;
         } else if (found.type() == ManifestEntry.Type.DIRECTORY) {
@@ -254,7 +278,7 @@ public final class RestorePreview {
         monitor.countFile();
         if (!isLink) {
             bytes += entry.dataBytes();
-            privileged = privileged.with(entry);
+            privileged = privileged.plus(entry);
         }
     }
 }

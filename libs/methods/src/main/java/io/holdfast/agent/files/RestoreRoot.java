@@ -29,19 +29,22 @@ record RestoreRoot(ManifestEntry top, IncludeFilter include) {
         if (spec.from().isEmpty()) {
             return new RestoreRoot(
                     root,
-                    new IncludeFilter(spec.include(), piece, root).within(sources(piece, spec)));
+                    new IncludeFilter(spec.include(), piece, root)
+                            .restrictTo(sources(piece, spec)));
         }
         List<ManifestEntry> steps = List.of();
         for (byte[] path : PathEscaper.readings(spec.from())) {
             steps = steps.isEmpty() ? piece.steps(root, path).orElse(List.of()) : steps;
         }
         if (steps.isEmpty()) {
-            throw notThere(piece.header().record(), spec.from());
+            throw notInBackupError(piece.header().record(), spec.from());
         }
         ManifestEntry last = steps.getLast();
         if (last.type() == ManifestEntry.Type.DIRECTORY) {
             return new RestoreRoot(
-                    last, new IncludeFilter(below(spec), piece, last).within(sources(piece, spec)));
+                    last,
+                    new IncludeFilter(relativeIncludes(spec), piece, last)
+                            .restrictTo(sources(piece, spec)));
         }
         // A source that is one file: it keeps its name.
         ManifestEntry folder = steps.size() == 1 ? root : steps.get(steps.size() - 2);
@@ -54,20 +57,20 @@ record RestoreRoot(ManifestEntry top, IncludeFilter include) {
      */
     private static List<String> sources(PieceReader piece, RestoreJob.Spec spec) {
         CatalogRecord record = piece.header().record();
-        String top = path(record, spec);
+        String top = startPath(record, spec);
         List<String> all = allSources(record);
         if (all.stream().anyMatch(source -> ClientResource.isIn(top, source))) {
             return List.of();
         }
         return all.stream()
                 .filter(source -> ClientResource.isIn(source, top))
-                .map(source -> relative(source, top))
+                .map(source -> relativize(source, top))
                 .toList();
     }
 
     /** Where a restore begins, as a path on the piece's client. */
-    static String path(CatalogRecord record, RestoreJob.Spec spec) {
-        return normal(record.root() + "/" + spec.from());
+    static String startPath(CatalogRecord record, RestoreJob.Spec spec) {
+        return normalize(record.root() + "/" + spec.from());
     }
 
     /** Returns an empty list for a piece with a single source. */
@@ -79,16 +82,16 @@ record RestoreRoot(ManifestEntry top, IncludeFilter include) {
                 .toList();
     }
 
-    static String relative(String path, String above) {
-        return path.substring(above.length()).replaceFirst("^/", "");
+    static String relativize(String path, String ancestor) {
+        return path.substring(ancestor.length()).replaceFirst("^/", "");
     }
 
     /** Removes repeated and trailing slashes. */
-    static String normal(String path) {
+    static String normalize(String path) {
         return path.replaceAll("/+", "/").replaceFirst("(?<=.)/$", "");
     }
 
-    private static List<String> below(RestoreJob.Spec spec) throws JobFailed {
+    private static List<String> relativeIncludes(RestoreJob.Spec spec) throws JobFailed {
         List<String> below = new ArrayList<>();
         for (String path : spec.include()) {
             if (path.equals(spec.from())) {
@@ -103,7 +106,7 @@ record RestoreRoot(ManifestEntry top, IncludeFilter include) {
         return below;
     }
 
-    private static JobFailed notThere(CatalogRecord piece, String path) {
+    private static JobFailed notInBackupError(CatalogRecord piece, String path) {
         String source = piece.root();
         String named = piece.clientName() + ":" + source + (source.endsWith("/") ? "" : "/") + path;
         return JobFailed.refusal(

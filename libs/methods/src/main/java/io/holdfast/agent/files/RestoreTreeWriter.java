@@ -23,35 +23,35 @@ import org.jspecify.annotations.Nullable;
  * their attributes last, deepest first. Used once, by one thread.
  */
 final class RestoreTreeWriter {
-    private static final byte[] HERE = {};
+    private static final byte[] EMPTY_PATH = {};
 
-    private final SharedRestoreContext state;
+    private final SharedRestoreContext context;
     private final RestoreJob.Spec spec;
     private final JobMonitor monitor;
-    private final OwnerMapper owners;
-    private final ContentComparer content;
-    private final AttributeWriter attributes;
-    private final FileFlagWriter flags;
+    private final OwnerMapper ownerMapper;
+    private final ContentComparer comparer;
+    private final AttributeWriter attributeWriter;
+    private final FileFlagWriter flagWriter;
     private final ChunkFetcher.SharedDecoders decoders;
     private final EarlyWriteback writeback = new EarlyWriteback();
     private final RestoreWriteQueue queue;
     private final HardLinkRestorer links;
     private final PieceReader piece;
-    private final int target;
+    private final int targetFd;
     private final RestoreFolderManager folders;
     private final IncludeFilter include;
     private final HardLinkIndex firstNames = new HardLinkIndex();
-    private final SourceAncestorPaths places;
+    private final SourceAncestorPaths ancestorPaths;
 
     /** Whether the target folder keeps its own attributes. */
-    private final boolean keepsTop;
+    private final boolean keepRootAttributes;
 
     /** Whether existing folders keep their attributes. */
-    private final boolean keepsFolders;
+    private final boolean keepFolderAttributes;
 
-    private final List<Made> complete = new ArrayList<>();
+    private final List<Made> completedFolders = new ArrayList<>();
     private PrivilegedFileCounts privileged = PrivilegedFileCounts.NONE;
-    private long waiting;
+    private long pendingKilobytes;
     private long completeKilobytes;
 
     /**
@@ -60,24 +60,25 @@ final class RestoreTreeWriter {
      * @param stat its status when created or found, to detect replacement
      * @param existed whether it existed before the restore
      */
-    private record Made(TreePath at, ManifestEntry entry, FileScanner.Stat found, boolean existed) {
+    private record Made(
+            TreePath treePath, ManifestEntry entry, FileScanner.Stat stat, boolean existed) {
         int kilobytes() {
-            return RestoreJob.kilobytes(entry);
+            return RestoreJob.heapKilobytes(entry);
         }
 
         byte[] path() {
-            return at.bytes();
+            return treePath.bytes();
         }
     }
 
     /** A folder being restored, with its current batch of subfolders. */
     private static final class Level {
         private final Made folder;
-        private final List<Made> below = new ArrayList<>();
-        private int done;
+        private final List<Made> subfolders = new ArrayList<>();
+        private int nextSubfolder;
 
         /** The entries to read after {@link #subfolders} are done; null if there are none. */
-        private ManifestReader.@Nullable EntryIterator rest;
+        private ManifestReader.@Nullable EntryIterator remaining;
 
         /** The heap use of the subfolders and remaining entries. */
         private long kilobytes;
@@ -93,45 +94,45 @@ final class RestoreTreeWriter {
      *     mode is set
      */
     RestoreTreeWriter(
-            SharedRestoreContext state,
+            SharedRestoreContext context,
             JobStorage storage,
             PieceReader piece,
-            int target,
+            int targetFd,
             boolean blank,
             IncludeFilter include) {
-        this.state = state;
-        this.spec = state.spec();
-        this.monitor = state.monitor();
-        this.owners = new OwnerMapper(spec.numericOwners(), monitor);
-        this.attributes = new AttributeWriter(monitor, owners, spec.unprivileged());
-        this.flags = new FileFlagWriter(state);
+        this.context = context;
+        this.spec = context.spec();
+        this.monitor = context.monitor();
+        this.ownerMapper = new OwnerMapper(spec.numericOwners(), monitor);
+        this.attributeWriter = new AttributeWriter(monitor, ownerMapper, spec.unprivileged());
+        this.flagWriter = new FileFlagWriter(context);
         this.decoders = new ChunkFetcher.SharedDecoders(spec.workers());
         this.queue =
                 new RestoreWriteQueue(
-                        state,
+                        context,
                         () -> Math.max(spec.workers(), storage.readsToFillLink()),
                         () ->
                                 new FileContentWriter(
-                                        state,
+                                        context,
                                         new ChunkFetcher(storage, decoders),
-                                        bytes -> writeback.wrote(target, bytes),
-                                        target,
-                                        attributes,
-                                        flags));
-        this.places = SourceAncestorPaths.of(piece.header().record(), spec);
-        this.links = new HardLinkRestorer(state, target, firstNames, places);
-        this.keepsFolders =
+                                        bytes -> writeback.recordWrite(targetFd, bytes),
+                                        targetFd,
+                                        attributeWriter,
+                                        flagWriter));
+        this.ancestorPaths = SourceAncestorPaths.of(piece.header().record(), spec);
+        this.links = new HardLinkRestorer(context, targetFd, firstNames, ancestorPaths);
+        this.keepFolderAttributes =
                 spec.overwrite() == Overwrite.NEVER || spec.overwrite() == Overwrite.OLDER;
-        this.keepsTop =
+        this.keepRootAttributes =
                 !blank
-                        && (keepsFolders
+                        && (keepFolderAttributes
                                 || !spec.from().isEmpty()
                                 || (include.isBounded() && spec.overwrite() != Overwrite.REFUSE));
         this.include = include;
-        this.content = new ContentComparer(piece.header(), monitor);
+        this.comparer = new ContentComparer(piece.header(), monitor);
         this.piece = piece;
-        this.target = target;
-        this.folders = new RestoreFolderManager(target, state::temporaryName);
+        this.targetFd = targetFd;
+        this.folders = new RestoreFolderManager(targetFd, context::temporaryName);
     }
 
     /**
@@ -144,23 +145,23 @@ final class RestoreTreeWriter {
         try (folders;
                 decoders;
                 writeback;
-                content) {
+                comparer) {
             try {
                 if (top.type() == ManifestEntry.Type.DIRECTORY) {
-                    FileScanner.Stat found = Posix.fstat(target, HERE);
-                    tree(new Made(TreePath.TOP, top, found, true));
+                    FileScanner.Stat stat = Posix.fstat(targetFd, EMPTY_PATH);
+                    restoreTree(new Made(TreePath.ROOT, top, stat, true));
                 } else {
-                    single(top);
+                    restoreSingleFile(top);
                 }
-                queue.hand();
-                include.tellWhatWasNotFound(monitor);
+                queue.flush();
+                include.reportNotFound(monitor);
             } catch (UncheckedIOException e) {
-                state.fail(Objects.requireNonNull(e.getCause()));
+                context.fail(Objects.requireNonNull(e.getCause()));
             } catch (IOException | RuntimeException e) {
-                state.fail(e);
+                context.fail(e);
             }
-            settle();
-            flags.setLast(folders, true);
+            finalizeCompleted();
+            flagWriter.applyDeferred(folders, true);
         }
         return privileged;
     }
@@ -169,57 +170,60 @@ final class RestoreTreeWriter {
      * Finalizes and releases the completed folders. Stops the workers first: no file may be in progress, and their staging
      * folders change folder times.
      */
-    private void settle() throws IOException {
-        queue.endWorkers();
-        links.make(folders);
+    private void finalizeCompleted() throws IOException {
+        queue.stopWorkers();
+        links.createPendingLinks(folders);
         folders.close();
         finishFolders();
     }
 
-    private void single(ManifestEntry top) throws IOException {
-        byte[] path = RestoreJob.nameOfSingle(piece);
-        if (include.wants(path)) {
-            other(TreePath.TOP.child(path), top);
+    private void restoreSingleFile(ManifestEntry top) throws IOException {
+        byte[] path = RestoreJob.singleFileName(piece);
+        if (include.includes(path)) {
+            restoreNonFolder(TreePath.ROOT.child(path), top);
         }
     }
 
     /** Walks depth first, with a folder's files before its subfolders unless there are very many of those. */
-    private void tree(Made top) throws IOException {
+    private void restoreTree(Made top) throws IOException {
         Deque<Level> levels = new ArrayDeque<>();
         levels.push(advance(new Level(top)));
         while (!levels.isEmpty()) {
-            state.checkRunning();
+            context.checkRunning();
             Level level = levels.element();
-            if (level.done < level.below.size()) {
+            if (level.nextSubfolder < level.subfolders.size()) {
                 piece.fetchAhead(
-                        level.below.subList(level.done, level.below.size()).stream()
+                        level
+                                .subfolders
+                                .subList(level.nextSubfolder, level.subfolders.size())
+                                .stream()
                                 .map(Made::entry),
-                        include.everything() || include.wants(level.folder.path()));
-                Made next = level.below.get(level.done++);
+                        include.includesEverything() || include.includes(level.folder.path()));
+                Made next = level.subfolders.get(level.nextSubfolder++);
                 levels.push(advance(new Level(next)));
                 continue;
             }
-            waiting -= level.kilobytes;
-            if (level.rest != null) {
+            pendingKilobytes -= level.kilobytes;
+            if (level.remaining != null) {
                 advance(level);
                 continue;
             }
             levels.pop();
-            if (!levels.isEmpty() || include.everything()) {
-                complete.add(level.folder);
+            if (!levels.isEmpty() || include.includesEverything()) {
+                completedFolders.add(level.folder);
                 completeKilobytes += level.folder.kilobytes();
             }
-            settleWhatIsMuch();
+            finalizeIfNeeded();
         }
     }
 
-    private void settleWhatIsMuch() throws IOException {
-        if (completeKilobytes + links.waiting() + flags.waitingKilobytes()
-                >= RestoreJob.SETTLE_AFTER) {
+    private void finalizeIfNeeded() throws IOException {
+        if (completeKilobytes + links.pendingCount() + flagWriter.deferredKilobytes()
+                >= RestoreJob.FINALIZE_THRESHOLD_KB) {
             completeKilobytes = 0;
-            queue.hand();
-            settle();
-            flags.setLast(folders, false);
+            queue.flush();
+            finalizeCompleted();
+            flagWriter.applyDeferred(folders, false);
             queue.startWorkers();
         }
     }
@@ -228,43 +232,46 @@ final class RestoreTreeWriter {
     private Level advance(Level level) throws IOException {
         Made folder = level.folder;
         byte[] path = folder.path();
-        ManifestReader.EntryIterator entries = level.rest;
-        level.rest = null;
-        level.below.clear();
-        level.done = 0;
+        ManifestReader.EntryIterator entries = level.remaining;
+        level.remaining = null;
+        level.subfolders.clear();
+        level.nextSubfolder = 0;
         level.kilobytes = 0;
         try {
             boolean isShared = folder.existed() && spec.overwrite() != Overwrite.REFUSE;
             if (entries == null) {
                 if (isShared) {
-                    sweep(path);
+                    removePartialFiles(path);
                 }
                 entries = piece.iterator(folder.entry());
             }
             while (entries.hasNext()) {
-                if (level.kilobytes >= RestoreJob.SUBFOLDERS_AT_ONCE) {
-                    level.rest = entries;
-                    hold(level, entries.memory() >> 10);
+                if (level.kilobytes >= RestoreJob.SUBFOLDER_BATCH_KB) {
+                    level.remaining = entries;
+                    addHeapUse(level, entries.memory() >> 10);
                     break;
                 }
                 ManifestEntry entry = entries.next();
-                state.checkRunning();
+                context.checkRunning();
                 monitor.entry(entry);
                 byte[] name = PathBytes.join(path, entry.name());
-                if (!RestoreJob.admits(entry.name(), spec)) {
+                if (!RestoreJob.isAllowedName(entry.name(), spec)) {
                     monitor.error(name, "refused: this is not the name of a file");
                     continue;
                 }
-                boolean wanted = include.wants(name);
-                TreePath at = folder.at().child(entry.name());
+                boolean wanted = include.includes(name);
+                TreePath treePath = folder.treePath().child(entry.name());
                 if (entry.type() == ManifestEntry.Type.DIRECTORY) {
-                    Made made = wanted || include.leadsTo(name) ? makeFolder(at, entry) : null;
+                    Made made =
+                            wanted || include.leadsToInclude(name)
+                                    ? makeFolder(treePath, entry)
+                                    : null;
                     if (made != null) {
-                        level.below.add(made);
-                        hold(level, made.kilobytes());
+                        level.subfolders.add(made);
+                        addHeapUse(level, made.kilobytes());
                     }
                 } else if (wanted) {
-                    Optional<String> refusal = places.refusal(name, entry);
+                    Optional<String> refusal = ancestorPaths.refusal(name, entry);
                     if (refusal.isPresent()) {
                         monitor.error(name, "refused: " + refusal.get());
                         continue;
@@ -276,32 +283,32 @@ final class RestoreTreeWriter {
                                 name,
                                 "makes backups with --exclude-caches leave out all of this folder, also what was in it before. Remove it if that is wrong");
                     }
-                    other(at, entry);
-                    settleWhatIsMuch(); // one folder may hold millions of hard links
+                    restoreNonFolder(treePath, entry);
+                    finalizeIfNeeded(); // one folder may hold millions of hard links
                 }
             }
         } catch (UncheckedIOException e) {
-            damagedFolder(path, Objects.requireNonNull(e.getCause()));
+            reportDamagedFolder(path, Objects.requireNonNull(e.getCause()));
         } catch (IOException e) {
-            damagedFolder(path, e);
+            reportDamagedFolder(path, e);
         }
         return level;
     }
 
-    private void hold(Level level, long kilobytes) {
+    private void addHeapUse(Level level, long kilobytes) {
         level.kilobytes += kilobytes;
-        waiting += kilobytes;
+        pendingKilobytes += kilobytes;
     }
 
-    private void sweep(byte[] path) {
+    private void removePartialFiles(byte[] path) {
         try {
-            PartialFileCleanup.remove(folders.open(path), path);
+            PartialFileCleanup.removeStale(folders.open(path), path);
         } catch (Posix.Failure e) {
             // The folder was moved; each of its entries will report the error.
         }
     }
 
-    private void damagedFolder(byte[] path, IOException e) throws IOException {
+    private void reportDamagedFolder(byte[] path, IOException e) throws IOException {
         String damage = PieceReader.damage(e);
         if (damage == null) {
             throw e;
@@ -309,32 +316,36 @@ final class RestoreTreeWriter {
         monitor.error(path, "the list of this folder is damaged, rest skipped: " + damage);
     }
 
-    private @Nullable Made makeFolder(TreePath at, ManifestEntry entry) {
-        byte[] path = at.bytes();
-        if (at.depth() > RestoreJob.MAX_DEPTH || waiting >= RestoreJob.MAX_WAITING) {
+    private @Nullable Made makeFolder(TreePath treePath, ManifestEntry entry) {
+        byte[] path = treePath.bytes();
+        if (treePath.depth() > RestoreJob.MAX_DEPTH
+                || pendingKilobytes >= RestoreJob.MAX_PENDING_FOLDERS_KB) {
             String why =
-                    at.depth() > RestoreJob.MAX_DEPTH
+                    treePath.depth() > RestoreJob.MAX_DEPTH
                             ? "it is more than " + RestoreJob.MAX_DEPTH + " folders deep"
                             : "folders that wait to be filled take more than "
-                                    + RestoreJob.MAX_WAITING
+                                    + RestoreJob.MAX_PENDING_FOLDERS_KB
                                     + " kB of memory; restore it by its path";
             monitor.error(path, "folder not restored, nor its contents: " + why);
             return null;
         }
-        state.unsynced().add(at, entry);
+        context.pendingFsyncs().add(treePath, entry);
         try {
-            Made folder = spec.overwrite() == Overwrite.REFUSE ? null : existing(at, path, entry);
-            return folder == null ? newFolder(at, path, entry) : folder;
+            Made folder =
+                    spec.overwrite() == Overwrite.REFUSE
+                            ? null
+                            : existingFolder(treePath, path, entry);
+            return folder == null ? newFolder(treePath, path, entry) : folder;
         } catch (Posix.Failure e) {
             monitor.error(path, "folder not restored, nor its contents: " + e.getMessage());
             return null;
         }
     }
 
-    private @Nullable Made existing(TreePath at, byte[] path, ManifestEntry entry)
+    private @Nullable Made existingFolder(TreePath treePath, byte[] path, ManifestEntry entry)
             throws Posix.Failure {
         try {
-            return new Made(at, entry, Posix.fstat(folders.open(path), path), true);
+            return new Made(treePath, entry, Posix.fstat(folders.open(path), path), true);
         } catch (Posix.Failure e) {
             if (e.errno() == Posix.ENOENT) {
                 return null;
@@ -343,67 +354,74 @@ final class RestoreTreeWriter {
         }
     }
 
-    private Made newFolder(TreePath at, byte[] path, ManifestEntry entry) throws Posix.Failure {
-        RestoreFolderManager.Place place = folders.place(path, false);
+    private Made newFolder(TreePath treePath, byte[] path, ManifestEntry entry)
+            throws Posix.Failure {
+        RestoreFolderManager.Place place = folders.stage(path, false);
         Posix.mkdirat(place.folder(), place.name(), 0700);
         try {
-            FileScanner.Stat found = Posix.stat(place.folder(), place.name());
+            FileScanner.Stat stat = Posix.stat(place.folder(), place.name());
             folders.publish(place, path, false, true);
-            return new Made(at, entry, found, false);
+            return new Made(treePath, entry, stat, false);
         } catch (Posix.Failure e) {
             RestoreFolderManager.discard(place, true);
             throw e;
         }
     }
 
-    private void other(TreePath at, ManifestEntry entry) throws IOException {
+    private void restoreNonFolder(TreePath treePath, ManifestEntry entry) throws IOException {
         if (entry.type() == ManifestEntry.Type.SOCKET) {
             // Sockets are not restored, so they must not become hard link targets.
             return;
         }
         // Sync kept files, too: a killed restore may have just written them.
-        state.unsynced().add(at, entry);
+        context.pendingFsyncs().add(treePath, entry);
         try {
             if (spec.overwrite() != Overwrite.REFUSE
-                    && OverwriteCheck.stays(
-                            spec.overwrite(), entry, at, folders, firstNames, owners, content)) {
+                    && OverwriteCheck.shouldKeep(
+                            spec.overwrite(),
+                            entry,
+                            treePath,
+                            folders,
+                            firstNames,
+                            ownerMapper,
+                            comparer)) {
                 monitor.countUnchanged();
                 return;
             }
         } catch (Posix.Failure e) {
-            state.failed(entry);
-            monitor.error(at.bytes(), "not restored: " + e.getMessage());
+            context.markFailed(entry);
+            monitor.error(treePath.bytes(), "not restored: " + e.getMessage());
             return;
         }
-        if (links.takes(at, entry)) {
+        if (links.tryQueue(treePath, entry)) {
             return;
         }
-        privileged = privileged.with(entry);
+        privileged = privileged.plus(entry);
         if (entry.type() == ManifestEntry.Type.FILE) {
-            queue.gather(new FileToRestore(at, entry));
+            queue.add(new FileToRestore(treePath, entry));
         } else {
-            special(at.bytes(), entry);
+            restoreSpecialFile(treePath.bytes(), entry);
         }
     }
 
-    private void special(byte[] path, ManifestEntry entry) {
+    private void restoreSpecialFile(byte[] path, ManifestEntry entry) {
         boolean device =
                 entry.type() == ManifestEntry.Type.CHARACTER_DEVICE
                         || entry.type() == ManifestEntry.Type.BLOCK_DEVICE;
         if (device && spec.unprivileged()) {
-            state.failed(entry);
+            context.markFailed(entry);
             monitor.info(path, "device not restored: it could open a disk of this machine");
             return;
         }
         try {
-            RestoreFolderManager.Place place = folders.place(path, true);
-            make(place, entry);
+            RestoreFolderManager.Place place = folders.stage(path, true);
+            createSpecialFile(place, entry);
             try {
                 int fd =
                         Posix.openat(
                                 place.folder(), place.name(), Posix.O_PATH | Posix.O_NOFOLLOW, 0);
                 try {
-                    attributes.set(fd, path, entry, false);
+                    attributeWriter.apply(fd, path, entry, false);
                 } finally {
                     Posix.close(fd);
                 }
@@ -414,7 +432,7 @@ final class RestoreTreeWriter {
             }
             monitor.countFile();
         } catch (Posix.Failure e) {
-            state.failed(entry);
+            context.markFailed(entry);
             if (device && e.errno() == Posix.EPERM) {
                 monitor.warning(path, "device not restored, it needs root: " + e.getMessage());
             } else {
@@ -423,7 +441,8 @@ final class RestoreTreeWriter {
         }
     }
 
-    private void make(RestoreFolderManager.Place place, ManifestEntry entry) throws Posix.Failure {
+    private void createSpecialFile(RestoreFolderManager.Place place, ManifestEntry entry)
+            throws Posix.Failure {
         int folder = place.folder();
         byte[] name = place.name();
         switch (entry.type()) {
@@ -437,21 +456,22 @@ final class RestoreTreeWriter {
     }
 
     private void finishFolders() {
-        for (Made folder : complete) {
+        for (Made folder : completedFolders) {
             byte[] path = folder.path();
             try {
                 int fd = folders.open(path);
                 boolean stays =
                         path.length == 0
-                                ? keepsTop
-                                : folder.existed() && (keepsFolders || !include.wants(path));
-                if (!stays && state.isSame(path, folder.found(), Posix.fstat(fd, path))) {
-                    attributes.set(fd, path, folder.entry(), folder.existed());
+                                ? keepRootAttributes
+                                : folder.existed()
+                                        && (keepFolderAttributes || !include.includes(path));
+                if (!stays && context.verifySameFile(path, folder.stat(), Posix.fstat(fd, path))) {
+                    attributeWriter.apply(fd, path, folder.entry(), folder.existed());
                     // Ancestors of the sources must not become immutable, since other restores may
                     // write there.
                     if (!spec.foreign() || include.isInBounds(path)) {
-                        flags.setFirst(fd, path, folder.entry());
-                        flags.setLater(folder.at(), folder.entry(), folder.found());
+                        flagWriter.applyImmediate(fd, path, folder.entry());
+                        flagWriter.defer(folder.treePath(), folder.entry(), folder.stat());
                     } else if (folder.entry().attributes().flags() != 0) {
                         monitor.info(
                                 path, "flags not restored: it is above another machine's sources");
@@ -461,6 +481,6 @@ final class RestoreTreeWriter {
                 monitor.error(path, "attributes not restored: " + e.getMessage());
             }
         }
-        complete.clear();
+        completedFolders.clear();
     }
 }

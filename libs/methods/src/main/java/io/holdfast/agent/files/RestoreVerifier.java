@@ -37,25 +37,25 @@ import java.util.function.Consumer;
  * encrypted again. One thread; nothing is changed.
  */
 public final class RestoreVerifier {
-    private static final String OTHER_CONTENT = "differs from the backup";
+    private static final String CONTENT_MISMATCH = "differs from the backup";
 
     /** The heap use of a {@link Part}, excluding its path. */
     private static final int PART_BYTES = 256;
 
-    private static final int MOST_LATER_BYTES = 2 << 20;
+    private static final int MAX_DEFERRED_BYTES = 2 << 20;
 
     /** Each tracked inode takes 50 bytes. Beyond this limit, a hard-linked file is compared under each name. */
-    private static final int MOST_INODES = 500_000;
+    private static final int MAX_TRACKED_INODES = 500_000;
 
-    private static final byte[] HERE = {};
+    private static final byte[] ROOT_PATH = {};
 
     private final ClientKeys keys;
     private final PieceKey key;
     private final JobStorage storage;
     private final JobMonitor monitor;
     private final Consumer<String> problems;
-    private final Set<Integer> inodes = new HashSet<>();
-    private long chunks;
+    private final Set<Integer> comparedInodes = new HashSet<>();
+    private long verifiedChunks;
 
     /** @param problems receives each difference, with its path */
     public RestoreVerifier(
@@ -78,7 +78,7 @@ public final class RestoreVerifier {
                                 key,
                                 storage,
                                 monitor,
-                                what -> monitor.error(new byte[0], what))
+                                message -> monitor.error(new byte[0], message))
                         .run(pieceHeader, target);
     }
 
@@ -113,14 +113,16 @@ public final class RestoreVerifier {
             Tree tree = new Tree(piece, folders, path, chunker, sealer);
             ManifestEntry top = piece.root();
             if (top.type() == ManifestEntry.Type.DIRECTORY) {
-                tree.folder(top, HERE);
+                tree.compareFolder(top, ROOT_PATH);
             } else {
                 String source = piece.header().record().root();
                 tree.compare(
-                        top, HERE, RestoreFolderManager.last(RestoreFolderManager.utf8(source)));
+                        top,
+                        ROOT_PATH,
+                        RestoreFolderManager.fileName(RestoreFolderManager.utf8(source)));
             }
-            tree.compareParts();
-            return chunks;
+            tree.compareDeferred();
+            return verifiedChunks;
         } catch (UncheckedIOException e) {
             throw Objects.requireNonNull(e.getCause());
         } finally {
@@ -129,7 +131,9 @@ public final class RestoreVerifier {
     }
 
     private boolean wasCompared(int inode) {
-        return inodes.size() < MOST_INODES ? !inodes.add(inode) : inodes.contains(inode);
+        return comparedInodes.size() < MAX_TRACKED_INODES
+                ? !comparedInodes.add(inode)
+                : comparedInodes.contains(inode);
     }
 
     /** One comparison; paths are below the target. */
@@ -141,9 +145,9 @@ public final class RestoreVerifier {
         private final ChunkSealer sealer;
 
         /** Files that may share a chunk, as in a bundle. Their chunks are fetched in batches to save round trips. */
-        private final Map<Reference, List<Part>> later = new LinkedHashMap<>();
+        private final Map<Reference, List<Part>> deferred = new LinkedHashMap<>();
 
-        private long laterBytes;
+        private long deferredBytes;
 
         Tree(
                 PieceReader piece,
@@ -158,39 +162,46 @@ public final class RestoreVerifier {
             this.sealer = sealer;
         }
 
-        private void problem(byte[] path, String what) {
+        private void reportProblem(byte[] path, String message) {
             byte[] whole = path.length == 0 ? target : PathBytes.join(target, path);
-            problems.accept(PathBytes.text(whole) + " " + what);
+            problems.accept(PathBytes.text(whole) + " " + message);
         }
 
         /** A folder that is being compared. */
         private static final class Open {
             final byte[] path;
             final ManifestReader.EntryIterator children;
-            final long heldAbove;
-            final long found;
-            long expected;
+            final long ancestorBytes;
+            final long actualCount;
+            long expectedCount;
 
-            Open(byte[] path, ManifestReader.EntryIterator children, long heldAbove, long found) {
+            Open(
+                    byte[] path,
+                    ManifestReader.EntryIterator children,
+                    long ancestorBytes,
+                    long actualCount) {
                 this.path = path;
                 this.children = children;
-                this.heldAbove = heldAbove;
-                this.found = found;
+                this.ancestorBytes = ancestorBytes;
+                this.actualCount = actualCount;
             }
         }
 
         /** Uses an explicit stack, because a restored tree can be deep enough to overflow the thread's. */
-        void folder(ManifestEntry top, byte[] path) throws IOException {
+        void compareFolder(ManifestEntry top, byte[] path) throws IOException {
             Deque<Open> open = new ArrayDeque<>();
             enter(top, path, 0, open);
             while (!open.isEmpty()) {
                 Open at = open.getFirst();
                 if (!at.children.hasNext()) {
                     open.pop();
-                    if (at.found != at.expected) {
-                        problem(
+                    if (at.actualCount != at.expectedCount) {
+                        reportProblem(
                                 at.path,
-                                "holds " + at.found + " entries, the backup " + at.expected);
+                                "holds "
+                                        + at.actualCount
+                                        + " entries, the backup "
+                                        + at.expectedCount);
                     }
                     continue;
                 }
@@ -198,10 +209,13 @@ public final class RestoreVerifier {
                 if (isSpecial(child) && !exists(at.path, child.name())) {
                     continue; // the restore has already logged why it skipped this special file
                 }
-                at.expected++;
+                at.expectedCount++;
                 if (child.type() == ManifestEntry.Type.DIRECTORY) {
                     long held =
-                            at.heldAbove + at.path.length + at.children.memory() + child.memory();
+                            at.ancestorBytes
+                                    + at.path.length
+                                    + at.children.memory()
+                                    + child.memory();
                     enter(child, PathBytes.join(at.path, child.name()), held, open);
                 } else {
                     compare(child, at.path, child.name());
@@ -209,18 +223,18 @@ public final class RestoreVerifier {
             }
         }
 
-        private void enter(ManifestEntry entry, byte[] path, long heldAbove, Deque<Open> open)
+        private void enter(ManifestEntry entry, byte[] path, long ancestorBytes, Deque<Open> open)
                 throws IOException {
             monitor.checkCancelled();
-            if (heldAbove > PieceListingJob.MAX_HELD_BYTES) {
-                problem(path, "is not compared: the folders above it take too much memory");
+            if (ancestorBytes > PieceListingJob.MAX_HELD_BYTES) {
+                reportProblem(path, "is not compared: the folders above it take too much memory");
                 return;
             }
             try {
-                long found = Posix.count(folders.open(path), path);
-                open.push(new Open(path, piece.iterator(entry), heldAbove, found));
+                long actualCount = Posix.countEntries(folders.open(path), path);
+                open.push(new Open(path, piece.iterator(entry), ancestorBytes, actualCount));
             } catch (Posix.Failure e) {
-                problem(path, "is not a folder");
+                reportProblem(path, "is not a folder");
             }
         }
 
@@ -239,30 +253,30 @@ public final class RestoreVerifier {
         void compare(ManifestEntry entry, byte[] folder, byte[] name) throws IOException {
             byte[] path = PathBytes.join(folder, name);
             if (!exists(folder, name)) {
-                problem(path, "was not restored");
+                reportProblem(path, "was not restored");
                 return;
             }
             int at = folders.open(folder);
             FileScanner.Stat stat = Posix.stat(at, name);
             if (stat.type() != entry.type()) {
-                problem(path, "is a " + stat.type() + ", not a " + entry.type());
+                reportProblem(path, "is a " + stat.type() + ", not a " + entry.type());
                 return;
             }
             if (entry.type() == ManifestEntry.Type.SYMLINK
                     && !Arrays.equals(Posix.readlinkat(at, name), entry.linkTarget())) {
-                problem(path, "has a different link target");
+                reportProblem(path, "has a different link target");
             }
             if (entry.type() != ManifestEntry.Type.FILE
                     || entry.hardlink() != 0 && wasCompared(entry.hardlink())) {
                 return;
             }
             if (stat.size() != entry.size()) {
-                problem(path, "is not a file of " + entry.size() + " bytes");
+                reportProblem(path, "is not a file of " + entry.size() + " bytes");
                 return;
             }
             try (OpenFile file = OpenFile.open(at, name)) {
                 if (!sameContent(entry, file, path)) {
-                    problem(path, OTHER_CONTENT);
+                    reportProblem(path, CONTENT_MISMATCH);
                 }
             }
         }
@@ -299,7 +313,7 @@ public final class RestoreVerifier {
                         return false;
                     }
                 }
-                chunks++;
+                verifiedChunks++;
             }
             return !chunker.next();
         }
@@ -307,31 +321,31 @@ public final class RestoreVerifier {
         private void compareLater(ManifestEntry entry, OpenFile file, byte[] path)
                 throws IOException {
             byte[] bytes = file.data(entry.holes()).readNBytes(Frame.MAX_PLAIN_BYTES + 1);
-            later.computeIfAbsent(entry.content().getFirst(), _ -> new ArrayList<>())
+            deferred.computeIfAbsent(entry.content().getFirst(), _ -> new ArrayList<>())
                     .add(new Part(path, entry.offset(), bytes.length, Frame.id(bytes)));
-            laterBytes += PART_BYTES + path.length;
-            if (laterBytes > MOST_LATER_BYTES) {
-                compareParts();
+            deferredBytes += PART_BYTES + path.length;
+            if (deferredBytes > MAX_DEFERRED_BYTES) {
+                compareDeferred();
             }
         }
 
-        void compareParts() throws IOException {
-            if (later.isEmpty()) {
+        void compareDeferred() throws IOException {
+            if (deferred.isEmpty()) {
                 return;
             }
-            Iterator<Reference> each = List.copyOf(later.keySet()).iterator();
+            Iterator<Reference> each = List.copyOf(deferred.keySet()).iterator();
             try (FrameDecoder decoder = new FrameDecoder()) {
                 storage.read(
-                        later.keySet().stream().map(Reference::id).toList(),
+                        deferred.keySet().stream().map(Reference::id).toList(),
                         (_, frame) -> {
                             monitor.checkCancelled();
                             Reference chunk = each.next();
                             byte[] plain = decoder.data(chunk, frame);
-                            for (Part part : Objects.requireNonNull(later.remove(chunk))) {
+                            for (Part part : Objects.requireNonNull(deferred.remove(chunk))) {
                                 if (part.isIn(plain)) {
-                                    chunks++;
+                                    verifiedChunks++;
                                 } else {
-                                    problem(part.path(), OTHER_CONTENT);
+                                    reportProblem(part.path(), CONTENT_MISMATCH);
                                 }
                             }
                         });
@@ -340,7 +354,7 @@ public final class RestoreVerifier {
                 throw new StoreException.Missing(
                         "the storage answered no chunk " + each.next().id());
             }
-            laterBytes = 0;
+            deferredBytes = 0;
         }
     }
 

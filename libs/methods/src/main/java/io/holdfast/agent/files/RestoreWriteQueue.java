@@ -16,26 +16,26 @@ import java.util.function.Supplier;
  * a few batches wait, so the walk cannot run far ahead. Only the walking thread calls the queue.
  */
 final class RestoreWriteQueue {
-    private static final int BATCH_CHUNKS = 256;
-    private static final long BATCH_BYTES = 16L << 20;
+    private static final int MAX_BATCH_CHUNKS = 256;
+    private static final long MAX_BATCH_BYTES = 16L << 20;
 
     /**
      * The heap limit for a batch's entries, at about 1 KB per plain file. Batches of tiny files thus span whole folders, so
      * workers do not contend for a directory lock.
      */
-    private static final int BATCH_KILOBYTES = 2048;
+    private static final int MAX_BATCH_HEAP_KB = 2048;
 
-    private static final int BATCHES_AHEAD = 2;
+    private static final int MAX_QUEUED_BATCHES = 2;
 
-    private final SharedRestoreContext state;
-    private final IntSupplier workers;
-    private final Supplier<FileContentWriter> writers;
-    private final BlockingQueue<Batch> batches = new ArrayBlockingQueue<>(BATCHES_AHEAD);
+    private final SharedRestoreContext context;
+    private final IntSupplier workerCount;
+    private final Supplier<FileContentWriter> writerFactory;
+    private final BlockingQueue<Batch> batches = new ArrayBlockingQueue<>(MAX_QUEUED_BATCHES);
     private final List<Thread> threads = new ArrayList<>();
-    private List<FileToRestore> gathered = new ArrayList<>();
-    private int gatheredChunks;
-    private long gatheredBytes;
-    private int gatheredKilobytes;
+    private List<FileToRestore> batchFiles = new ArrayList<>();
+    private int batchChunks;
+    private long batchBytes;
+    private int batchHeapKilobytes;
 
     /** Files for one worker; compared by identity. */
     private static final class Batch {
@@ -57,94 +57,96 @@ final class RestoreWriteQueue {
      * @param writerFactory creates a writer for the calling thread
      */
     RestoreWriteQueue(
-            SharedRestoreContext state, IntSupplier workers, Supplier<FileContentWriter> writers) {
-        this.workers = workers;
-        this.state = state;
-        this.writers = writers;
+            SharedRestoreContext context,
+            IntSupplier workerCount,
+            Supplier<FileContentWriter> writerFactory) {
+        this.workerCount = workerCount;
+        this.context = context;
+        this.writerFactory = writerFactory;
     }
 
-    /** Starts the threads; may be called again after {@link #endWorkers}. */
+    /** Starts the threads; may be called again after {@link #stopWorkers}. */
     void startWorkers() {
-        int count = Math.max(1, workers.getAsInt());
+        int count = Math.max(1, workerCount.getAsInt());
         for (int i = 0; i < count; i++) {
             threads.add(
                     Thread.ofPlatform()
-                            .name("restore-" + state.spec().job() + "-" + i)
+                            .name("restore-" + context.spec().job() + "-" + i)
                             .daemon()
                             .start(this::work));
         }
     }
 
     /** Waits until all submitted batches are written, and throws the restore's first failure. */
-    void endWorkers() throws IOException {
+    void stopWorkers() throws IOException {
         for (int i = 0; i < threads.size(); i++) {
             offer(Batch.END);
         }
         threads.forEach(JobThreadJoiner::join);
         threads.clear();
-        state.throwFailure();
+        context.throwFailure();
     }
 
     /** Adds a file to the next batch. */
-    void gather(FileToRestore file) {
+    void add(FileToRestore file) {
         boolean isBundled = file.entry().offset() > 0;
         int chunks = isBundled ? 0 : file.entry().content().size();
-        if (!gathered.isEmpty()
-                && (gatheredChunks + chunks > BATCH_CHUNKS
-                        || gatheredBytes + file.entry().dataBytes() > BATCH_BYTES
-                        || gatheredKilobytes > BATCH_KILOBYTES)) {
-            hand();
+        if (!batchFiles.isEmpty()
+                && (batchChunks + chunks > MAX_BATCH_CHUNKS
+                        || batchBytes + file.entry().dataBytes() > MAX_BATCH_BYTES
+                        || batchHeapKilobytes > MAX_BATCH_HEAP_KB)) {
+            flush();
         }
-        gathered.add(file);
-        gatheredChunks += chunks;
-        gatheredBytes += file.entry().dataBytes();
-        gatheredKilobytes += RestoreJob.kilobytes(file.entry());
-        if (!state.hasWritten()) {
-            hand(); // minimizes the time to first byte
+        batchFiles.add(file);
+        batchChunks += chunks;
+        batchBytes += file.entry().dataBytes();
+        batchHeapKilobytes += RestoreJob.heapKilobytes(file.entry());
+        if (!context.hasWritten()) {
+            flush(); // minimizes the time to first byte
         }
     }
 
     /** Submits the current batch, blocking while the queue is full. */
-    void hand() {
-        if (!gathered.isEmpty()) {
-            offer(new Batch(gathered));
-            gathered = new ArrayList<>();
-            gatheredChunks = 0;
-            gatheredBytes = 0;
-            gatheredKilobytes = 0;
+    void flush() {
+        if (!batchFiles.isEmpty()) {
+            offer(new Batch(batchFiles));
+            batchFiles = new ArrayList<>();
+            batchChunks = 0;
+            batchBytes = 0;
+            batchHeapKilobytes = 0;
         }
     }
 
     private void offer(Batch batch) {
         try {
             while (!batches.offer(batch, 100, TimeUnit.MILLISECONDS)) {
-                if (state.hasFailed()) {
+                if (context.hasFailed()) {
                     return;
                 }
-                if (state.monitor().isCancelled()) {
-                    state.fail(new CancellationException("cancelled"));
+                if (context.monitor().isCancelled()) {
+                    context.fail(new CancellationException("cancelled"));
                     return;
                 }
             }
         } catch (InterruptedException e) {
-            state.fail(new CancellationException("interrupted"));
+            context.fail(new CancellationException("interrupted"));
             Thread.currentThread().interrupt();
         }
     }
 
     private void work() {
-        try (FileContentWriter writer = writers.get()) {
-            while (!state.hasFailed()) {
+        try (FileContentWriter writer = writerFactory.get()) {
+            while (!context.hasFailed()) {
                 Batch batch = batches.poll(100, TimeUnit.MILLISECONDS);
                 if (batch == Batch.END) {
                     return;
                 }
                 if (batch != null) {
-                    writer.batch(batch.files());
+                    writer.writeBatch(batch.files());
                 }
             }
         } catch (Throwable e) {
-            state.fail(e);
+            context.fail(e);
         }
     }
 }

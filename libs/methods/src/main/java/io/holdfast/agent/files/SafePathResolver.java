@@ -9,69 +9,69 @@ import java.util.Deque;
  */
 final class SafePathResolver implements AutoCloseable {
     /** The same limit per path as in Linux. */
-    private static final int MOST_LINKS = 40;
+    private static final int MAX_SYMLINKS = 40;
 
     private static final byte[] ROOT = {'/'};
-    private static final byte[] HERE = {};
+    private static final byte[] EMPTY_PATH = {};
 
-    private final Deque<byte[]> names = new ArrayDeque<>();
-    private int folder = Posix.openat(Posix.AT_FDCWD, ROOT, SymlinkPolicy.STEP, 0);
-    private int links;
-    private boolean guarded = true;
+    private final Deque<byte[]> remaining = new ArrayDeque<>();
+    private int currentFd = Posix.openat(Posix.AT_FDCWD, ROOT, SymlinkPolicy.TRAVERSE_FLAGS, 0);
+    private int symlinksFollowed;
+    private boolean trusted = true;
 
     SafePathResolver(byte[] path) throws Posix.Failure {
-        RestoreFolderManager.addNames(names, path);
+        RestoreFolderManager.pushComponents(remaining, path);
     }
 
     /** Returns the unresolved components. The caller removes each as it proceeds. */
-    Deque<byte[]> names() {
-        return names;
+    Deque<byte[]> remainingNames() {
+        return remaining;
     }
 
-    int folder() {
-        return folder;
+    int currentFd() {
+        return currentFd;
     }
 
-    Stat stat() throws Posix.Failure {
-        return Posix.fstat(folder, HERE);
+    Stat statCurrent() throws Posix.Failure {
+        return Posix.fstat(currentFd, EMPTY_PATH);
     }
 
     /** Records the next entry, and returns whether the path up to it is safe from changes by other users. */
-    boolean isGuardedTo(Stat entry) throws Posix.Failure {
-        guarded &= SymlinkPolicy.isGuarded(stat(), entry);
-        return guarded;
+    boolean isTrustedUpTo(Stat entry) throws Posix.Failure {
+        trusted &= SymlinkPolicy.isTamperProof(statCurrent(), entry);
+        return trusted;
     }
 
-    boolean isEndless() {
-        return links == MOST_LINKS;
+    boolean isAtSymlinkLimit() {
+        return symlinksFollowed == MAX_SYMLINKS;
     }
 
     void enter(byte[] name) throws Posix.Failure {
-        int next = Posix.openat(folder, name, SymlinkPolicy.STEP, 0);
-        Posix.close(folder);
-        folder = next;
+        int next = Posix.openat(currentFd, name, SymlinkPolicy.TRAVERSE_FLAGS, 0);
+        Posix.close(currentFd);
+        currentFd = next;
     }
 
     /** Prepends a symlink's target to the remaining components. Returns whether it is absolute, which restarts at the root. */
     boolean follow(byte[] name) throws Posix.Failure {
-        links++;
-        byte[] leadsTo = Posix.readlinkat(folder, name);
+        symlinksFollowed++;
+        byte[] leadsTo = Posix.readlinkat(currentFd, name);
         boolean absolute = leadsTo.length > 0 && leadsTo[0] == '/';
         if (absolute) {
             enter(ROOT);
-            guarded = true;
+            trusted = true;
         }
-        RestoreFolderManager.addNames(names, leadsTo);
+        RestoreFolderManager.pushComponents(remaining, leadsTo);
         return absolute;
     }
 
     /** Opens the current folder; the caller closes the descriptor. */
     int open(int flags) throws Posix.Failure {
-        return Posix.openat(folder, RestoreFolderManager.utf8("."), flags, 0);
+        return Posix.openat(currentFd, RestoreFolderManager.utf8("."), flags, 0);
     }
 
     @Override
     public void close() {
-        Posix.close(folder);
+        Posix.close(currentFd);
     }
 }

@@ -16,11 +16,11 @@ import org.jspecify.annotations.Nullable;
 /** The state shared by a restore's threads: the order, the first failure, and the failed files. Thread-safe. */
 final class SharedRestoreContext {
     /** Bounds the memory for tracking failed hard-linked files; beyond it the restore fails. */
-    private static final int MAX_FAILED = 100_000;
+    private static final int MAX_FAILED_INODES = 100_000;
 
     private final RestoreJob.Spec spec;
     private final JobMonitor monitor;
-    private final PendingFsyncs unsynced = new PendingFsyncs();
+    private final PendingFsyncs pendingFsyncs = new PendingFsyncs();
     private final long startNanos = System.nanoTime();
     private final AtomicLong firstByteNanos = new AtomicLong(-1);
     private final AtomicLong temporaryNumber = new AtomicLong();
@@ -41,8 +41,8 @@ final class SharedRestoreContext {
     }
 
     /** Confined to the thread that walks the manifest. */
-    PendingFsyncs unsynced() {
-        return unsynced;
+    PendingFsyncs pendingFsyncs() {
+        return pendingFsyncs;
     }
 
     /** Aborts the restore. Only the first failure is kept. */
@@ -68,30 +68,30 @@ final class SharedRestoreContext {
     }
 
     /** Records that a file was not restored, so that nothing is hard-linked to whatever is at its path. */
-    void failed(ManifestEntry entry) {
+    void markFailed(ManifestEntry entry) {
         if (entry.hardlink() != 0
                 && failedInodes.add(entry.hardlink())
-                && failedInodes.size() > MAX_FAILED) {
+                && failedInodes.size() > MAX_FAILED_INODES) {
             fail(
                     new JobFailed(
                             "More than "
-                                    + MAX_FAILED
+                                    + MAX_FAILED_INODES
                                     + " files with hard links could not be restored; the job's log"
                                     + " names the first"));
         }
     }
 
-    boolean isLost(int inode) {
+    boolean isFailedInode(int inode) {
         return failedInodes.contains(inode);
     }
 
     byte[] temporaryName() {
-        return PartialFileCleanup.name(spec.job(), temporaryNumber.incrementAndGet());
+        return PartialFileCleanup.temporaryName(spec.job(), temporaryNumber.incrementAndGet());
     }
 
     /** Whether a path still leads to what the restore made there; logs an error if not. */
-    boolean isSame(byte[] path, FileScanner.Stat made, FileScanner.Stat now) {
-        boolean same = made.isSameFile(now);
+    boolean verifySameFile(byte[] path, FileScanner.Stat expected, FileScanner.Stat actual) {
+        boolean same = expected.isSameFile(actual);
         if (!same) {
             monitor.error(
                     path,
@@ -101,7 +101,7 @@ final class SharedRestoreContext {
         return same;
     }
 
-    void wrote() {
+    void recordFirstWrite() {
         if (firstByteNanos.get() < 0) {
             firstByteNanos.compareAndSet(-1, System.nanoTime() - startNanos);
         }

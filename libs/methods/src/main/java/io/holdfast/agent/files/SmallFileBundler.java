@@ -16,10 +16,10 @@ import java.util.List;
  */
 public final class SmallFileBundler {
     /** A larger file has chunks of its own. */
-    static final int FILE_BYTES = 1024;
+    static final int MAX_FILE_BYTES = 1024;
 
-    static final int MOST_FILES = 32;
-    private static final int USUAL_FILES = 16;
+    static final int MAX_FILES = 32;
+    private static final int AVERAGE_FILES = 16;
 
     private final List<FileToRead> files = new ArrayList<>();
 
@@ -36,16 +36,16 @@ public final class SmallFileBundler {
     }
 
     /** Hard-linked files are not bundled, because any of their folders may read them first. */
-    static boolean takes(FileScanner.Stat file) {
-        return file.size() > 0 && file.size() <= FILE_BYTES && file.links() <= 1;
+    static boolean canBundle(FileScanner.Stat file) {
+        return file.size() > 0 && file.size() <= MAX_FILE_BYTES && file.links() <= 1;
     }
 
     /** Whether the current bundle ends before this file, the next bundleable one in name order. */
     boolean endsBefore(FileToRead next) {
         return !files.isEmpty()
-                && (files.size() == MOST_FILES
+                && (files.size() == MAX_FILES
                         || next.stat().uid() != files.getFirst().stat().uid()
-                        || (ManifestWriter.hash(next.name()) >>> 16) % USUAL_FILES == 0);
+                        || (ManifestWriter.hash(next.name()) >>> 16) % AVERAGE_FILES == 0);
     }
 
     void add(FileToRead file) {
@@ -53,14 +53,14 @@ public final class SmallFileBundler {
     }
 
     /** Ends the bundle, and begins the next. @return its files; perhaps none */
-    List<FileToRead> end() {
+    List<FileToRead> finishBundle() {
         List<FileToRead> ended = List.copyOf(files);
         files.clear();
         return ended;
     }
 
     /** Whether these files, in this order, form exactly one complete bundle or one unbundled file. */
-    static boolean isWhole(List<FileCache.Known> files) {
+    static boolean isCompleteBundle(List<FileCache.Known> files) {
         FileCache.Known first = files.getFirst();
         if (first.place().total() == 0) {
             return files.size() == 1;

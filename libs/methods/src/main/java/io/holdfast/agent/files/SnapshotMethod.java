@@ -28,9 +28,10 @@ public final class SnapshotMethod implements Method {
      *
      * @param journalFolder a dedicated folder, which need not exist
      */
-    public SnapshotMethod(FilesMethod files, Path notes, InstantSource clock) throws IOException {
+    public SnapshotMethod(FilesMethod files, Path journalFolder, InstantSource clock)
+            throws IOException {
         this.files = files;
-        this.snapshots = new BtrfsSnapshotManager(notes);
+        this.snapshots = new BtrfsSnapshotManager(journalFolder);
         this.clock = clock;
         snapshots.removeLeftovers();
     }
@@ -74,7 +75,7 @@ public final class SnapshotMethod implements Method {
         private @Nullable Taken taken;
 
         /** @param clock fixed at the time just before the first snapshot */
-        private record Taken(Path source, SnapshotView moment, InstantSource clock) {}
+        private record Taken(Path source, SnapshotView view, InstantSource clock) {}
 
         Reading(BackupJob.Spec spec, ClientKeys keys) {
             this.spec = spec;
@@ -86,11 +87,11 @@ public final class SnapshotMethod implements Method {
             snapshots.removeLeftovers();
             // A file that was written just before may be written again with the same time stamp.
             InstantSource then = InstantSource.fixed(clock.instant());
-            Path source = BackupJob.source(spec, monitor);
+            Path source = BackupJob.resolveSource(spec, monitor);
             taken =
                     new Taken(
                             source,
-                            SnapshotViewBuilder.take(spec, source, snapshots, monitor),
+                            SnapshotViewBuilder.build(spec, source, snapshots, monitor),
                             then);
         }
 
@@ -99,13 +100,13 @@ public final class SnapshotMethod implements Method {
             Taken from = Objects.requireNonNull(taken, "no snapshot was taken");
             return FilesMethod.outcome(
                     new BackupJob(spec, keys, storage, monitor, from.clock())
-                            .run(from.source(), from.moment()));
+                            .run(from.source(), from.view()));
         }
 
         @Override
         public void remove() throws IOException {
             if (taken != null) {
-                taken.moment().close();
+                taken.view().close();
                 taken = null;
             }
             snapshots.remove(spec.job());

@@ -21,18 +21,18 @@ final class SnapshotView implements AutoCloseable {
     /** A view without snapshots, which reads the live tree. */
     static final SnapshotView NONE = new SnapshotView(-1, new byte[0]);
 
-    private static final byte[] TOP = {};
+    private static final byte[] ROOT_PATH = {};
     private static final byte[] DOT = {'.'};
-    private static final int FOLDER = Posix.O_DIRECTORY | Posix.O_NOFOLLOW;
+    private static final int OPEN_FOLDER_FLAGS = Posix.O_DIRECTORY | Posix.O_NOFOLLOW;
 
-    private final int live;
-    private final byte[] file;
-    private final Map<ByteBuffer, Joint> joints = new ConcurrentHashMap<>();
+    private final int liveFd;
+    private final byte[] singleFileName;
+    private final Map<ByteBuffer, Joint> jointsByPath = new ConcurrentHashMap<>();
 
     /** Maps each snapshot's device number to that of its live subvolume. */
-    private final Map<Long, Long> origins = new ConcurrentHashMap<>();
+    private final Map<Long, Long> liveDeviceBySnapshot = new ConcurrentHashMap<>();
 
-    private final Set<Long> readOnly = ConcurrentHashMap.newKeySet();
+    private final Set<Long> readOnlyDevices = ConcurrentHashMap.newKeySet();
 
     private sealed interface Joint {}
 
@@ -45,56 +45,56 @@ final class SnapshotView implements AutoCloseable {
     private record Held(int folder, boolean mounted) implements Joint {}
 
     /** A joint that continues in the live tree. */
-    private record Live(String why) implements Joint {}
+    private record Live(String reason) implements Joint {}
 
     /**
      * @param liveFd the open source folder, or the parent of a single-file source; closed with this view
      * @param singleFileName the name of a single-file source; otherwise empty
      */
-    SnapshotView(int live, byte[] file) {
-        this.live = live;
-        this.file = file;
+    SnapshotView(int liveFd, byte[] singleFileName) {
+        this.liveFd = liveFd;
+        this.singleFileName = singleFileName;
     }
 
     /** Redirects a path to an open snapshot folder, which is closed with this view. */
-    void hold(byte[] path, FileScanner.Stat liveFolder, int folder) throws Posix.Failure {
-        joints.put(ByteBuffer.wrap(path), new Held(folder, liveFolder.mountRoot()));
-        origins.put(Posix.fstat(folder, path).device(), liveFolder.device());
+    void mapToSnapshot(byte[] path, FileScanner.Stat liveFolder, int folder) throws Posix.Failure {
+        jointsByPath.put(ByteBuffer.wrap(path), new Held(folder, liveFolder.mountRoot()));
+        liveDeviceBySnapshot.put(Posix.fstat(folder, path).device(), liveFolder.device());
     }
 
     /** Redirects a path to the live tree, recording why it has no snapshot. */
-    void leave(byte[] path, String why) {
-        joints.put(ByteBuffer.wrap(path), new Live(why));
+    void mapToLive(byte[] path, String reason) {
+        jointsByPath.put(ByteBuffer.wrap(path), new Live(reason));
     }
 
     /** Redirects a path to a live subvolume that is read-only and so needs no snapshot. */
-    void trust(byte[] path, FileScanner.Stat liveFolder) {
-        leave(path, "");
-        readOnly.add(liveFolder.device());
+    void mapToReadOnly(byte[] path, FileScanner.Stat liveFolder) {
+        mapToLive(path, "");
+        readOnlyDevices.add(liveFolder.device());
     }
 
     /** Whether this live device is read from a snapshot or is read-only. */
-    boolean holds(long device) {
-        return origins.containsValue(device) || readOnly.contains(device);
+    boolean isFrozen(long device) {
+        return liveDeviceBySnapshot.containsValue(device) || readOnlyDevices.contains(device);
     }
 
     /** The path by which a reader opens the source. */
     byte[] pathOf(Path source) {
-        return joints.get(ByteBuffer.wrap(TOP)) instanceof Held held
-                ? Posix.below(held.folder(), file)
+        return jointsByPath.get(ByteBuffer.wrap(ROOT_PATH)) instanceof Held held
+                ? Posix.procPath(held.folder(), singleFileName)
                 : PathBytes.of(source);
     }
 
     /** Opens {@link #pathOf} the source, or the folder that it is in. */
     int open(byte[] folder, int flags) throws Posix.Failure {
-        return joints.get(ByteBuffer.wrap(TOP)) instanceof Held
+        return jointsByPath.get(ByteBuffer.wrap(ROOT_PATH)) instanceof Held
                 ? Posix.openat(Posix.AT_FDCWD, folder, flags, 0)
                 : SymlinkPolicy.openReal(folder, flags);
     }
 
     /** Whether this path is redirected to a snapshot or to the live tree. */
     boolean isJoint(byte[] path) {
-        return !joints.isEmpty() && joints.containsKey(ByteBuffer.wrap(path));
+        return !jointsByPath.isEmpty() && jointsByPath.containsKey(ByteBuffer.wrap(path));
     }
 
     /**
@@ -103,30 +103,35 @@ final class SnapshotView implements AutoCloseable {
      * @param path begins with the folder's path, which has {@code length} bytes
      */
     int open(int parent, byte[] name, byte[] path, int length) throws Posix.Failure {
-        return switch (joints.isEmpty() ? null : joints.get(ByteBuffer.wrap(path, 0, length))) {
-            case null -> Posix.openat(parent, name, FOLDER, 0);
-            case Held held -> Posix.openat(held.folder(), DOT, FOLDER, 0);
+        return switch (jointsByPath.isEmpty()
+                ? null
+                : jointsByPath.get(ByteBuffer.wrap(path, 0, length))) {
+            case null -> Posix.openat(parent, name, OPEN_FOLDER_FLAGS, 0);
+            case Held held -> Posix.openat(held.folder(), DOT, OPEN_FOLDER_FLAGS, 0);
             case Live _ -> openLive(Arrays.copyOf(path, length));
         };
     }
 
     /** Opens a folder of the live tree without following symlinks; the caller closes it. */
     int openLive(byte[] path) throws Posix.Failure {
-        try (FolderHandles folders = new FolderHandles(live)) {
+        try (FolderHandles folders = new FolderHandles(liveFd)) {
             return Posix.openat(
-                    folders.open(RestoreFolderManager.parent(path)), name(path), FOLDER, 0);
+                    folders.open(RestoreFolderManager.parent(path)),
+                    name(path),
+                    OPEN_FOLDER_FLAGS,
+                    0);
         }
     }
 
     /** Does not follow symlinks. */
     FileScanner.Stat statLive(byte[] path) throws Posix.Failure {
-        try (FolderHandles folders = new FolderHandles(live)) {
+        try (FolderHandles folders = new FolderHandles(liveFd)) {
             return Posix.stat(folders.open(RestoreFolderManager.parent(path)), name(path));
         }
     }
 
     private static byte[] name(byte[] path) {
-        return path.length == 0 ? DOT : RestoreFolderManager.last(path);
+        return path.length == 0 ? DOT : RestoreFolderManager.fileName(path);
     }
 
     /**
@@ -136,17 +141,17 @@ final class SnapshotView implements AutoCloseable {
      */
     FileScanner.Stat stat(byte[] path, FileScanner.Stat parent, FileScanner.Stat found)
             throws IOException {
-        if (joints.isEmpty()) {
+        if (jointsByPath.isEmpty()) {
             return found;
         }
-        boolean inSnapshot = origins.containsKey(parent.device());
+        boolean inSnapshot = liveDeviceBySnapshot.containsKey(parent.device());
         if (inSnapshot && found.inode() == BtrfsIoctls.STUB_INODE && !isJoint(path)) {
-            leave(path, "the agent did not find this subvolume when it took the snapshots");
+            mapToLive(path, "the agent did not find this subvolume when it took the snapshots");
         }
         try {
-            return switch (joints.get(ByteBuffer.wrap(path))) {
+            return switch (jointsByPath.get(ByteBuffer.wrap(path))) {
                 case null -> found;
-                case Held held -> Posix.fstat(held.folder(), path).mounted(held.mounted());
+                case Held held -> Posix.fstat(held.folder(), path).withMountRoot(held.mounted());
                 case Live _ when !inSnapshot -> found;
                 case Live _ when (found.mode() & Posix.S_IFMT) == Posix.S_IFDIR -> statLive(path);
                 case Live _ ->
@@ -156,34 +161,34 @@ final class SnapshotView implements AutoCloseable {
                                 "a file is mounted here, which no snapshot holds");
             };
         } catch (Posix.Failure e) {
-            throw FileScanner.asOfTheJdk(e, path);
+            throw FileScanner.toJdkException(e, path);
         }
     }
 
     /** Warns when the reader enters a non-empty, writable file system or subvolume that has no snapshot. */
-    void entered(FolderInProgress folder, byte[] path, JobMonitor monitor) {
+    void warnIfLive(FolderInProgress folder, byte[] path, JobMonitor monitor) {
         long device = folder.stat.device();
         if (this == NONE
-                || origins.containsKey(device)
-                || readOnly.contains(device)
+                || liveDeviceBySnapshot.containsKey(device)
+                || readOnlyDevices.contains(device)
                 || folder.parent != null && folder.parent.stat.device() == device) {
             return;
         }
         monitor.warning(
                 path,
                 "is read as it is now, without a snapshot: "
-                        + (joints.get(ByteBuffer.wrap(path)) instanceof Live(String why)
-                                ? why
+                        + (jointsByPath.get(ByteBuffer.wrap(path)) instanceof Live(String reason)
+                                ? reason
                                 : "the agent did not find it when it took the snapshots"));
     }
 
     @Override
     public void close() {
-        for (Joint joint : joints.values()) {
+        for (Joint joint : jointsByPath.values()) {
             if (joint instanceof Held held) {
                 Posix.close(held.folder());
             }
         }
-        Posix.close(live);
+        Posix.close(liveFd);
     }
 }

@@ -22,9 +22,9 @@ import java.util.TreeSet;
  */
 final class SnapshotViewBuilder {
     /** Limits the subvolumes and mounts examined besides the sources, because any user can create subvolumes. */
-    static final int MOST = 500;
+    static final int MAX_SUBVOLUMES = 500;
 
-    private static final byte[] TOP = {};
+    private static final byte[] ROOT_PATH = {};
 
     private final BackupJob.Spec spec;
     private final BtrfsSnapshotManager snapshots;
@@ -36,15 +36,15 @@ final class SnapshotViewBuilder {
     /** The real path of the folder that all paths are relative to. */
     private final Path base;
 
-    private final List<byte[]> named;
+    private final List<byte[]> sourcePaths;
     private final SnapshotView view;
-    private final NavigableSet<byte[]> ahead = new TreeSet<>(Arrays::compareUnsigned);
+    private final NavigableSet<byte[]> pendingPaths = new TreeSet<>(Arrays::compareUnsigned);
 
-    private final Map<Long, byte[]> homes = new HashMap<>();
+    private final Map<Long, byte[]> sourceByDevice = new HashMap<>();
 
-    private final Map<Long, Integer> taken = new HashMap<>();
+    private final Map<Long, Integer> snapshotFdByDevice = new HashMap<>();
 
-    private int looked;
+    private int examinedCount;
 
     private SnapshotViewBuilder(
             BackupJob.Spec spec, Path source, BtrfsSnapshotManager snapshots, JobMonitor monitor)
@@ -57,9 +57,9 @@ final class SnapshotViewBuilder {
         boolean oneFile = !Files.isDirectory(source, LinkOption.NOFOLLOW_LINKS);
         this.base = oneFile ? source.resolveSibling("") : source;
         List<byte[]> several = spec.sources().stream().map(RestoreFolderManager::utf8).toList();
-        byte[] file = oneFile ? PathBytes.name(source) : TOP;
-        this.named = oneFile || several.isEmpty() ? List.of(file) : several;
-        this.sources = new IncludeFilter(oneFile ? named : several);
+        byte[] file = oneFile ? PathBytes.name(source) : ROOT_PATH;
+        this.sourcePaths = oneFile || several.isEmpty() ? List.of(file) : several;
+        this.sources = new IncludeFilter(oneFile ? sourcePaths : several);
         this.view =
                 new SnapshotView(
                         SymlinkPolicy.openReal(PathBytes.of(base), Posix.O_DIRECTORY), file);
@@ -71,51 +71,56 @@ final class SnapshotViewBuilder {
      * @param source the source's real path
      * @throws JobFailed if a source cannot be snapshotted
      */
-    static SnapshotView take(
+    static SnapshotView build(
             BackupJob.Spec spec, Path source, BtrfsSnapshotManager snapshots, JobMonitor monitor)
             throws IOException {
-        SnapshotViewBuilder taker = new SnapshotViewBuilder(spec, source, snapshots, monitor);
+        SnapshotViewBuilder builder = new SnapshotViewBuilder(spec, source, snapshots, monitor);
         try {
-            taker.take();
-            return taker.view;
+            builder.build();
+            return builder.view;
         } catch (IOException | RuntimeException e) {
-            taker.view.close();
+            builder.view.close();
             throw e;
         } finally {
-            taker.taken.values().forEach(Posix::close);
+            builder.snapshotFdByDevice.values().forEach(Posix::close);
         }
     }
 
-    private void take() throws IOException {
-        ahead.add(TOP);
-        for (byte[] source : named) {
-            findHome(source);
+    private void build() throws IOException {
+        pendingPaths.add(ROOT_PATH);
+        for (byte[] source : sourcePaths) {
+            registerSource(source);
         }
         int from = PathBytes.of(base).length + (base.getParent() == null ? 0 : 1);
-        for (Path point : mounts.below(base)) {
+        for (Path point : mounts.mountPointsBelow(base)) {
             byte[] whole = PathBytes.of(point);
             byte[] path = Arrays.copyOfRange(whole, from, whole.length);
-            view.leave(path, notBtrfs(point));
-            ahead.add(path);
+            view.mapToLive(path, noSnapshotReason(point));
+            pendingPaths.add(path);
         }
-        for (byte[] path = ahead.pollFirst(); path != null; path = ahead.pollFirst()) {
+        for (byte[] path = pendingPaths.pollFirst();
+                path != null;
+                path = pendingPaths.pollFirst()) {
             monitor.checkCancelled();
-            if (isRead(path) && isBtrfs(absolute(path))) {
-                look(path);
+            if (isBackedUp(path) && isBtrfs(absolute(path))) {
+                examine(path);
             }
         }
-        for (Map.Entry<Long, byte[]> home : homes.entrySet()) {
-            if (!view.holds(home.getKey())) {
-                throw refused(home.getValue(), "it was moved, or is not a folder of a subvolume");
+        for (Map.Entry<Long, byte[]> home : sourceByDevice.entrySet()) {
+            if (!view.isFrozen(home.getKey())) {
+                throw noSnapshotError(
+                        home.getValue(), "it was moved, or is not a folder of a subvolume");
             }
         }
         monitor.info(
-                TOP,
-                "is read from " + taken.size() + (taken.size() == 1 ? " snapshot" : " snapshots"));
+                ROOT_PATH,
+                "is read from "
+                        + snapshotFdByDevice.size()
+                        + (snapshotFdByDevice.size() == 1 ? " snapshot" : " snapshots"));
     }
 
     /** Records a source's device, and queues its ancestors, each of which may be a subvolume. */
-    private void findHome(byte[] source) throws IOException {
+    private void registerSource(byte[] source) throws IOException {
         FileScanner.Stat stat;
         try {
             stat = view.statLive(source);
@@ -123,41 +128,42 @@ final class SnapshotViewBuilder {
             if (e.isGone()) {
                 return; // the reader warns of it
             }
-            throw refused(source, e.reason());
+            throw noSnapshotError(source, e.reason());
         }
         if (!isBtrfs(absolute(source))) {
-            throw refused(
+            throw noSnapshotError(
                     source,
-                    notBtrfs(absolute(source))
+                    noSnapshotReason(absolute(source))
                             + ". Move it to btrfs, or back it up without a snapshot");
         }
         if (stat.mountRoot() && (stat.mode() & Posix.S_IFMT) != Posix.S_IFDIR) {
-            throw refused(source, "it is a file that is mounted. Name its real path");
+            throw noSnapshotError(source, "it is a file that is mounted. Name its real path");
         }
-        homes.put(stat.device(), source);
+        sourceByDevice.put(stat.device(), source);
         for (byte[] at = source; at.length > 0; at = RestoreFolderManager.parent(at)) {
-            ahead.add(at);
+            pendingPaths.add(at);
         }
     }
 
-    private boolean isRead(byte[] path) {
-        if (path.length == 0 || sources.leadsTo(path)) {
+    private boolean isBackedUp(byte[] path) {
+        if (path.length == 0 || sources.leadsToInclude(path)) {
             return true;
         }
         for (byte[] at = path;
-                at.length > 0 && !sources.leadsTo(at);
+                at.length > 0 && !sources.leadsToInclude(at);
                 at = RestoreFolderManager.parent(at)) {
-            if (scanner.excluded(at, () -> true)) {
+            if (scanner.isExcluded(at, () -> true)) {
                 return false;
             }
         }
-        return sources.wants(path);
+        return sources.includes(path);
     }
 
     /** Adds a folder to the view if a btrfs subvolume or mount begins there. */
-    private void look(byte[] path) throws IOException {
-        if (path.length > 0 && !sources.leadsTo(path) && ++looked > MOST) {
-            view.leave(path, "the source has more than " + MOST + " subvolumes and mounts");
+    private void examine(byte[] path) throws IOException {
+        if (path.length > 0 && !sources.leadsToInclude(path) && ++examinedCount > MAX_SUBVOLUMES) {
+            view.mapToLive(
+                    path, "the source has more than " + MAX_SUBVOLUMES + " subvolumes and mounts");
             return;
         }
         int folder;
@@ -168,27 +174,29 @@ final class SnapshotViewBuilder {
         }
         try {
             FileScanner.Stat stat = Posix.fstat(folder, path);
-            if (path.length > 0 && stat.inode() != BtrfsIoctls.TOP_INODE && !stat.mountRoot()) {
+            if (path.length > 0
+                    && stat.inode() != BtrfsIoctls.SUBVOLUME_ROOT_INODE
+                    && !stat.mountRoot()) {
                 return;
             }
-            view.leave(path, "no source is on it");
-            byte[] source = homes.get(stat.device());
-            if (source == null && (spec.rules().oneFileSystem() || !sources.wants(path))) {
+            view.mapToLive(path, "no source is on it");
+            byte[] source = sourceByDevice.get(stat.device());
+            if (source == null && (spec.rules().oneFileSystem() || !sources.includes(path))) {
                 return;
             }
             try {
-                join(path, stat);
+                mapSubvolume(path, stat);
             } catch (IOException e) {
-                String why =
+                String reason =
                         e instanceof Posix.Failure failure ? failure.reason() : ErrorText.of(e);
-                if (source != null && (sources.leadsTo(path) || path.length == 0)) {
-                    throw refused(source, why);
+                if (source != null && (sources.leadsToInclude(path) || path.length == 0)) {
+                    throw noSnapshotError(source, reason);
                 }
-                view.leave(path, why);
+                view.mapToLive(path, reason);
             }
-            if (looked < MOST) {
-                BtrfsIoctls.nested(folder, MOST)
-                        .forEach(below -> ahead.add(PathBytes.join(path, below)));
+            if (examinedCount < MAX_SUBVOLUMES) {
+                BtrfsIoctls.nestedSubvolumes(folder, MAX_SUBVOLUMES)
+                        .forEach(below -> pendingPaths.add(PathBytes.join(path, below)));
             }
         } finally {
             Posix.close(folder);
@@ -196,25 +204,27 @@ final class SnapshotViewBuilder {
     }
 
     /** Redirects a path into the snapshot of its subvolume, whose root may be an ancestor. */
-    private void join(byte[] path, FileScanner.Stat live) throws IOException {
-        Path mount = mounts.pointOf(absolute(path));
+    private void mapSubvolume(byte[] path, FileScanner.Stat live) throws IOException {
+        Path mount = mounts.mountPointOf(absolute(path));
         List<byte[]> steps = new ArrayList<>();
         for (Path at = absolute(path); at != null && at.startsWith(mount); at = at.getParent()) {
             int subvolume = Posix.openat(Posix.AT_FDCWD, PathBytes.of(at), Posix.O_DIRECTORY, 0);
             try {
                 FileScanner.Stat top = Posix.fstat(subvolume, path);
-                if (top.inode() == BtrfsIoctls.TOP_INODE && top.device() == live.device()) {
+                if (top.inode() == BtrfsIoctls.SUBVOLUME_ROOT_INODE
+                        && top.device() == live.device()) {
                     if (BtrfsIoctls.isReadOnly(subvolume)) {
-                        view.trust(path, live);
+                        view.mapToReadOnly(path, live);
                     } else {
-                        hold(path, live, snapshotOf(subvolume, top, mount), steps.reversed());
+                        mapToSnapshot(
+                                path, live, snapshotOf(subvolume, top, mount), steps.reversed());
                     }
                     return;
                 }
             } finally {
                 Posix.close(subvolume);
             }
-            steps.add(at.getParent() == null ? TOP : PathBytes.name(at));
+            steps.add(at.getParent() == null ? ROOT_PATH : PathBytes.name(at));
         }
         throw new IOException(
                 "only a part of its subvolume is mounted at "
@@ -223,23 +233,24 @@ final class SnapshotViewBuilder {
     }
 
     private int snapshotOf(int subvolume, FileScanner.Stat top, Path mount) throws IOException {
-        Integer snapshot = taken.get(top.device());
+        Integer snapshot = snapshotFdByDevice.get(top.device());
         if (snapshot == null) {
             snapshot = snapshots.take(spec.job(), subvolume, mount);
-            taken.put(top.device(), snapshot);
+            snapshotFdByDevice.put(top.device(), snapshot);
         }
         return snapshot;
     }
 
-    private void hold(byte[] path, FileScanner.Stat live, int snapshot, List<byte[]> steps)
+    private void mapToSnapshot(byte[] path, FileScanner.Stat live, int snapshot, List<byte[]> steps)
             throws IOException {
         try (FolderHandles folders = new FolderHandles(snapshot)) {
-            int found = folders.open(steps.stream().reduce(TOP, PathBytes::join));
+            int found = folders.open(steps.stream().reduce(ROOT_PATH, PathBytes::join));
             if (Posix.fstat(found, path).inode() != live.inode()) {
                 throw new IOException(
                         "it was moved while the snapshot was taken. Run the job again");
             }
-            view.hold(path, live, Posix.openat(found, new byte[] {'.'}, Posix.O_DIRECTORY, 0));
+            view.mapToSnapshot(
+                    path, live, Posix.openat(found, new byte[] {'.'}, Posix.O_DIRECTORY, 0));
         }
     }
 
@@ -251,7 +262,7 @@ final class SnapshotViewBuilder {
         return mounts.typeOf(path).equals("btrfs");
     }
 
-    private String notBtrfs(Path path) {
+    private String noSnapshotReason(Path path) {
         return isBtrfs(path)
                 ? "it cannot be opened"
                 : "it is on "
@@ -259,11 +270,11 @@ final class SnapshotViewBuilder {
                         + ", and this agent takes snapshots of btrfs alone";
     }
 
-    private JobFailed refused(byte[] source, String why) {
+    private JobFailed noSnapshotError(byte[] source, String reason) {
         return new JobFailed(
                 "No snapshot can be taken of "
                         + absolute(source)
                         + ", so nothing was backed up: "
-                        + why);
+                        + reason);
     }
 }

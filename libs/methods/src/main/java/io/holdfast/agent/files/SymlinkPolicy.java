@@ -19,27 +19,27 @@ final class SymlinkPolicy {
     private static final int STICKY = 01000;
     private static final int OTHERS_WRITE = 0022;
 
-    static final int STEP = Posix.O_DIRECTORY | Posix.O_NOFOLLOW | Posix.O_PATH;
+    static final int TRAVERSE_FLAGS = Posix.O_DIRECTORY | Posix.O_NOFOLLOW | Posix.O_PATH;
 
     private SymlinkPolicy() {}
 
     /** Whether the file belongs to root or to this process's user. */
-    static boolean isOurs(Stat file) {
-        return file.uid() == 0 || file.uid() == Posix.user();
+    static boolean hasTrustedOwner(Stat file) {
+        return file.uid() == 0 || file.uid() == Posix.effectiveUid();
     }
 
     /** Whether no other user can have put {@code entry} into {@code folder}. */
-    static boolean isGuarded(Stat folder, Stat entry) {
-        return isOurs(folder)
+    static boolean isTamperProof(Stat folder, Stat entry) {
+        return hasTrustedOwner(folder)
                 && ((folder.mode() & OTHERS_WRITE) == 0
-                        || (folder.mode() & STICKY) != 0 && isOurs(entry));
+                        || (folder.mode() & STICKY) != 0 && hasTrustedOwner(entry));
     }
 
     /** A symlink that another user may have put there, and its folder. */
     private record UntrustedLink(Path link, Stat entry, Stat folder) {
         boolean mayLeadTo(Stat end) {
-            boolean isHosts = isOurs(entry) && (folder.mode() & OTHERS_WRITE) == 0;
-            return !isOurs(end) && end.uid() == (isHosts ? folder : entry).uid();
+            boolean isHosts = hasTrustedOwner(entry) && (folder.mode() & OTHERS_WRITE) == 0;
+            return !hasTrustedOwner(end) && end.uid() == (isHosts ? folder : entry).uid();
         }
     }
 
@@ -50,53 +50,53 @@ final class SymlinkPolicy {
      * @param source an absolute path
      * @throws JobFailed if such a link leads anywhere else
      */
-    static Path realSource(Path named, FileScanner scanner) throws IOException {
-        List<UntrustedLink> doubts = new ArrayList<>();
-        Path at = named.getRoot();
+    static Path realSource(Path source, FileScanner scanner) throws IOException {
+        List<UntrustedLink> untrustedLinks = new ArrayList<>();
+        Path at = source.getRoot();
         Path next = at;
-        try (SafePathResolver walk = new SafePathResolver(PathBytes.of(named))) {
-            while (!walk.names().isEmpty()) {
-                byte[] name = walk.names().pop();
+        try (SafePathResolver resolver = new SafePathResolver(PathBytes.of(source))) {
+            while (!resolver.remainingNames().isEmpty()) {
+                byte[] name = resolver.remainingNames().pop();
                 next = child(at, name);
-                Stat entry = scanner.stat(walk.folder(), name);
-                boolean guarded = walk.isGuardedTo(entry);
+                Stat entry = scanner.stat(resolver.currentFd(), name);
+                boolean guarded = resolver.isTrustedUpTo(entry);
                 if (entry.type() != ManifestEntry.Type.SYMLINK) {
-                    if (!walk.names().isEmpty()) {
-                        walk.enter(name);
+                    if (!resolver.remainingNames().isEmpty()) {
+                        resolver.enter(name);
                     }
                     at = next;
                     continue;
                 }
-                if (at.startsWith(MountableVolume.MOUNTS)) {
+                if (at.startsWith(MountableVolume.MOUNT_ROOT)) {
                     throw new JobFailed(
                             "The source leads through the symlink "
                                     + next.getFileName()
                                     + " of its volume; nothing was backed up. Name the real folder");
                 }
-                if (walk.isEndless()) {
+                if (resolver.isAtSymlinkLimit()) {
                     throw new JobFailed(
                             "Source "
-                                    + named
+                                    + source
                                     + " leads through a symlink loop; nothing was backed up");
                 }
-                if (!guarded || !isOurs(entry)) {
-                    doubts.add(new UntrustedLink(next, entry, walk.stat()));
+                if (!guarded || !hasTrustedOwner(entry)) {
+                    untrustedLinks.add(new UntrustedLink(next, entry, resolver.statCurrent()));
                 }
-                if (walk.follow(name)) {
-                    at = named.getRoot();
+                if (resolver.follow(name)) {
+                    at = source.getRoot();
                 }
             }
         } catch (Posix.Failure e) {
-            throw FileScanner.asOfTheJdk(e, PathBytes.of(next));
+            throw FileScanner.toJdkException(e, PathBytes.of(next));
         }
         Stat end = stat(scanner, at);
-        for (UntrustedLink doubt : doubts) {
-            if (!doubt.mayLeadTo(end)) {
+        for (UntrustedLink untrusted : untrustedLinks) {
+            if (!untrusted.mayLeadTo(end)) {
                 throw new JobFailed(
                         "Source "
-                                + named
+                                + source
                                 + " leads through the symlink "
-                                + doubt.link()
+                                + untrusted.link()
                                 + ", which a user can change, to files that this user does not own; nothing was"
                                 + " backed up. If that is intended, name the real folder as the client's source");
             }
@@ -108,14 +108,14 @@ final class SymlinkPolicy {
     private static Stat stat(FileScanner scanner, Path real) throws IOException {
         Path above = real.getParent();
         try {
-            int folder = openReal(above == null ? ROOT : PathBytes.of(above), STEP);
+            int folder = openReal(above == null ? ROOT : PathBytes.of(above), TRAVERSE_FLAGS);
             try {
                 return scanner.stat(folder, above == null ? ROOT : PathBytes.name(real));
             } finally {
                 Posix.close(folder);
             }
         } catch (Posix.Failure e) {
-            throw FileScanner.asOfTheJdk(e, PathBytes.of(real));
+            throw FileScanner.toJdkException(e, PathBytes.of(real));
         }
     }
 
@@ -130,11 +130,11 @@ final class SymlinkPolicy {
      * @return a descriptor, which the caller closes
      */
     static int openReal(byte[] real, int flags) throws Posix.Failure {
-        try (SafePathResolver walk = new SafePathResolver(real)) {
-            for (byte[] name : walk.names()) {
-                walk.enter(name);
+        try (SafePathResolver resolver = new SafePathResolver(real)) {
+            for (byte[] name : resolver.remainingNames()) {
+                resolver.enter(name);
             }
-            return walk.open(flags);
+            return resolver.open(flags);
         }
     }
 }

@@ -17,28 +17,28 @@ final class SyscallBuffer implements SegmentAllocator {
     /** Bytes of a file that one call reads or writes. */
     static final int CONTENT_BYTES = 256 << 10;
 
-    private static final int BYTES = 8 << 10;
-    private static final ThreadLocal<SyscallBuffer> OWN =
+    private static final int CAPACITY_BYTES = 8 << 10;
+    private static final ThreadLocal<SyscallBuffer> PER_THREAD =
             ThreadLocal.withInitial(SyscallBuffer::new);
 
-    private final MemorySegment memory = Arena.ofAuto().allocate(BYTES, 16);
-    private final MemorySegment state = Arena.ofAuto().allocate(Posix.STATE);
+    private final MemorySegment memory = Arena.ofAuto().allocate(CAPACITY_BYTES, 16);
+    private final MemorySegment callState = Arena.ofAuto().allocate(Posix.CALL_STATE_LAYOUT);
     private @Nullable MemorySegment content;
-    private ByteBuffer copy = ByteBuffer.allocate(0);
-    private long used;
+    private ByteBuffer heapCopy = ByteBuffer.allocate(0);
+    private long usedBytes;
 
     private SyscallBuffer() {}
 
     /** Resets and returns this thread's buffer. */
     static SyscallBuffer begin() {
-        SyscallBuffer own = OWN.get();
-        own.used = 0;
+        SyscallBuffer own = PER_THREAD.get();
+        own.usedBytes = 0;
         return own;
     }
 
     /** Where a call leaves {@code errno}. */
-    MemorySegment state() {
-        return state;
+    MemorySegment callState() {
+        return callState;
     }
 
     /** Returns the I/O buffer of {@link #CONTENT_BYTES}. */
@@ -54,20 +54,20 @@ final class SyscallBuffer implements SegmentAllocator {
      * JIT compiles it, and a backup without changes ends before then.
      */
     ByteBuffer copyOf(MemorySegment written, int bytes) {
-        if (copy.capacity() < bytes) {
-            copy = ByteBuffer.allocate(bytes).order(ByteOrder.nativeOrder());
+        if (heapCopy.capacity() < bytes) {
+            heapCopy = ByteBuffer.allocate(bytes).order(ByteOrder.nativeOrder());
         }
-        MemorySegment.copy(written, ValueLayout.JAVA_BYTE, 0, copy.array(), 0, bytes);
-        return copy;
+        MemorySegment.copy(written, ValueLayout.JAVA_BYTE, 0, heapCopy.array(), 0, bytes);
+        return heapCopy;
     }
 
     @Override
     public MemorySegment allocate(long bytes, long alignment) {
-        long from = (used + alignment - 1) & -alignment;
-        if (from + bytes > BYTES) {
+        long from = (usedBytes + alignment - 1) & -alignment;
+        if (from + bytes > CAPACITY_BYTES) {
             return Arena.ofAuto().allocate(bytes, alignment);
         }
-        used = from + bytes;
+        usedBytes = from + bytes;
         return memory.asSlice(from, bytes);
     }
 }

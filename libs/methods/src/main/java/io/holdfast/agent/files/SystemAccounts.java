@@ -21,10 +21,10 @@ final class SystemAccounts {
     private static final int ENTRY_BYTES = 64;
 
     /** In both structs, the id follows two pointers. */
-    private static final int NUMBER_AT = 16;
+    private static final int ID_OFFSET = 16;
 
     /** Large, because a group's entry lists all its members. */
-    private static final long MOST_TEXT_BYTES = 16 << 20;
+    private static final long MAX_BUFFER_BYTES = 16 << 20;
 
     private final String kind;
     private final String function;
@@ -48,7 +48,7 @@ final class SystemAccounts {
      * @param name must not contain NUL
      * @throws Posix.Failure if the lookup fails
      */
-    OptionalInt number(String name) throws Posix.Failure {
+    OptionalInt findId(String name) throws Posix.Failure {
         for (long bytes = 4096; ; bytes *= 4) {
             int error;
             try (Arena arena = Arena.ofConfined()) {
@@ -57,14 +57,14 @@ final class SystemAccounts {
                 error =
                         (int)
                                 lookup.invokeExact(
-                                        arena.allocate(Posix.STATE),
+                                        arena.allocate(Posix.CALL_STATE_LAYOUT),
                                         arena.allocateFrom(name),
                                         entry,
                                         arena.allocate(bytes, Long.BYTES),
                                         bytes,
                                         found);
                 if (error == 0 && found.get(ADDRESS, 0).address() != 0) {
-                    return OptionalInt.of(entry.get(JAVA_INT, NUMBER_AT));
+                    return OptionalInt.of(entry.get(JAVA_INT, ID_OFFSET));
                 }
             } catch (Throwable e) {
                 throw new AssertionError(e);
@@ -72,7 +72,7 @@ final class SystemAccounts {
             if (error == 0 || error == Posix.ENOENT) {
                 return OptionalInt.empty();
             }
-            if (error != Posix.ERANGE || bytes >= MOST_TEXT_BYTES) {
+            if (error != Posix.ERANGE || bytes >= MAX_BUFFER_BYTES) {
                 throw new Posix.Failure(function, RestoreFolderManager.utf8(name), error);
             }
         }

@@ -10,78 +10,80 @@ import java.util.Deque;
  * a compromised client, so the operator is shown the resolved path.
  */
 final class TargetSymlinkTrace {
-    private final Deque<String> names = new ArrayDeque<>();
-    private boolean linked;
-    private boolean made;
+    private final Deque<String> components = new ArrayDeque<>();
+    private boolean followedSymlink;
+    private boolean created;
 
     /**
      * For untrusted pieces: a link from one restore could redirect where the next one writes.
      *
      * @throws JobFailed when a symlink is on the way to the target
      */
-    static void requireDirect(byte[] target) throws IOException {
-        TargetSymlinkTrace route = new TargetSymlinkTrace();
+    static void requireNoSymlinks(byte[] target) throws IOException {
+        TargetSymlinkTrace trace = new TargetSymlinkTrace();
         try {
-            Posix.close(RestoreFolderManager.openTarget(target, false, route));
+            Posix.close(RestoreFolderManager.openTarget(target, false, trace));
         } catch (Posix.Failure e) {
             // The restore creates missing folders later, and reports any other error.
         }
-        if (route.linked) {
+        if (trace.followedSymlink) {
             throw JobFailed.refusal(
-                    route.detour()
+                    trace.symlinkNotice()
                             + "; nothing was restored. The backup is from another machine or a revoked client,"
                             + " which may have planted that link. If this place is intended, name it as the target");
         }
     }
 
     /** Normalizes a path lexically, assuming that it contains no symlinks. */
-    static String direct(byte[] path) {
+    static String normalize(byte[] path) {
         Deque<byte[]> steps = new ArrayDeque<>();
-        RestoreFolderManager.addNames(steps, path);
-        TargetSymlinkTrace route = new TargetSymlinkTrace();
-        steps.forEach(route::enter);
-        return route.place();
+        RestoreFolderManager.pushComponents(steps, path);
+        TargetSymlinkTrace trace = new TargetSymlinkTrace();
+        steps.forEach(trace::enter);
+        return trace.resolvedPath();
     }
 
-    private String place() {
-        return "/" + String.join("/", names);
+    private String resolvedPath() {
+        return "/" + String.join("/", components);
     }
 
     /** Notes a step into a folder. */
     void enter(byte[] name) {
         String text = PathBytes.text(name);
         if (text.equals("..")) {
-            names.pollLast();
+            components.pollLast();
         } else if (!text.equals(".")) {
-            names.addLast(text);
+            components.addLast(text);
         }
     }
 
     /** Notes a symlink; the steps of an absolute one begin at the root. */
     void follow(boolean absolute) {
-        linked = true;
+        followedSymlink = true;
         if (absolute) {
-            names.clear();
+            components.clear();
         }
     }
 
     /** Whether the path resolved so far is inside a {@link MountableVolume}. */
     boolean isInVolume() {
-        return place().startsWith(MountableVolume.MOUNTS + "/");
+        return resolvedPath().startsWith(MountableVolume.MOUNT_ROOT + "/");
     }
 
     /** Records whether the most recent folder had to be created. */
-    void made(boolean missing) {
-        made = missing;
+    void setCreated(boolean wasCreated) {
+        created = wasCreated;
     }
 
     /** Whether the restore has made the target itself. */
     boolean isNew() {
-        return made;
+        return created;
     }
 
     /** Returns a sentence with the target's real path; empty if no symlink was followed. */
-    String detour() {
-        return linked ? "The target leads through a symlink, and is really '" + place() + "'" : "";
+    String symlinkNotice() {
+        return followedSymlink
+                ? "The target leads through a symlink, and is really '" + resolvedPath() + "'"
+                : "";
     }
 }

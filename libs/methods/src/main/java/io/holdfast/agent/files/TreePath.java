@@ -8,18 +8,18 @@ import org.jspecify.annotations.Nullable;
  */
 final class TreePath {
     /** The empty path. */
-    static final TreePath TOP = new TreePath(null, new byte[0], 0, 0);
+    static final TreePath ROOT = new TreePath(null, new byte[0], 0, 0);
 
     /** The heap overhead of an instance and its name array. */
     private static final int OBJECT_BYTES = 56;
 
-    private final @Nullable TreePath folder;
+    private final @Nullable TreePath parent;
     private final byte[] name;
     private final int length;
     private final int depth;
 
-    private TreePath(@Nullable TreePath folder, byte[] name, int length, int depth) {
-        this.folder = folder;
+    private TreePath(@Nullable TreePath parent, byte[] name, int length, int depth) {
+        this.parent = parent;
         this.name = name;
         this.length = length;
         this.depth = depth;
@@ -31,12 +31,12 @@ final class TreePath {
     }
 
     /** Estimates the heap use of this path, excluding ancestors that it shares with {@code other}. */
-    long memoryBeside(TreePath other) {
+    long unsharedHeapBytes(TreePath other) {
         long bytes = 0;
         TreePath beside = other;
-        for (TreePath at = this; at != null && at != beside; at = at.folder) {
+        for (TreePath at = this; at != null && at != beside; at = at.parent) {
             while (beside != null && beside.depth > at.depth) {
-                beside = beside.folder;
+                beside = beside.parent;
             }
             if (at == beside) {
                 break;
@@ -46,7 +46,7 @@ final class TreePath {
         return bytes;
     }
 
-    /** The last name; empty for {@link #TOP}. */
+    /** The last name; empty for {@link #ROOT}. */
     byte[] name() {
         return name;
     }
@@ -55,11 +55,11 @@ final class TreePath {
         return depth;
     }
 
-    /** The names joined by slashes, in a new array; empty for {@link #TOP}. */
+    /** The names joined by slashes, in a new array; empty for {@link #ROOT}. */
     byte[] bytes() {
         byte[] path = new byte[length];
         int end = length;
-        for (TreePath at = this; at != null && end > 0; at = at.folder) {
+        for (TreePath at = this; at != null && end > 0; at = at.parent) {
             end -= at.name.length;
             System.arraycopy(at.name, 0, path, end, at.name.length);
             if (end > 0) {

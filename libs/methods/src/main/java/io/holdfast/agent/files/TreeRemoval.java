@@ -15,20 +15,20 @@ import java.util.UUID;
  */
 public final class TreeRemoval {
     /** The number of names that each level holds in memory, however large the folder is. */
-    static final int NAMES_AT_ONCE = 2_000;
+    static final int BATCH_SIZE = 2_000;
 
     /** Immutable and append-only. */
-    private static final int HINDERS = 0x10 | 0x20;
+    private static final int BLOCKING_FLAGS = 0x10 | 0x20;
 
-    private static final int OWNER = 0700;
-    private static final int LEVELS = 32;
+    private static final int OWNER_ONLY_MODE = 0700;
+    private static final int MAX_DEPTH = 32;
 
-    private final int top;
-    private final UUID mark = UUID.randomUUID();
-    private long moved;
+    private final int rootFd;
+    private final UUID movedNamePrefix = UUID.randomUUID();
+    private long movedCount;
 
-    private TreeRemoval(int top) {
-        this.top = top;
+    private TreeRemoval(int rootFd) {
+        this.rootFd = rootFd;
     }
 
     /**
@@ -50,18 +50,18 @@ public final class TreeRemoval {
             throw e;
         }
         try {
-            if (!isThere(folder, name)) {
+            if (!exists(folder, name)) {
                 return;
             }
             if (!isFolder(folder, name)) {
                 unlink(folder, name);
                 return;
             }
-            int top = enter(folder, name);
+            int rootFd = openWritable(folder, name);
             try {
-                new TreeRemoval(top).empty();
+                new TreeRemoval(rootFd).removeContents();
             } finally {
-                Posix.close(top);
+                Posix.close(rootFd);
             }
             Posix.unlinkat(folder, name, true);
         } finally {
@@ -69,7 +69,7 @@ public final class TreeRemoval {
         }
     }
 
-    private static boolean isThere(int folder, byte[] name) throws Posix.Failure {
+    private static boolean exists(int folder, byte[] name) throws Posix.Failure {
         try {
             Posix.stat(folder, name);
             return true;
@@ -85,26 +85,26 @@ public final class TreeRemoval {
         return Posix.stat(folder, name).type() == ManifestEntry.Type.DIRECTORY;
     }
 
-    private void empty() throws IOException {
-        for (List<byte[]> names = next(top, new byte[0]);
+    private void removeContents() throws IOException {
+        for (List<byte[]> names = nextBatch(rootFd, new byte[0]);
                 !names.isEmpty();
-                names = next(top, new byte[0])) {
+                names = nextBatch(rootFd, new byte[0])) {
             for (byte[] name : names) {
-                if (isFolder(top, name)) {
-                    removeFolder(top, name, 1);
+                if (isFolder(rootFd, name)) {
+                    removeFolder(rootFd, name, 1);
                 } else {
-                    unlink(top, name);
+                    unlink(rootFd, name);
                 }
             }
         }
     }
 
     private void removeFolder(int parent, byte[] name, int level) throws IOException {
-        int folder = enter(parent, name);
+        int folder = openWritable(parent, name);
         try {
-            for (List<byte[]> names = next(folder, name);
+            for (List<byte[]> names = nextBatch(folder, name);
                     !names.isEmpty();
-                    names = next(folder, name)) {
+                    names = nextBatch(folder, name)) {
                 for (byte[] below : names) {
                     removeOrMoveUp(folder, below, level);
                 }
@@ -118,21 +118,22 @@ public final class TreeRemoval {
     private void removeOrMoveUp(int folder, byte[] name, int level) throws IOException {
         if (!isFolder(folder, name)) {
             unlink(folder, name);
-        } else if (level < LEVELS) {
+        } else if (level < MAX_DEPTH) {
             removeFolder(folder, name, level + 1);
         } else {
-            Posix.close(enter(folder, name)); // an immutable folder cannot be moved
-            byte[] next = (mark + "-" + ++moved).getBytes(StandardCharsets.US_ASCII);
-            Posix.moveNew(folder, name, top, next, true);
+            Posix.close(openWritable(folder, name)); // an immutable folder cannot be moved
+            byte[] next =
+                    (movedNamePrefix + "-" + ++movedCount).getBytes(StandardCharsets.US_ASCII);
+            Posix.renameNoReplace(folder, name, rootFd, next, true);
         }
     }
 
-    private static List<byte[]> next(int folder, byte[] path) throws Posix.Failure {
-        return Posix.some(folder, path, NAMES_AT_ONCE, _ -> true);
+    private static List<byte[]> nextBatch(int folder, byte[] path) throws Posix.Failure {
+        return Posix.listMatching(folder, path, BATCH_SIZE, _ -> true);
     }
 
     /** Opens a folder and makes it writable. */
-    private static int enter(int parent, byte[] name) throws Posix.Failure {
+    private static int openWritable(int parent, byte[] name) throws Posix.Failure {
         int flags = Posix.O_DIRECTORY | Posix.O_NOFOLLOW;
         int folder;
         try {
@@ -143,15 +144,15 @@ public final class TreeRemoval {
             }
             int closed = Posix.openat(parent, name, flags | Posix.O_PATH, 0);
             try {
-                Posix.fchmod(closed, OWNER, name);
+                Posix.fchmod(closed, OWNER_ONLY_MODE, name);
             } finally {
                 Posix.close(closed);
             }
             folder = Posix.openat(parent, name, flags, 0);
         }
         try {
-            unhinder(folder, name);
-            Posix.fchmod(folder, OWNER, name);
+            clearBlockingFlags(folder, name);
+            Posix.fchmod(folder, OWNER_ONLY_MODE, name);
             return folder;
         } catch (Posix.Failure e) {
             Posix.close(folder);
@@ -159,10 +160,10 @@ public final class TreeRemoval {
         }
     }
 
-    private static void unhinder(int open, byte[] name) throws Posix.Failure {
-        int flags = Posix.flags(open, name);
-        if ((flags & HINDERS) != 0) {
-            Posix.setFlags(open, flags & ~HINDERS, name);
+    private static void clearBlockingFlags(int fd, byte[] name) throws Posix.Failure {
+        int flags = Posix.flags(fd, name);
+        if ((flags & BLOCKING_FLAGS) != 0) {
+            Posix.setFlags(fd, flags & ~BLOCKING_FLAGS, name);
         }
     }
 
@@ -177,7 +178,7 @@ public final class TreeRemoval {
                     Posix.openat(
                             folder, name, Posix.O_RDONLY | Posix.O_NONBLOCK | Posix.O_NOFOLLOW, 0);
             try {
-                unhinder(file, name);
+                clearBlockingFlags(file, name);
             } finally {
                 Posix.close(file);
             }

@@ -30,18 +30,18 @@ import org.jspecify.annotations.Nullable;
  * </table>
  */
 public final class VolumeMethod implements Method {
-    private static final List<String> KEYS = List.of("IP", "device");
+    private static final List<String> VOLUME_PARAMS = List.of("IP", "device");
 
-    private final Method plain;
+    private final Method delegate;
     private final FilesMethod files;
     private final Path home;
 
     /**
-     * @param plain the method for the client's own files, or for their snapshots
+     * @param delegate the method for the client's own files, or for their snapshots
      * @param home the agent's folder
      */
-    public VolumeMethod(Method plain, FilesMethod files, Path home) {
-        this.plain = plain;
+    public VolumeMethod(Method delegate, FilesMethod files, Path home) {
+        this.delegate = delegate;
         this.files = files;
         this.home = home;
     }
@@ -54,7 +54,7 @@ public final class VolumeMethod implements Method {
                         host.dataDir().resolve("cache"),
                         host.workers(),
                         host.clock());
-        this.plain = own;
+        this.delegate = own;
         this.files = own;
         this.home = host.dataDir();
     }
@@ -68,50 +68,55 @@ public final class VolumeMethod implements Method {
 
     @Override
     public String name() {
-        return plain.name();
+        return delegate.name();
     }
 
     @Override
     public String version() {
-        return plain.version();
+        return delegate.version();
     }
 
-    private boolean snaps() {
+    private boolean isSnapshotMethod() {
         return name().equals(Source.SNAP);
     }
 
     @Override
     public Parameters sourceParameters() {
-        return snaps() ? Parameters.ANY : plain.sourceParameters().and(List.of(), KEYS);
+        return isSnapshotMethod()
+                ? Parameters.ANY
+                : delegate.sourceParameters().and(List.of(), VOLUME_PARAMS);
     }
 
     @Override
     public Parameters targetParameters() {
-        return snaps() ? plain.targetParameters() : plain.targetParameters().and(List.of(), KEYS);
+        return isSnapshotMethod()
+                ? delegate.targetParameters()
+                : delegate.targetParameters().and(List.of(), VOLUME_PARAMS);
     }
 
     @Override
     public Transfer source(Backup backup) {
         Identifier input = backup.input();
-        String volume = volume(input, files.sourceParameters());
+        String volume = volumeName(input, files.sourceParameters());
         if (volume.isEmpty()) {
-            return plain.source(backup);
+            return delegate.source(backup);
         }
         Reading reading = new Reading(volume, backup);
-        return snaps() ? reading : whole(reading);
+        return isSnapshotMethod() ? reading : asPlainTransfer(reading);
     }
 
     @Override
     public Transfer target(Restore restore) {
-        String name = snaps() ? "" : volume(restore.output(), files.targetParameters());
+        String name =
+                isSnapshotMethod() ? "" : volumeName(restore.output(), files.targetParameters());
         if (name.isEmpty()) {
-            return plain.target(restore);
+            return delegate.target(restore);
         }
         return (storage, monitor) -> {
             MountableVolume volume = MountableVolume.named(home, name);
-            Identifier output = mounted(restore.output(), volume, files.targetParameters());
-            try (MountableVolume.Lease turn = volume.take(monitor)) {
-                turn.mount(!restore.order().getDryRun());
+            Identifier output = atMountPoint(restore.output(), volume, files.targetParameters());
+            try (MountableVolume.Lease lease = volume.acquire(monitor)) {
+                lease.mount(!restore.order().getDryRun());
                 return files.target(
                                 new Restore(
                                         output,
@@ -128,11 +133,11 @@ public final class VolumeMethod implements Method {
     }
 
     /** The name of the volume, as {@code HOST/DISK}; empty for the client's own files. */
-    private String volume(Identifier identifier, Parameters ofFiles) {
+    private String volumeName(Identifier identifier, Parameters filesParameters) {
         List<Param> naming =
                 identifier.params().stream()
                         .filter(param ->
-                                !ofFiles.takes(param)
+                                !filesParameters.takes(param)
                                         && !param.equals(Identifier.positional(name())))
                         .toList();
         if (naming.isEmpty()) {
@@ -144,11 +149,11 @@ public final class VolumeMethod implements Method {
                         && naming.stream()
                                 .allMatch(p ->
                                         !(p instanceof Param.KeyValue(String key, _))
-                                                || KEYS.contains(key));
+                                                || VOLUME_PARAMS.contains(key));
         String location = identifier.location();
         // A snapshot's location becomes a program argument.
         if (!known
-                || !location.matches(snaps() ? "(/[\\w.@+-]+)+" : "/[^\\x00]*")
+                || !location.matches(isSnapshotMethod() ? "(/[\\w.@+-]+)+" : "/[^\\x00]*")
                 || (location + "/").contains("/../")) {
             throw RpcErrors.refused(
                     "Refused " + identifier + ": it names no folder of a volume",
@@ -165,17 +170,17 @@ public final class VolumeMethod implements Method {
     }
 
     /** Rewrites an identifier to point below the volume's mount point. */
-    private static Identifier mounted(
-            Identifier identifier, MountableVolume volume, Parameters ofFiles) {
+    private static Identifier atMountPoint(
+            Identifier identifier, MountableVolume volume, Parameters filesParameters) {
         return new Identifier(
                 identifier.endpoint(),
                 identifier.method(),
-                identifier.params().stream().filter(ofFiles::takes).toList(),
+                identifier.params().stream().filter(filesParameters::takes).toList(),
                 volume.mountPoint() + identifier.location());
     }
 
     /** Without a snapshot, the client's hooks enclose all of the reading. */
-    private static Transfer whole(Reading reading) {
+    private static Transfer asPlainTransfer(Reading reading) {
         return (storage, monitor) -> {
             reading.take(monitor);
             try (AutoRemoved _ = reading::remove) {
@@ -194,7 +199,7 @@ public final class VolumeMethod implements Method {
         private final String name;
         private final Backup backup;
         private @Nullable MountableVolume volume;
-        private MountableVolume.@Nullable Lease turn;
+        private MountableVolume.@Nullable Lease lease;
 
         Reading(String name, Backup backup) {
             this.name = name;
@@ -204,17 +209,17 @@ public final class VolumeMethod implements Method {
         @Override
         public void take(JobMonitor monitor) throws IOException {
             volume = MountableVolume.named(home, name);
-            turn = volume.take(monitor);
-            if (snaps()) {
-                turn.snap(backup.input().location());
+            lease = volume.acquire(monitor);
+            if (isSnapshotMethod()) {
+                lease.createSnapshot(backup.input().location());
             }
         }
 
         @Override
         public Outcome.Builder run(JobStorage storage, JobMonitor monitor) throws IOException {
-            Objects.requireNonNull(turn).mount(false);
+            Objects.requireNonNull(lease).mount(false);
             Identifier input =
-                    mounted(
+                    atMountPoint(
                             backup.input(),
                             Objects.requireNonNull(volume),
                             files.sourceParameters());
@@ -233,8 +238,8 @@ public final class VolumeMethod implements Method {
 
         @Override
         public void remove() throws IOException {
-            if (turn != null) {
-                turn.close();
+            if (lease != null) {
+                lease.close();
             }
         }
     }

@@ -28,22 +28,22 @@ public final class BaselineCheck implements TreeDiff.Sink {
 
     /** @param allowChanged whether files modified after the baseline may differ */
     public static boolean isUpToDate(
-            PieceReader baseline, PieceReader made, String source, boolean allowChanged)
+            PieceReader baseline, PieceReader current, String source, boolean allowChanged)
             throws IOException {
         Optional<ManifestEntry> before = entry(baseline, source);
-        Optional<ManifestEntry> after = entry(made, source);
+        Optional<ManifestEntry> after = entry(current, source);
         // A dump's files carry the job's time, so only their content can be compared.
         boolean hasTimes = !Source.isNamed(source) || Source.parse(source).isTree();
         if (before.isEmpty()
                 || after.isEmpty()
-                || !(hasTimes || TreeDiff.haveComparableChunks(baseline, made))) {
+                || !(hasTimes || TreeDiff.haveComparableChunks(baseline, current))) {
             return false;
         }
         try {
             TreeDiff.compareManifests(
                     baseline,
                     before.get(),
-                    made,
+                    current,
                     after.get(),
                     new BaselineCheck(
                             baseline.header().record().backupTimeMicros(),
@@ -89,7 +89,7 @@ public final class BaselineCheck implements TreeDiff.Sink {
     }
 
     @Override
-    public void damaged(byte[] path, String why) throws IOException {
+    public void onDamaged(byte[] path, String why) throws IOException {
         throw new Behind();
     }
 }

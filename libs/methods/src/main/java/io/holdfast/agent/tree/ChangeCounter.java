@@ -59,8 +59,8 @@ public final class ChangeCounter implements TreeDiff.Sink {
         if (change.kind() == TreeDiff.Kind.METADATA) {
             return;
         }
-        ManifestEntry before = unlessFolder(change.before());
-        ManifestEntry after = unlessFolder(change.after());
+        ManifestEntry before = nullIfFolder(change.before());
+        ManifestEntry after = nullIfFolder(change.after());
         if (before != null && after != null) {
             counts.setChanged(counts.getChanged() + 1);
             counts.setEncrypted(
@@ -75,7 +75,7 @@ public final class ChangeCounter implements TreeDiff.Sink {
 
     /** Marks the counts as partial if the file looks encrypted: it may be unchanged, or ransomware may have reset its mtime. */
     @Override
-    public void assumedSame(byte[] path) throws IOException {
+    public void onAssumedSame(byte[] path) throws IOException {
         if (mustStop.getAsBoolean()) {
             throw new LimitReached();
         }
@@ -84,21 +84,21 @@ public final class ChangeCounter implements TreeDiff.Sink {
         }
     }
 
-    private static @Nullable ManifestEntry unlessFolder(@Nullable ManifestEntry entry) {
+    private static @Nullable ManifestEntry nullIfFolder(@Nullable ManifestEntry entry) {
         return entry == null || entry.type() == ManifestEntry.Type.DIRECTORY ? null : entry;
     }
 
     @Override
-    public void damaged(byte[] path, String why) {
+    public void onDamaged(byte[] path, String reason) {
         counts.setPartial(true);
     }
 
     private ChangeCounts result() {
-        long[] gone = removed.build().sorted().toArray();
+        long[] removedIds = removed.build().sorted().toArray();
         BitSet renamed = new BitSet();
-        long encrypted = countUnmatched(addedEncrypted, gone, renamed);
-        long plain = countUnmatched(addedPlain, gone, renamed);
-        int deleted = gone.length - renamed.cardinality();
+        long encrypted = countUnmatched(addedEncrypted, removedIds, renamed);
+        long plain = countUnmatched(addedPlain, removedIds, renamed);
+        int deleted = removedIds.length - renamed.cardinality();
         return counts.setAdded(plain + encrypted)
                 .setRenamed(renamed.cardinality())
                 .setDeleted(deleted)
@@ -108,14 +108,15 @@ public final class ChangeCounter implements TreeDiff.Sink {
     }
 
     /** Matches added ids against the sorted {@code removedIds}, marks those in {@code matched}, and counts the rest. */
-    private static long countUnmatched(LongStream.Builder added, long[] gone, BitSet matched) {
+    private static long countUnmatched(
+            LongStream.Builder added, long[] removedIds, BitSet matched) {
         long unmatched = 0;
         int next = 0;
         for (long id : added.build().sorted().toArray()) {
-            while (next < gone.length && (gone[next] < id || matched.get(next))) {
+            while (next < removedIds.length && (removedIds[next] < id || matched.get(next))) {
                 next++;
             }
-            if (next < gone.length && gone[next] == id) {
+            if (next < removedIds.length && removedIds[next] == id) {
                 matched.set(next);
             } else {
                 unmatched++;

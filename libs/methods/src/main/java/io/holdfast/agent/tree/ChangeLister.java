@@ -16,8 +16,8 @@ import java.util.function.Consumer;
 public final class ChangeLister implements TreeDiff.Sink {
     private final CompareOrder order;
     private final Consumer<CompareReply> replies;
-    private final Map<String, CompareReply.Builder> totals = new TreeMap<>();
-    private long listed;
+    private final Map<String, CompareReply.Builder> totalsByKind = new TreeMap<>();
+    private long changesSeen;
 
     private ChangeLister(CompareOrder order, Consumer<CompareReply> replies) {
         this.order = order;
@@ -38,32 +38,36 @@ public final class ChangeLister implements TreeDiff.Sink {
         }
         ChangeLister lister = new ChangeLister(order, replies);
         TreeDiff.compare(older, before, newer, after, lister);
-        lister.totals.values().forEach(total -> replies.accept(total.build()));
+        lister.totalsByKind.values().forEach(total -> replies.accept(total.build()));
     }
 
     @Override
     public void accept(TreeDiff.Change change) {
         String kind = Letters.lower(change.kind().name());
-        count(kind, change.entry().size());
+        addToTotal(kind, change.entry().size());
         if (change.kind() != TreeDiff.Kind.METADATA) {
-            list(kind, change.path(), change.entry().subtree().isPresent(), change.entry().size());
+            sendIfOnPage(
+                    kind,
+                    change.path(),
+                    change.entry().subtree().isPresent(),
+                    change.entry().size());
         }
     }
 
     @Override
-    public void damaged(byte[] path, String why) {
-        count("damaged", 0);
-        list("damaged", path, true, 0);
+    public void onDamaged(byte[] path, String reason) {
+        addToTotal("damaged", 0);
+        sendIfOnPage("damaged", path, true, 0);
     }
 
-    private void count(String kind, long bytes) {
+    private void addToTotal(String kind, long bytes) {
         CompareReply.Builder total =
-                totals.computeIfAbsent(kind, _ -> CompareReply.newBuilder().setKind(kind));
+                totalsByKind.computeIfAbsent(kind, _ -> CompareReply.newBuilder().setKind(kind));
         total.setCount(total.getCount() + 1).setBytes(total.getBytes() + bytes);
     }
 
-    private void list(String kind, byte[] path, boolean folder, long bytes) {
-        long place = listed++ - order.getSkip();
+    private void sendIfOnPage(String kind, byte[] path, boolean folder, long bytes) {
+        long place = changesSeen++ - order.getSkip();
         if (place >= 0 && place < order.getLimit()) {
             replies.accept(
                     CompareReply.newBuilder()

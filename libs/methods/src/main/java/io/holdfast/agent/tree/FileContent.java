@@ -21,9 +21,9 @@ import java.util.Objects;
  */
 public final class FileContent {
     /** The number of chunks per request during sequential reads. */
-    private static final int READ_AHEAD = 8;
+    private static final int READ_AHEAD_CHUNKS = 8;
 
-    private static final int COPY_BYTES = 256 << 10;
+    private static final int COPY_BUFFER_BYTES = 256 << 10;
 
     private final PieceReader piece;
     private final ManifestEntry file;
@@ -50,7 +50,7 @@ public final class FileContent {
 
     /** Writes the whole file; holes as zeros. */
     public void copyTo(OutputStream out) throws IOException {
-        ByteBuffer buffer = ByteBuffer.allocate((int) Math.min(COPY_BYTES, file.size()));
+        ByteBuffer buffer = ByteBuffer.allocate((int) Math.min(COPY_BUFFER_BYTES, file.size()));
         for (long position = 0; position < file.size(); position += buffer.position()) {
             read(position, buffer.clear());
             out.write(buffer.array(), 0, buffer.position());
@@ -105,7 +105,7 @@ public final class FileContent {
             return (int) (dataOffset - located.start());
         }
         while (knownChunks == 0 || chunkEnds[knownChunks - 1] <= dataOffset) {
-            learnNextChunk();
+            measureNextChunk();
         }
         int found = Arrays.binarySearch(chunkEnds, 0, knownChunks, dataOffset);
         int index = found >= 0 ? found + 1 : -found - 1;
@@ -113,7 +113,7 @@ public final class FileContent {
         return (int) (dataOffset - (chunkEnds[index] - chunk.length));
     }
 
-    private void learnNextChunk() throws IOException {
+    private void measureNextChunk() throws IOException {
         int chunks = file.content().size();
         if (knownChunks == chunks) {
             throw new StoreException.Corrupt("its chunks hold fewer bytes than its size");
@@ -134,7 +134,7 @@ public final class FileContent {
             return;
         }
         if (index < firstFrame || index >= firstFrame + frames.size()) {
-            frames = fetch(index, index == chunkIndex + 1 && index > 0 ? READ_AHEAD : 1);
+            frames = fetch(index, index == chunkIndex + 1 && index > 0 ? READ_AHEAD_CHUNKS : 1);
             firstFrame = index;
         }
         chunk = piece.chunk(file.content().get(index), frames.get(index - firstFrame));

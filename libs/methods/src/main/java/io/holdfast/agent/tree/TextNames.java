@@ -16,14 +16,14 @@ public final class TextNames {
     }
 
     /** The names that {@link #of} turns into this text, the literal one first. */
-    public static List<byte[]> readings(String text) {
+    public static List<byte[]> candidateNames(String text) {
         return PathEscaper.readings(text).reversed().stream()
                 .filter(name -> of(name).equals(text))
                 .toList();
     }
 
     /** Like {@link #of}, but encodes backslashes, which Windows treats as separators that could escape the target folder. */
-    public static String inZip(byte[] path) {
+    public static String zipEntryName(byte[] path) {
         return of(path).replace("\\", "%5C");
     }
 }

@@ -22,10 +22,10 @@ import org.jspecify.annotations.Nullable;
 
 /** Compares two backup trees in name order. Skips any folder, or part of a large one, with the same manifest node in both. */
 public final class TreeDiff {
-    private static final byte[] TOP = {};
+    private static final byte[] ROOT_PATH = {};
 
     /** The largest file that may share a chunk. */
-    private static final int SHARED_BYTES = 1024;
+    private static final int MAX_SHARED_FILE_BYTES = 1024;
 
     /** How an entry differs. */
     public enum Kind {
@@ -59,10 +59,10 @@ public final class TreeDiff {
         void accept(Change change) throws IOException;
 
         /** Called for a file assumed unchanged from its size and time, because its chunks cannot be compared. */
-        default void assumedSame(byte[] path) throws IOException {}
+        default void onAssumedSame(byte[] path) throws IOException {}
 
         /** Called for a folder whose listing is damaged. The comparison continues after that folder. */
-        void damaged(byte[] path, String why) throws IOException;
+        void onDamaged(byte[] path, String reason) throws IOException;
     }
 
     @SuppressWarnings("ArrayRecordComponent")
@@ -78,9 +78,9 @@ public final class TreeDiff {
                     Iterators.peekingIterator(before),
                     Iterators.peekingIterator(after),
                     () -> {
-                        if (before instanceof ManifestReader.EntryIterator was
-                                && after instanceof ManifestReader.EntryIterator is) {
-                            was.skipSharedParts(is);
+                        if (before instanceof ManifestReader.EntryIterator oldEntry
+                                && after instanceof ManifestReader.EntryIterator newEntry) {
+                            oldEntry.skipSharedParts(newEntry);
                         }
                     });
         }
@@ -140,111 +140,119 @@ public final class TreeDiff {
 
     private void run(@Nullable ManifestEntry before, @Nullable ManifestEntry after)
             throws IOException {
-        visit(TOP, before, after);
+        visit(ROOT_PATH, before, after);
         while (!levels.isEmpty()) {
             Level level = levels.element();
-            ManifestEntry was;
-            ManifestEntry is;
+            ManifestEntry oldEntry;
+            ManifestEntry newEntry;
             try {
-                int order = order(level);
-                was = order <= 0 && level.before().hasNext() ? level.before().next() : null;
-                is = order >= 0 && level.after().hasNext() ? level.after().next() : null;
-                if (was != null && is != null) { // so neither holds an entry that it has peeked at
+                int order = compareNextNames(level);
+                oldEntry = order <= 0 && level.before().hasNext() ? level.before().next() : null;
+                newEntry = order >= 0 && level.after().hasNext() ? level.after().next() : null;
+                if (oldEntry != null
+                        && newEntry != null) { // so neither holds an entry that it has peeked at
                     level.skipShared().run();
                 }
             } catch (UncheckedIOException e) {
-                damaged(levels.pop().path(), Objects.requireNonNull(e.getCause()));
+                reportDamage(levels.pop().path(), Objects.requireNonNull(e.getCause()));
                 continue;
             }
-            ManifestEntry either = is != null ? is : was;
+            ManifestEntry either = newEntry != null ? newEntry : oldEntry;
             if (either == null) {
                 levels.pop();
             } else {
-                visit(PathBytes.join(level.path(), either.name()), was, is);
+                visit(PathBytes.join(level.path(), either.name()), oldEntry, newEntry);
             }
         }
     }
 
-    private static int order(Level level) {
+    private static int compareNextNames(Level level) {
         return level.before().hasNext() && level.after().hasNext()
                 ? Arrays.compareUnsigned(level.before().peek().name(), level.after().peek().name())
                 : 0;
     }
 
-    private void visit(byte[] path, @Nullable ManifestEntry was, @Nullable ManifestEntry is)
+    private void visit(
+            byte[] path, @Nullable ManifestEntry oldEntry, @Nullable ManifestEntry newEntry)
             throws IOException {
-        Kind kind = kind(path, was, is);
+        Kind kind = classify(path, oldEntry, newEntry);
         if (kind != null) {
-            sink.accept(new Change(kind, path, was, is));
+            sink.accept(new Change(kind, path, oldEntry, newEntry));
         }
-        if (!subtree(was).equals(subtree(is))) {
+        if (!subtree(oldEntry).equals(subtree(newEntry))) {
             try {
-                levels.push(Level.of(path, entries(older, was), entries(newer, is)));
+                levels.push(Level.of(path, entries(older, oldEntry), entries(newer, newEntry)));
             } catch (IOException e) {
-                damaged(path, e);
+                reportDamage(path, e);
             }
         }
     }
 
-    private void damaged(byte[] path, IOException e) throws IOException {
-        String why = PieceReader.damage(e);
-        if (why == null) {
+    private void reportDamage(byte[] path, IOException e) throws IOException {
+        String reason = PieceReader.damage(e);
+        if (reason == null) {
             throw e;
         }
-        sink.damaged(path, why);
+        sink.onDamaged(path, reason);
     }
 
-    private @Nullable Kind kind(
-            byte[] path, @Nullable ManifestEntry was, @Nullable ManifestEntry is)
+    private @Nullable Kind classify(
+            byte[] path, @Nullable ManifestEntry oldEntry, @Nullable ManifestEntry newEntry)
             throws IOException {
-        if (was == null) {
-            return is == null ? null : Kind.ADDED;
+        if (oldEntry == null) {
+            return newEntry == null ? null : Kind.ADDED;
         }
-        if (is == null) {
+        if (newEntry == null) {
             return Kind.REMOVED;
         }
-        if (was.type() != is.type() || was.size() != is.size() || !hasSameContent(path, was, is)) {
+        if (oldEntry.type() != newEntry.type()
+                || oldEntry.size() != newEntry.size()
+                || !hasSameContent(path, oldEntry, newEntry)) {
             return Kind.CHANGED;
         }
-        return was.attributes().equals(is.attributes()) ? null : Kind.METADATA;
+        return oldEntry.attributes().equals(newEntry.attributes()) ? null : Kind.METADATA;
     }
 
     /** Release 0.2 gave no digest to a file in a shared chunk, whose id changes with its neighbours. Such files are read. */
-    private boolean hasSameContent(byte[] path, ManifestEntry was, ManifestEntry is)
+    private boolean hasSameContent(byte[] path, ManifestEntry oldEntry, ManifestEntry newEntry)
             throws IOException {
-        if (was.contentId() == is.contentId()) {
+        if (oldEntry.contentId() == newEntry.contentId()) {
             return true;
         }
         if (!readsContent
-                && is.type() == ManifestEntry.Type.FILE
-                && (was.digest() == 0 || is.digest() == 0)
+                && newEntry.type() == ManifestEntry.Type.FILE
+                && (oldEntry.digest() == 0 || newEntry.digest() == 0)
                 && !haveComparableChunks(older, newer)) {
-            boolean same = was.attributes().modified().equals(is.attributes().modified());
+            boolean same =
+                    oldEntry.attributes().modified().equals(newEntry.attributes().modified());
             if (same) {
-                sink.assumedSame(path);
+                sink.onAssumedSame(path);
             }
             return same;
         }
-        if (is.content().size() > 1) {
-            return hasSameChunks(was, is);
+        if (newEntry.content().size() > 1) {
+            return hasSameChunks(oldEntry, newEntry);
         }
-        if (is.size() == 0 || is.size() > SHARED_BYTES || (was.digest() != 0 && is.digest() != 0)) {
+        if (newEntry.size() == 0
+                || newEntry.size() > MAX_SHARED_FILE_BYTES
+                || (oldEntry.digest() != 0 && newEntry.digest() != 0)) {
             return false;
         }
         if (!readsContent) {
-            return was.attributes().equals(is.attributes());
+            return oldEntry.attributes().equals(newEntry.attributes());
         }
         try {
-            return Arrays.equals(content(older, was), content(newer, is));
+            return Arrays.equals(content(older, oldEntry), content(newer, newEntry));
         } catch (StoreException e) {
             return false; // not known to be the same
         }
     }
 
     /** Compares chunk by chunk, since equal lists have different manifest nodes if only one records lengths. */
-    private static boolean hasSameChunks(ManifestEntry was, ManifestEntry is) {
+    private static boolean hasSameChunks(ManifestEntry oldEntry, ManifestEntry newEntry) {
         try {
-            return was.holes().equals(is.holes()) && was.content().equals(is.content());
+            return oldEntry.holes().equals(newEntry.holes())
+                    && oldEntry.content().equals(newEntry.content());
         } catch (UncheckedIOException e) {
             return false; // not known to be the same
         }

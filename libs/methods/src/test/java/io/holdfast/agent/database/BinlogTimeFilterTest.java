@@ -36,15 +36,15 @@ class BinlogTimeFilterTest {
     private List<String> played(byte[] log, String database, long start) throws IOException {
         InputStream in =
                 new BinlogTimeFilter(database, NEVER, warnings::add)
-                        .survey("bin.1", new ByteArrayInputStream(log), start)
-                        .chosen(new ByteArrayInputStream(log));
+                        .scan("bin.1", new ByteArrayInputStream(log), start)
+                        .filter(new ByteArrayInputStream(log));
         in.skipNBytes(4);
         List<String> played = new ArrayList<>();
         for (var next = BinlogEventHead.read(in);
                 next.isPresent();
                 next = BinlogEventHead.read(in)) {
             BinlogEventHead event = next.get();
-            if (event.begins()) {
+            if (event.beginsTransaction()) {
                 played.add("");
             }
             boolean xa =
@@ -88,7 +88,7 @@ class BinlogTimeFilterTest {
     private static byte[] kept(byte[] log, String database) throws IOException {
         return new BinlogDatabaseFilter(
                         new BinlogDatabaseMatcher(database), new ByteArrayInputStream(log))
-                .kept(new ByteArrayInputStream(log))
+                .filter(new ByteArrayInputStream(log))
                 .readAllBytes();
     }
 

@@ -6,7 +6,7 @@ import org.junit.jupiter.api.Test;
 
 class MariaDbGrantsTest {
     private static boolean seesTriggers(String... lines) {
-        return new MariaDbGrants(String.join("\n", lines)).onTable("TRIGGER", "my_shop", "t");
+        return new MariaDbGrants(String.join("\n", lines)).hasOnTable("TRIGGER", "my_shop", "t");
     }
 
     @Test

@@ -16,7 +16,7 @@ class MariaDbViewRewriterTest {
             })
     void onlyNamesOfTheDatabaseChange(String view) {
         assertThat(
-                        MariaDbViewRewriter.moved(
+                        MariaDbViewRewriter.renameDatabase(
                                 view.replace("DB", "shop"), "shop", "$1", Set.of("shop", "t")))
                 .isEqualTo(view.replace("DB", "$1"));
     }

@@ -23,7 +23,8 @@ class ServerConfTest {
         Files.setPosixFilePermissions(folder, PosixFilePermissions.fromString("rwx------"));
         Files.setPosixFilePermissions(file, PosixFilePermissions.fromString("rw-------"));
         DatabaseConnectionConfig server =
-                DatabaseConnectionConfig.named(home, "postgres", DatabaseConnectionConfig.MAIN);
+                DatabaseConnectionConfig.forServer(
+                        home, "postgres", DatabaseConnectionConfig.DEFAULT_SERVER);
         assertThat(
                         Stream.of("host", "user", "logs", "password")
                                 .map(key -> server.get(key).orElseThrow()))

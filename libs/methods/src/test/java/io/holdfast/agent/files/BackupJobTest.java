@@ -378,7 +378,7 @@ class BackupJobTest {
                     public void beforeRead(Path path) {}
 
                     @Override
-                    public Duration partEvery() {
+                    public Duration partInterval() {
                         return Duration.ofMillis(1);
                     }
 
@@ -400,8 +400,8 @@ class BackupJobTest {
             public void beforeRead(Path path) {}
 
             @Override
-            public Duration partEvery() {
-                return pauses.partEvery();
+            public Duration partInterval() {
+                return pauses.partInterval();
             }
         };
     }
@@ -432,7 +432,7 @@ class BackupJobTest {
     void manySmallFilesCostFewRoundTrips() throws Exception {
         for (int i = 0; i < 2_000; i++) {
             Files.writeString(
-                    source.resolve("small" + i), " ".repeat(SmallFileBundler.FILE_BYTES) + i);
+                    source.resolve("small" + i), " ".repeat(SmallFileBundler.MAX_FILE_BYTES) + i);
         }
         jobs.backup(source, false, BackupJob.Hook.NONE);
         assertThat(jobs.storage.puts).isGreaterThan(2_000);

@@ -60,19 +60,19 @@ class FileCacheTest {
                 List.of(new Hole(seed, 9)),
                 content,
                 new SmallFileBundler.Place(
-                        seed, SmallFileBundler.MOST_FILES * SmallFileBundler.FILE_BYTES));
+                        seed, SmallFileBundler.MAX_FILES * SmallFileBundler.MAX_FILE_BYTES));
     }
 
     private Path write() throws IOException {
         Path file = dir.resolve("cache");
         try (FileCache.Writer writer = new FileCache.Writer(file, key)) {
-            writer.folder(bytes(""), List.of(known(1), known(2)));
-            writer.folder(bytes("a/b"), List.of(known(3)));
+            writer.addFolder(bytes(""), List.of(known(1), known(2)));
+            writer.addFolder(bytes("a/b"), List.of(known(3)));
             List<FileCache.Known> many = new ArrayList<>();
             for (int i = 0; i < 10_000; i++) {
                 many.add(known(i));
             }
-            writer.folder(bytes("many"), many);
+            writer.addFolder(bytes("many"), many);
             writer.commit(PIECE);
         }
         return file;
@@ -84,17 +84,17 @@ class FileCacheTest {
         assertThat(dir.resolve("cache.new")).doesNotExist();
         try (FileCache cache = FileCache.open(file, key)) {
             assertThat(cache.piece()).isEqualTo(PIECE);
-            assertThat(cache.folder(bytes("nowhere"))).isEmpty();
-            Map<FileCache.Name, FileCache.Known> root = cache.folder(bytes(""));
+            assertThat(cache.readFolder(bytes("nowhere"))).isEmpty();
+            Map<FileCache.Name, FileCache.Known> root = cache.readFolder(bytes(""));
             assertThat(root).hasSize(2);
             FileCache.Known two = root.get(new FileCache.Name(bytes("name2")));
             assertThat(two.content()).isEqualTo(known(2).content());
             assertThat(two.holes()).isEqualTo(known(2).holes());
             assertThat(two.place()).isEqualTo(known(2).place());
             assertThat(two.flags()).isEqualTo(2);
-            assertThat(two.same(2000, 2, -2, 9)).isTrue();
-            assertThat(two.same(2000, 2, -2, 10)).isFalse();
-            assertThat(cache.folder(bytes("many"))).hasSize(10_000);
+            assertThat(two.isUnchanged(2000, 2, -2, 9)).isTrue();
+            assertThat(two.isUnchanged(2000, 2, -2, 10)).isFalse();
+            assertThat(cache.readFolder(bytes("many"))).hasSize(10_000);
         }
     }
 
@@ -103,19 +103,19 @@ class FileCacheTest {
         Path file = dir.resolve("cache");
         try (FileCache.Writer writer = new FileCache.Writer(file, key)) {
             for (int i = 0; i < 1_000; i++) {
-                writer.folder(bytes("folder" + i), List.of(known(i)));
-                writer.folder(bytes("in many blocks"), List.of(known(i)));
+                writer.addFolder(bytes("folder" + i), List.of(known(i)));
+                writer.addFolder(bytes("in many blocks"), List.of(known(i)));
             }
             writer.commit(PIECE);
         }
         try (FileCache cache = FileCache.open(file, key)) {
             for (int i = 0; i < 1_000; i++) {
-                assertThat(cache.folder(bytes("folder" + i)).values())
+                assertThat(cache.readFolder(bytes("folder" + i)).values())
                         .map(FileCache.Known::content)
                         .containsExactly(known(i).content());
-                assertThat(cache.folder(bytes("other" + i))).isEmpty();
+                assertThat(cache.readFolder(bytes("other" + i))).isEmpty();
             }
-            assertThat(cache.folder(bytes("in many blocks"))).hasSize(1_000);
+            assertThat(cache.readFolder(bytes("in many blocks"))).hasSize(1_000);
         }
     }
 
@@ -132,10 +132,10 @@ class FileCacheTest {
                 """;
         Files.write(file, Base64.getMimeDecoder().decode(old));
         try (FileCache cache = FileCache.open(file, key)) {
-            FileCache.Known a = cache.folder(bytes("")).get(new FileCache.Name(bytes("a")));
-            assertThat(a.same(5, 1, 2, 3)).isTrue();
+            FileCache.Known a = cache.readFolder(bytes("")).get(new FileCache.Name(bytes("a")));
+            assertThat(a.isUnchanged(5, 1, 2, 3)).isTrue();
             assertThat(a.digest()).isZero();
-            assertThat(a.bare()).as("its ACLs are looked for again").isFalse();
+            assertThat(a.noXattrs()).as("its ACLs are looked for again").isFalse();
             assertThat(a.content()).hasSize(1);
             assertThat(a.place()).isEqualTo(SmallFileBundler.Place.NONE);
         }
@@ -145,11 +145,11 @@ class FileCacheTest {
     void whatWasNotCommittedLeavesTheOldOne() throws Exception {
         Path file = write();
         try (FileCache.Writer writer = new FileCache.Writer(file, key)) {
-            writer.folder(bytes("other"), List.of(known(1)));
+            writer.addFolder(bytes("other"), List.of(known(1)));
         }
         try (FileCache cache = FileCache.open(file, key)) {
-            assertThat(cache.folder(bytes("a/b"))).hasSize(1);
-            assertThat(cache.folder(bytes("other"))).isEmpty();
+            assertThat(cache.readFolder(bytes("a/b"))).hasSize(1);
+            assertThat(cache.readFolder(bytes("other"))).isEmpty();
         }
         assertThat(dir.resolve("cache.new")).doesNotExist();
     }
@@ -181,7 +181,7 @@ class FileCacheTest {
         byte[] whole = Files.readAllBytes(write());
         Map<FileCache.Name, FileCache.Known> truth;
         try (FileCache cache = FileCache.open(dir.resolve("cache"), key)) {
-            truth = cache.folder(bytes(""));
+            truth = cache.readFolder(bytes(""));
         }
         Random random = new Random(20261121);
         Path file = dir.resolve("damaged");
@@ -195,9 +195,9 @@ class FileCacheTest {
             }
             Files.write(file, bytes);
             try (FileCache cache = FileCache.open(file, key)) {
-                Map<FileCache.Name, FileCache.Known> found = cache.folder(bytes(""));
+                Map<FileCache.Name, FileCache.Known> found = cache.readFolder(bytes(""));
                 assertThat(found.keySet()).isEqualTo(truth.keySet());
-                cache.folder(bytes("many"));
+                cache.readFolder(bytes("many"));
             } catch (IOException expected) {
                 assertThat(expected.getMessage()).isNotEmpty();
             }

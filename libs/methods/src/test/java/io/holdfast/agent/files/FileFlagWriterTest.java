@@ -34,7 +34,7 @@ class FileFlagWriterTest {
                     1 << 20);
 
     private static TreePath deep() {
-        TreePath at = TreePath.TOP;
+        TreePath at = TreePath.ROOT;
         for (int i = 0; i < 20; i++) {
             at = at.child(new byte[255]);
         }
@@ -53,7 +53,7 @@ class FileFlagWriterTest {
                         APPEND_ONLY,
                         Collections.emptySortedMap());
         byte[] name = {'f'};
-        flags.setLater(
+        flags.defer(
                 folder.child(name),
                 ManifestEntry.file(name, attributes, 0, hardlink, List.of()),
                 Posix.stat(Posix.AT_FDCWD, new byte[] {'.'}));
@@ -81,7 +81,7 @@ class FileFlagWriterTest {
         for (int i = 0; i < FILES; i++) {
             flag(deep(), 0);
         }
-        assertThat(flags.waitingKilobytes()).isGreaterThan(RestoreJob.SETTLE_AFTER);
+        assertThat(flags.deferredKilobytes()).isGreaterThan(RestoreJob.FINALIZE_THRESHOLD_KB);
         assertThat(monitor.warnings()).isZero();
     }
 }

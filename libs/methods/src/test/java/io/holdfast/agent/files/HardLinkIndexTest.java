@@ -14,31 +14,31 @@ class HardLinkIndexTest {
     @Test
     void theIndexStaysWithinItsMemoryLimit() {
         HardLinkIndex names = new HardLinkIndex(1 << 20);
-        TreePath first = TreePath.TOP.child(name(0));
-        assertThat(names.before(1, first)).isNull();
+        TreePath first = TreePath.ROOT.child(name(0));
+        assertThat(names.putIfAbsent(1, first)).isNull();
         int remembered = 1;
         for (int i = 2; i < 100_000; i++) {
-            assertThat(names.before(i, TreePath.TOP.child(name(i)))).isNull();
-            remembered += names.of(i) == null ? 0 : 1;
+            assertThat(names.putIfAbsent(i, TreePath.ROOT.child(name(i)))).isNull();
+            remembered += names.firstName(i) == null ? 0 : 1;
         }
         assertThat(names.isFull()).isTrue();
         assertThat(remembered).isBetween(4_000, 10_000);
-        assertThat(names.before(1, TreePath.TOP.child(name(7)))).isSameAs(first);
-        assertThat(names.before(99_999, TreePath.TOP.child(name(8)))).isNull();
+        assertThat(names.putIfAbsent(1, TreePath.ROOT.child(name(7)))).isSameAs(first);
+        assertThat(names.putIfAbsent(99_999, TreePath.ROOT.child(name(8)))).isNull();
     }
 
     /** A name keeps the folders above it in memory. */
     @Test
     void foldersCountOnceWhereTheyAreShared() {
-        TreePath one = TreePath.TOP.child(name(1));
+        TreePath one = TreePath.ROOT.child(name(1));
         TreePath deep = one;
         for (int i = 0; i < 100; i++) {
             deep = deep.child(name(i));
         }
-        long whole = deep.memoryBeside(TreePath.TOP);
+        long whole = deep.unsharedHeapBytes(TreePath.ROOT);
         assertThat(whole).isGreaterThan(101 * 60L);
-        assertThat(deep.child(name(5)).memoryBeside(deep.child(name(4)))).isLessThan(100);
-        assertThat(one.child(name(5)).memoryBeside(deep)).isLessThan(100);
-        assertThat(deep.memoryBeside(one)).isLessThan(whole).isGreaterThan(100 * 60L);
+        assertThat(deep.child(name(5)).unsharedHeapBytes(deep.child(name(4)))).isLessThan(100);
+        assertThat(one.child(name(5)).unsharedHeapBytes(deep)).isLessThan(100);
+        assertThat(deep.unsharedHeapBytes(one)).isLessThan(whole).isGreaterThan(100 * 60L);
     }
 }

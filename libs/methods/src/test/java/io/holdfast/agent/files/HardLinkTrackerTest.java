@@ -34,19 +34,19 @@ class HardLinkTrackerTest {
 
     private List<Integer> numbers() {
         return IntStream.range(0, 200_000)
-                .mapToObj(i -> inodes.of(i / 100_000, i % 100_000).number)
+                .mapToObj(i -> inodes.track(i / 100_000, i % 100_000).number)
                 .toList();
     }
 
     @Test
     void largeContentIsForgottenSooner() {
-        HardLinkedFile large = inodes.of(1, 5);
-        inodes.weigh(large, 1 << 20);
-        assertThat(inodes.of(1, 5)).isSameAs(large);
+        HardLinkedFile large = inodes.track(1, 5);
+        inodes.setExtraBytes(large, 1 << 20);
+        assertThat(inodes.track(1, 5)).isSameAs(large);
 
-        var _ = inodes.of(1, 6);
+        var _ = inodes.track(1, 6);
 
-        assertThat(inodes.of(1, 5)).isNotSameAs(large);
+        assertThat(inodes.track(1, 5)).isNotSameAs(large);
     }
 
     @Test
@@ -62,12 +62,12 @@ class HardLinkTrackerTest {
                         SmallFileBundler.Place.NONE,
                         0,
                         true);
-        assertThat(inodes.of(1, 5).offer(content)).isTrue();
-        assertThat(inodes.of(1, 5).claim(null, () -> {})).isSameAs(content);
+        assertThat(inodes.track(1, 5).offer(content)).isTrue();
+        assertThat(inodes.track(1, 5).claim(null, () -> {})).isSameAs(content);
 
-        IntStream.range(100, 110).forEach(inode -> inodes.of(1, inode));
+        IntStream.range(100, 110).forEach(inode -> inodes.track(1, inode));
 
-        assertThat(inodes.of(1, 5).claim(null, () -> {})).isNull();
-        assertThat(inodes.of(1, 5).offer(content)).isFalse();
+        assertThat(inodes.track(1, 5).claim(null, () -> {})).isNull();
+        assertThat(inodes.track(1, 5).offer(content)).isFalse();
     }
 }

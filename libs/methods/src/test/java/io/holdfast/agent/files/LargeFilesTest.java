@@ -42,7 +42,7 @@ class LargeFilesTest {
                 }
 
                 @Override
-                public long measureStep() {
+                public long measureStepBytes() {
                     return 100;
                 }
 

@@ -47,12 +47,12 @@ class LargeTreesTest {
                 }
 
                 @Override
-                public int sortBytes() {
+                public int sortMemoryBytes() {
                     return FILES / 10 * ExternalSorter.OBJECT_BYTES;
                 }
 
                 @Override
-                public int folderNames() {
+                public int sliceThreshold() {
                     return 16;
                 }
             };
@@ -74,16 +74,16 @@ class LargeTreesTest {
     @Test
     void aFolderIsCountedAndRemovedWithoutAllItsNamesInMemory() throws Exception {
         Path inner = Files.createDirectory(source.resolve("inner"));
-        int many = TreeRemoval.NAMES_AT_ONCE + 7;
+        int many = TreeRemoval.BATCH_SIZE + 7;
         for (int i = 0; i < many; i++) {
             Files.createFile(inner.resolve("f" + i));
         }
         byte[] path = PathBytes.of(inner);
         int folder = Posix.openat(Posix.AT_FDCWD, path, Posix.O_DIRECTORY, 0);
         try {
-            assertThat(Posix.count(folder, path)).isEqualTo(many);
-            assertThat(Posix.some(folder, path, 5, _ -> true)).hasSize(5);
-            assertThat(Posix.some(folder, path, 50, name -> name.length == 2)).hasSize(10);
+            assertThat(Posix.countEntries(folder, path)).isEqualTo(many);
+            assertThat(Posix.listMatching(folder, path, 5, _ -> true)).hasSize(5);
+            assertThat(Posix.listMatching(folder, path, 50, name -> name.length == 2)).hasSize(10);
         } finally {
             Posix.close(folder);
         }
@@ -123,12 +123,12 @@ class LargeTreesTest {
                     }
 
                     @Override
-                    public long measureStep() {
+                    public long measureStepBytes() {
                         return 5_000;
                     }
 
                     @Override
-                    public int folderNames() {
+                    public int sliceThreshold() {
                         return 128;
                     }
                 };
@@ -199,7 +199,7 @@ class LargeTreesTest {
                     inMemory.add(name);
                     sorter.add(name);
                 }
-                assertThat(LargeFolderSlicer.of(sorter.sorted(), most, file))
+                assertThat(LargeFolderSlicer.split(sorter.sorted(), most, file))
                         .map(slice -> text(Lists.newArrayList(slice.names())))
                         .as("seed %d", seed)
                         .isEqualTo(slicesOfRelease02(List.copyOf(inMemory), most));
@@ -229,10 +229,10 @@ class LargeTreesTest {
     void namesThatAllEndASliceMakeABoundedNumberOfThem() {
         try (ScratchFile file = new ScratchFile(new TempFileFolder(dir))) {
             var names =
-                    IntStream.range(0, LargeFolderSlicer.MOST_SHORT_SLICES + 800)
+                    IntStream.range(0, LargeFolderSlicer.MAX_SHORT_SLICES + 800)
                             .mapToObj(i -> RestoreFolderManager.utf8("" + (1_000_000 + i)));
-            assertThat(LargeFolderSlicer.of(names.iterator(), 8, file))
-                    .hasSize(LargeFolderSlicer.MOST_SHORT_SLICES + 100);
+            assertThat(LargeFolderSlicer.split(names.iterator(), 8, file))
+                    .hasSize(LargeFolderSlicer.MAX_SHORT_SLICES + 100);
         }
     }
 
@@ -251,7 +251,7 @@ class LargeTreesTest {
                     }
 
                     @Override
-                    public int mostNames() {
+                    public int maxNames() {
                         return 5;
                     }
                 };
@@ -265,7 +265,7 @@ class LargeTreesTest {
 
     @Test
     void moreSubfoldersThanAreMadeAtOnceAreAllFilled() throws Exception {
-        int folders = RestoreJob.SUBFOLDERS_AT_ONCE + 100;
+        int folders = RestoreJob.SUBFOLDER_BATCH_KB + 100;
         for (int i = 0; i < folders; i++) {
             Path folder = Files.createDirectory(source.resolve("d" + i));
             if (i % 10 == 0) {

@@ -21,22 +21,22 @@ class MountPointTrackerTest {
         MountPointTracker mounts =
                 new MountPointTracker(
                         bytes("/srv"), List.of("/srv/db", "/srv/log", "/srv", "/srv/new-disk"));
-        assertThat(mounts.look(bytes("db"), false, true)).isTrue();
-        assertThat(mounts.look(bytes("log"), true, false)).isFalse();
-        assertThat(mounts.look(bytes("new"), true, false)).isFalse();
-        assertThat(mounts.look(bytes("bare"), true, true)).as("nothing to miss").isFalse();
-        assertThat(mounts.look(bytes("new-disk"), true, true)).as("what was on it?").isTrue();
-        assertThat(mounts.look(bytes("plain"), false, false)).isFalse();
-        assertThat(mounts.look(new byte[0], false, false)).as("the source itself").isTrue();
-        assertThat(mounts.now()).containsExactly("/srv/log", "/srv/new");
+        assertThat(mounts.visit(bytes("db"), false, true)).isTrue();
+        assertThat(mounts.visit(bytes("log"), true, false)).isFalse();
+        assertThat(mounts.visit(bytes("new"), true, false)).isFalse();
+        assertThat(mounts.visit(bytes("bare"), true, true)).as("nothing to miss").isFalse();
+        assertThat(mounts.visit(bytes("new-disk"), true, true)).as("what was on it?").isTrue();
+        assertThat(mounts.visit(bytes("plain"), false, false)).isFalse();
+        assertThat(mounts.visit(new byte[0], false, false)).as("the source itself").isTrue();
+        assertThat(mounts.mountPoints()).containsExactly("/srv/log", "/srv/new");
         assertThat(mounts.missing()).containsExactly("/srv", "/srv/db", "/srv/new-disk");
     }
 
     @Test
     void theRootHasNoDoubleSlash() {
         MountPointTracker mounts = new MountPointTracker(bytes("/"), List.of());
-        mounts.look(bytes("home"), true, false);
-        assertThat(mounts.now()).containsExactly("/home");
+        mounts.visit(bytes("home"), true, false);
+        assertThat(mounts.mountPoints()).containsExactly("/home");
     }
 
     /** What it has written so far is no state of the source. */
@@ -47,7 +47,7 @@ class MountPointTrackerTest {
         Files.writeString(
                 folder.resolve(
                         new String(
-                                PartialFileCleanup.name(java.util.UUID.randomUUID(), 3),
+                                PartialFileCleanup.temporaryName(java.util.UUID.randomUUID(), 3),
                                 StandardCharsets.UTF_8)),
                 "half");
         TestJobs jobs = new TestJobs(Files.createDirectories(temp.resolve("cache")));

@@ -98,7 +98,7 @@ class OmissionsTest {
         jobs.restore(second.pieceHeader(), dir.resolve("target"), false);
         assertThat(Posix.lgetxattr(PathBytes.of(dir.resolve("target/file")), "security.NTACL"))
                 .containsExactly(4, 0);
-        assertThat(FileScanner.isKept("system.nfs4_acl")).isTrue();
+        assertThat(FileScanner.isBackedUpXattr("system.nfs4_acl")).isTrue();
     }
 
     @Test

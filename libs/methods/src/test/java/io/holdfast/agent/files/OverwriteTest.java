@@ -109,7 +109,7 @@ class OverwriteTest {
     void aPreviewMakesNoTarget() throws Exception {
         Path none = dir.resolve("no/such");
         RestorePreview.Result preview = jobs.preview(piece, none, Overwrite.REFUSE);
-        assertThat(preview.text())
+        assertThat(preview.summary())
                 .isEqualTo(
                         "Would restore 4 files of 36 bytes: 4 new, 0 in place of what is there;"
                                 + " 0 stay as they are. Nothing was written");
@@ -148,9 +148,11 @@ class OverwriteTest {
         int folder =
                 RestoreFolderManager.openTarget(PathBytes.of(in), false, new TargetSymlinkTrace());
         try {
-            PartialFileCleanup.remove(folder, new byte[0], Instant.now().minusSeconds(60), true);
+            PartialFileCleanup.removeStale(
+                    folder, new byte[0], Instant.now().minusSeconds(60), true);
             assertThat(old).as("it may be another restore's").exists();
-            PartialFileCleanup.remove(folder, new byte[0], Instant.now().plusSeconds(60), true);
+            PartialFileCleanup.removeStale(
+                    folder, new byte[0], Instant.now().plusSeconds(60), true);
         } finally {
             Posix.close(folder);
         }

@@ -56,7 +56,7 @@ class OwnerMapperTest {
 
     @Test
     void endlessOwnersAreNotAllKept() {
-        for (int i = 0; i < OwnerMapper.MOST_NAMES; i++) {
+        for (int i = 0; i < OwnerMapper.MAX_NAMES; i++) {
             owners.uid(owned("daemon", 10_000 + i, "", 0));
         }
         assertThat(owners.uid(owned("daemon", 4711, "", 0))).isEqualTo(4711);

@@ -211,7 +211,7 @@ class RestoreJobTest {
             Reference empty = writer.directory(List.of());
             Reference nested = empty;
             List<ManifestEntry> folders = new ArrayList<>();
-            for (int i = 0; i < RestoreJob.MAX_WAITING / (30 * 64) + 10; i++) {
+            for (int i = 0; i < RestoreJob.MAX_PENDING_FOLDERS_KB / (30 * 64) + 10; i++) {
                 byte[] name = "%06d".formatted(i).getBytes(StandardCharsets.UTF_8);
                 folders.add(ManifestEntry.directory(name, attributes, empty));
                 nested =
@@ -265,7 +265,7 @@ class RestoreJobTest {
     @Test
     void namesOfOwnersCountForTheMemoryOfAnEntry() {
         assertThat(
-                        RestoreJob.kilobytes(
+                        RestoreJob.heapKilobytes(
                                 ManifestEntry.file(new byte[0], hugeOwner(), 0, 0, List.of())))
                 .isGreaterThan(1024);
     }
@@ -371,7 +371,7 @@ class RestoreJobTest {
 
     @Test
     void oneFolderMayHoldManyNamesOfOneFile() throws Exception {
-        int many = RestoreJob.SETTLE_AFTER + 1_000;
+        int many = RestoreJob.FINALIZE_THRESHOLD_KB + 1_000;
         ChunkId piece;
         try (ChunkSealer sealer = new ChunkSealer(jobs.keys)) {
             ManifestWriter writer =
@@ -419,7 +419,7 @@ class RestoreJobTest {
     @Test
     void aLargeTreeIsFinishedPartByPart() throws Exception {
         ChunkId piece = doubled(12);
-        assertThat(1 << 13).isGreaterThan(RestoreJob.SETTLE_AFTER);
+        assertThat(1 << 13).isGreaterThan(RestoreJob.FINALIZE_THRESHOLD_KB);
 
         assertThat(jobs.restore(piece, target, false).errors()).isZero();
         assertThat(jobs.log).noneMatch(line -> line.startsWith("ERROR"));
@@ -464,7 +464,7 @@ class RestoreJobTest {
         Thread canceller =
                 Thread.ofVirtual()
                         .start(() -> {
-                            while (monitor.files() < RestoreJob.SETTLE_AFTER / 4) {
+                            while (monitor.files() < RestoreJob.FINALIZE_THRESHOLD_KB / 4) {
                                 Thread.onSpinWait();
                                 Thread.yield();
                             }

@@ -104,7 +104,7 @@ class RestoreOutcomeTest {
         assertThatThrownBy(() ->
                         Posix.lgetxattr(
                                 PathBytes.of(copy.resolve("ping")),
-                                PrivilegedFileCounts.CAPABILITIES))
+                                PrivilegedFileCounts.CAPABILITY_XATTR))
                 .isInstanceOf(Posix.Failure.class);
     }
 

@@ -49,7 +49,7 @@ class SmallFileBundlerTest {
         assertThat(jobs.backup(source, true, read::add).unchanged()).isEqualTo(FILES - 1);
         assertThat(read)
                 .contains(source.resolve("f50"))
-                .hasSizeLessThanOrEqualTo(SmallFileBundler.MOST_FILES);
+                .hasSizeLessThanOrEqualTo(SmallFileBundler.MAX_FILES);
     }
 
     /** So no piece holds the bytes of a file that is gone, and no file is looked for at another's offset. */
@@ -68,8 +68,8 @@ class SmallFileBundlerTest {
                     0,
                     1,
                     8,
-                    SmallFileBundler.FILE_BYTES,
-                    SmallFileBundler.FILE_BYTES + 1
+                    SmallFileBundler.MAX_FILE_BYTES,
+                    SmallFileBundler.MAX_FILE_BYTES + 1
                 };
                 int size = sizes[random.nextInt(sizes.length)];
                 if (size < 0) {
@@ -94,7 +94,7 @@ class SmallFileBundlerTest {
                     if (path.endsWith("f50")) {
                         Files.write(path, TestTree.random(1, 1 << 20));
                     } else if (path.endsWith("f51")) {
-                        Files.write(path, TestTree.random(2, 2 * SmallFileBundler.FILE_BYTES));
+                        Files.write(path, TestTree.random(2, 2 * SmallFileBundler.MAX_FILE_BYTES));
                     } else if (path.endsWith("f52")) {
                         Files.write(path, new byte[0]);
                     }
@@ -125,7 +125,7 @@ class SmallFileBundlerTest {
         FileScanner.Stat stat =
                 new FileScanner.Stat(Posix.S_IFREG, uid, 0, 5, time, time, 1, 1, 0, 1, 1, false);
         return new FileToRead(
-                new FolderInProgress(null, TreePath.TOP, stat, -1),
+                new FolderInProgress(null, TreePath.ROOT, stat, -1),
                 new byte[] {'a'},
                 stat,
                 null,

@@ -149,7 +149,7 @@ class SourcesTest {
             public void beforeRead(Path path) {}
 
             @Override
-            public long measureStep() {
+            public long measureStepBytes() {
                 return 5_000;
             }
 

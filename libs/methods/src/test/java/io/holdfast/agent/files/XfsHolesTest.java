@@ -39,10 +39,10 @@ class XfsHolesTest {
                 "needs root, loop devices and XFS");
         try {
             Path disk = dir.resolve("xfs");
-            long before = RestoreSpaceBudget.at(disk).bytes();
+            long before = RestoreSpaceBudget.of(disk).bytes();
             assertThat(jobs.restore(backup.pieceHeader(), disk.resolve("out"), false).errors())
                     .isZero();
-            assertThat(before - RestoreSpaceBudget.at(disk).bytes())
+            assertThat(before - RestoreSpaceBudget.of(disk).bytes())
                     .isBetween(4_000_000L, 8_000_000L);
             assertThat(Files.mismatch(source.resolve("comb"), disk.resolve("out/comb")))
                     .isNegative();

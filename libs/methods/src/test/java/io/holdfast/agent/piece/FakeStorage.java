@@ -48,7 +48,7 @@ public final class FakeStorage implements JobStorage {
 
     @Override
     public synchronized Set<ChunkId> knows(List<ChunkId> pieces) throws IOException {
-        BitSet known = view.add(pieces, piece -> piece.record().client().equals(client));
+        BitSet known = view.addPieces(pieces, piece -> piece.record().client().equals(client));
         return known.stream().mapToObj(pieces::get).collect(Collectors.toSet());
     }
 

@@ -232,9 +232,9 @@ class LongListsTest {
     @Test
     void aJobForgetsIdsInsteadOfGrowing() {
         ChunkIdSet ids = new ChunkIdSet();
-        assertThat(IntStream.rangeClosed(1, ChunkIdSet.MOST_IDS + 1).allMatch(i -> ids.add(id(i))))
+        assertThat(IntStream.rangeClosed(1, ChunkIdSet.MAX_IDS + 1).allMatch(i -> ids.add(id(i))))
                 .isTrue();
-        assertThat(ids.add(id(ChunkIdSet.MOST_IDS + 1))).isFalse();
+        assertThat(ids.add(id(ChunkIdSet.MAX_IDS + 1))).isFalse();
         assertThat(ids.add(id(1))).isTrue();
     }
 

@@ -57,7 +57,8 @@ class ImageWriterTest {
         ImageWriter image = new ImageWriter(writer, writer.newLane());
 
         try (BlockFile disk =
-                BlockFile.read(Files.write(folder.resolve("a"), TestTree.random(1, 20 << 20)))) {
+                BlockFile.openForReading(
+                        Files.write(folder.resolve("a"), TestTree.random(1, 20 << 20)))) {
             assertThatThrownBy(() -> image.write(disk, Optional.empty()))
                     .isInstanceOf(UncheckedIOException.class)
                     .hasRootCauseMessage("the storage is full");

@@ -28,10 +28,10 @@ final class FrameReadCall implements AutoCloseable {
     static final int PREFETCH = 3;
 
     /** Can be large, because ids are cheap compared to frames. */
-    static final int ASKED = 512;
+    static final int MAX_PENDING_IDS = 512;
 
     /** The storage prefetches all ids of a request together; see {@code FrameReadHandler}. */
-    private static final int BATCH = 256;
+    private static final int IDS_PER_REQUEST = 256;
 
     /** The storage has answered that it cannot serve this call now. */
     static final class Busy extends IOException {
@@ -54,14 +54,15 @@ final class FrameReadCall implements AutoCloseable {
     private final ClientCall<ReadRequest, List<byte[]>> call;
     private final Supplier<RequestContext> contexts;
     private final StorageSession session;
-    private final long stallNanos;
-    private final BlockingQueue<Event> events = new LinkedBlockingQueue<>(); // bounded by call.request(n)
+    private final long stallTimeoutNanos;
+    private final BlockingQueue<Event> events =
+            new LinkedBlockingQueue<>(); // bounded by call.request(n)
     private final Iterator<ChunkId> ids;
     private final LinkLatency latency;
     private final long startNanos = System.nanoTime();
-    private final ArrayDeque<ChunkId> asked = new ArrayDeque<>();
+    private final ArrayDeque<ChunkId> pendingIds = new ArrayDeque<>();
     private final ArrayDeque<byte[]> received = new ArrayDeque<>();
-    private boolean first = true;
+    private boolean firstRequest = true;
     private boolean halfClosed;
     private boolean closed;
 
@@ -70,19 +71,19 @@ final class FrameReadCall implements AutoCloseable {
             ClientCall<ReadRequest, List<byte[]>> call,
             Supplier<RequestContext> contexts,
             StorageSession session,
-            long stallNanos,
+            long stallTimeoutNanos,
             Iterator<ChunkId> ids,
             LinkLatency latency) {
         this.call = call;
         this.contexts = contexts;
         this.session = session;
-        this.stallNanos = stallNanos;
+        this.stallTimeoutNanos = stallTimeoutNanos;
         this.ids = ids;
         this.latency = latency;
         call.start(new Callbacks(), new Metadata());
         call.request(PREFETCH);
         try {
-            askAhead();
+            requestAhead();
         } catch (RuntimeException e) {
             close();
             throw e;
@@ -92,7 +93,7 @@ final class FrameReadCall implements AutoCloseable {
     private final class Callbacks extends ClientCall.Listener<List<byte[]>> {
         @Override
         public void onHeaders(Metadata headers) {
-            latency.answered(startNanos, System.nanoTime());
+            latency.recordRoundTrip(startNanos, System.nanoTime());
         }
 
         @Override
@@ -109,14 +110,14 @@ final class FrameReadCall implements AutoCloseable {
     /** @return false once all frames are delivered and the storage has ended the call */
     boolean deliverNext(FrameSink sink) throws IOException {
         while (received.isEmpty() && !closed) {
-            askAhead();
+            requestAhead();
             receive();
         }
         byte[] frame = received.poll();
         if (frame == null) {
             return false;
         }
-        ChunkId id = asked.poll();
+        ChunkId id = pendingIds.poll();
         if (id == null) {
             throw new RemoteException.Unknown(
                     "The storage sent a frame that nobody asked for", null);
@@ -132,25 +133,25 @@ final class FrameReadCall implements AutoCloseable {
         }
     }
 
-    private void askAhead() {
-        while (!halfClosed && asked.size() <= ASKED - BATCH) {
-            List<ChunkId> batch = new ArrayList<>(BATCH);
-            while (batch.size() < BATCH && ids.hasNext()) {
+    private void requestAhead() {
+        while (!halfClosed && pendingIds.size() <= MAX_PENDING_IDS - IDS_PER_REQUEST) {
+            List<ChunkId> batch = new ArrayList<>(IDS_PER_REQUEST);
+            while (batch.size() < IDS_PER_REQUEST && ids.hasNext()) {
                 batch.add(ids.next());
             }
             if (!batch.isEmpty()) {
                 ReadRequest.Builder request =
                         ReadRequest.newBuilder().setIds(WireCodec.bytes(batch));
-                if (first) {
+                if (firstRequest) {
                     request.setContext(contexts.get())
                             .setSession(WireCodec.bytes(session.id()))
                             .setTogether(true);
-                    first = false;
+                    firstRequest = false;
                 }
                 call.sendMessage(request.build());
-                asked.addAll(batch);
+                pendingIds.addAll(batch);
             }
-            if (batch.size() < BATCH) {
+            if (batch.size() < IDS_PER_REQUEST) {
                 call.halfClose();
                 halfClosed = true;
             }
@@ -158,7 +159,7 @@ final class FrameReadCall implements AutoCloseable {
     }
 
     private void receive() throws IOException {
-        switch (next()) {
+        switch (awaitEvent()) {
             case Event.Reply reply -> {
                 received.addAll(reply.frames());
                 call.request(1);
@@ -172,24 +173,26 @@ final class FrameReadCall implements AutoCloseable {
                             ? new Busy(refusal)
                             : why;
                 }
-                if (!asked.isEmpty()) {
+                if (!pendingIds.isEmpty()) {
                     throw new RemoteException.Unknown(
                             "The storage ended the read "
-                                    + asked.size()
+                                    + pendingIds.size()
                                     + " frames too early, before "
-                                    + asked.peek(),
+                                    + pendingIds.peek(),
                             null);
                 }
             }
         }
     }
 
-    private Event next() throws RemoteException {
+    private Event awaitEvent() throws RemoteException {
         try {
-            Event event = events.poll(stallNanos, TimeUnit.NANOSECONDS);
+            Event event = events.poll(stallTimeoutNanos, TimeUnit.NANOSECONDS);
             if (event == null) {
                 throw new RemoteException.Unavailable(
-                        "The storage was silent for " + stallNanos / 1_000_000 + " ms in a read",
+                        "The storage was silent for "
+                                + stallTimeoutNanos / 1_000_000
+                                + " ms in a read",
                         null);
             }
             return event;

@@ -21,13 +21,13 @@ import org.jspecify.annotations.Nullable;
 /**
  * A streaming gRPC upload of frames. Uses one lock; callbacks only record state and signal. Small frames are batched, since a
  * request costs as much as encrypting a few kilobytes. At a busy storage, each request waits here for a grant
- * ({@link StorageSession#asksFirst}), and not in the storage's memory.
+ * ({@link StorageSession#needsGrants}), and not in the storage's memory.
  */
 final class FrameUploadCall implements StorageClient.PutStream {
     /** Smaller frames are copied into a batch; others are sent immediately. */
-    private static final int SMALL_BYTES = 32 << 10;
+    private static final int SMALL_FRAME_BYTES = 32 << 10;
 
-    private static final int GATHER_BYTES = 128 << 10;
+    private static final int BATCH_BYTES = 128 << 10;
 
     private record Sent(long sequence, int bytes) {}
 
@@ -35,22 +35,22 @@ final class FrameUploadCall implements StorageClient.PutStream {
     private final Supplier<RequestContext> contexts;
     private final StorageSession session;
     private final long maxInFlightBytes;
-    private final long stallNanos;
+    private final long stallTimeoutNanos;
 
     private final ReentrantLock lock = new ReentrantLock();
     private final Condition changed = lock.newCondition();
     private final ArrayDeque<Sent> inFlight = new ArrayDeque<>();
 
     /** Requests that await a grant. One has been requested for the first of them. */
-    private final ArrayDeque<PutRequest> ungranted = new ArrayDeque<>();
+    private final ArrayDeque<PutRequest> awaitingGrant = new ArrayDeque<>();
 
     private long inFlightBytes;
-    private long sent;
-    private byte[] gathered = {};
-    private int gatheredBytes;
+    private long lastSequence;
+    private byte[] batch = {};
+    private int batchBytes;
     private PutRequest.Builder request = PutRequest.newBuilder();
-    private long durable;
-    private long events;
+    private long durableSequence;
+    private long eventCount;
     private boolean halfClosed;
     private boolean completed;
     private @Nullable RemoteException failure;
@@ -65,7 +65,7 @@ final class FrameUploadCall implements StorageClient.PutStream {
         this.contexts = contexts;
         this.session = session;
         this.maxInFlightBytes = options.maxInFlightBytes();
-        this.stallNanos = options.stallTimeout().toNanos();
+        this.stallTimeoutNanos = options.stallTimeout().toNanos();
         call.start(new Callbacks(), new Metadata());
         call.request(Integer.MAX_VALUE);
     }
@@ -77,54 +77,53 @@ final class FrameUploadCall implements StorageClient.PutStream {
             if (halfClosed) {
                 throw new IllegalStateException("This stream of frames has been finished");
             }
-            if (!hasRoom(length)) {
+            if (!canSend(length)) {
                 send();
-                await(() -> hasRoom(length), "room to send frame " + (sent + 1));
+                await(() -> canSend(length), "room to send frame " + (lastSequence + 1));
             }
             if (request.getFramesCount() == 0) {
-                request.setSequence(sent + 1);
+                request.setSequence(lastSequence + 1);
             }
-            if (sent == 0) {
+            if (lastSequence == 0) {
                 request.setContext(contexts.get()).setSession(WireCodec.bytes(session.id()));
             }
-            sent++;
-            inFlight.add(new Sent(sent, length));
+            lastSequence++;
+            inFlight.add(new Sent(lastSequence, length));
             inFlightBytes += length;
-            if (length < SMALL_BYTES) {
-                gather(frame, offset, length);
+            if (length < SMALL_FRAME_BYTES) {
+                addToBatch(frame, offset, length);
             } else {
                 request.addFrames(UnsafeByteOperations.unsafeWrap(frame, offset, length));
                 send();
             }
-            return sent;
+            return lastSequence;
         } finally {
             lock.unlock();
         }
     }
 
-    private boolean hasRoom(int length) throws RemoteException {
-        requireUnfailed();
+    private boolean canSend(int length) throws RemoteException {
+        throwIfFailed();
         return call.isReady()
                 && !completed
-                && ungranted.size() < 2
+                && awaitingGrant.size() < 2
                 && (inFlightBytes == 0 || inFlightBytes + length <= maxInFlightBytes);
     }
 
-    private void gather(byte[] frame, int offset, int length) {
-        if (gathered.length == 0) {
-            gathered = new byte[GATHER_BYTES + SMALL_BYTES];
+    private void addToBatch(byte[] frame, int offset, int length) {
+        if (batch.length == 0) {
+            batch = new byte[BATCH_BYTES + SMALL_FRAME_BYTES];
         }
-        System.arraycopy(frame, offset, gathered, gatheredBytes, length);
-        request.addFrames(UnsafeByteOperations.unsafeWrap(gathered, gatheredBytes, length));
-        gatheredBytes += length;
-        if (gatheredBytes >= GATHER_BYTES
-                || request.getFramesCount() == ParsedPutRequest.MAX_FRAMES) {
+        System.arraycopy(frame, offset, batch, batchBytes, length);
+        request.addFrames(UnsafeByteOperations.unsafeWrap(batch, batchBytes, length));
+        batchBytes += length;
+        if (batchBytes >= BATCH_BYTES || request.getFramesCount() == ParsedPutRequest.MAX_FRAMES) {
             send();
         }
     }
 
     /** Rethrows an earlier failure. Requires the lock. */
-    private void requireUnfailed() throws RemoteException {
+    private void throwIfFailed() throws RemoteException {
         if (failure != null) {
             throw failure;
         }
@@ -133,28 +132,28 @@ final class FrameUploadCall implements StorageClient.PutStream {
     /** Sends the batch; its bytes have been copied when this returns. Requires the lock. */
     private void send() {
         if (request.getFramesCount() > 0) {
-            if (session.asksFirst()) {
-                queue();
+            if (session.needsGrants()) {
+                queueForGrant();
             } else {
                 call.sendMessage(request.build());
             }
             request = PutRequest.newBuilder();
-            gatheredBytes = 0;
+            batchBytes = 0;
         }
     }
 
-    private void queue() {
+    private void queueForGrant() {
         for (int i = 0; i < request.getFramesCount(); i++) {
             request.setFrames(i, ByteString.copyFrom(request.getFrames(i).asReadOnlyByteBuffer()));
         }
-        ungranted.add(request.build());
-        if (ungranted.size() == 1) {
-            askForNext();
+        awaitingGrant.add(request.build());
+        if (awaitingGrant.size() == 1) {
+            requestNextGrant();
         }
     }
 
-    private void askForNext() {
-        PutRequest next = ungranted.peek();
+    private void requestNextGrant() {
+        PutRequest next = awaitingGrant.peek();
         if (next != null) {
             call.sendMessage(
                     next.toBuilder()
@@ -173,7 +172,7 @@ final class FrameUploadCall implements StorageClient.PutStream {
     public void flush() throws RemoteException {
         lock.lock();
         try {
-            requireUnfailed();
+            throwIfFailed();
             if (!halfClosed) {
                 send();
             }
@@ -186,7 +185,7 @@ final class FrameUploadCall implements StorageClient.PutStream {
     public long durableSequence() {
         lock.lock();
         try {
-            return durable;
+            return durableSequence;
         } finally {
             lock.unlock();
         }
@@ -196,13 +195,15 @@ final class FrameUploadCall implements StorageClient.PutStream {
     public void awaitDurable(long sequence) throws RemoteException {
         lock.lock();
         try {
-            if (sequence > sent) {
+            if (sequence > lastSequence) {
                 throw new IllegalArgumentException(
-                        "Frame " + sequence + " has not been sent; the last is " + sent);
+                        "Frame " + sequence + " has not been sent; the last is " + lastSequence);
             }
-            if (durable < sequence) {
+            if (durableSequence < sequence) {
                 flush();
-                await(() -> durable >= sequence, "frame " + sequence + " to become durable");
+                await(
+                        () -> durableSequence >= sequence,
+                        "frame " + sequence + " to become durable");
             }
         } finally {
             lock.unlock();
@@ -223,23 +224,23 @@ final class FrameUploadCall implements StorageClient.PutStream {
     public void finish() throws RemoteException {
         lock.lock();
         try {
-            requireUnfailed();
+            throwIfFailed();
             if (!halfClosed) {
                 send();
                 halfClosed = true;
-                await(ungranted::isEmpty, "a grant for the last frames");
+                await(awaitingGrant::isEmpty, "a grant for the last frames");
                 call.halfClose();
             }
             if (!completed) {
                 await(() -> completed, "the end of the stream of frames");
             }
-            requireUnfailed();
-            if (durable < sent) {
+            throwIfFailed();
+            if (durableSequence < lastSequence) {
                 throw new RemoteException.Unknown(
                         "The storage ended the stream after acknowledging "
-                                + durable
+                                + durableSequence
                                 + " of "
-                                + sent
+                                + lastSequence
                                 + " frames",
                         null);
             }
@@ -254,7 +255,7 @@ final class FrameUploadCall implements StorageClient.PutStream {
         try {
             if (!completed) {
                 halfClosed = true;
-                ungranted.clear();
+                awaitingGrant.clear();
                 call.cancel("The sender closed the stream", null);
             }
         } finally {
@@ -263,16 +264,16 @@ final class FrameUploadCall implements StorageClient.PutStream {
     }
 
     private interface Holds {
-        boolean holds() throws RemoteException;
+        boolean isMet() throws RemoteException;
     }
 
     /** Waits for a condition, and fails if the storage sends nothing for the stall timeout. Requires the lock. */
     private void await(Holds condition, String what) throws RemoteException {
-        long seen = events;
-        long nanos = stallNanos;
+        long seen = eventCount;
+        long nanos = stallTimeoutNanos;
         while (true) {
-            requireUnfailed();
-            if (condition.holds()) {
+            throwIfFailed();
+            if (condition.isMet()) {
                 return;
             }
             if (completed) {
@@ -283,16 +284,16 @@ final class FrameUploadCall implements StorageClient.PutStream {
                 nanos = changed.awaitNanos(nanos);
             } catch (InterruptedException e) {
                 Thread.currentThread().interrupt();
-                throw give(new RemoteException.Unknown("Interrupted waiting for " + what, e));
+                throw abort(new RemoteException.Unknown("Interrupted waiting for " + what, e));
             }
-            if (events != seen) {
-                seen = events;
-                nanos = stallNanos;
+            if (eventCount != seen) {
+                seen = eventCount;
+                nanos = stallTimeoutNanos;
             } else if (nanos <= 0) {
-                throw give(
+                throw abort(
                         new RemoteException.Unknown(
                                 "The storage was silent for "
-                                        + stallNanos / 1_000_000
+                                        + stallTimeoutNanos / 1_000_000
                                         + " ms while waiting for "
                                         + what,
                                 null));
@@ -300,11 +301,11 @@ final class FrameUploadCall implements StorageClient.PutStream {
         }
     }
 
-    private RemoteException give(RemoteException reason) {
+    private RemoteException abort(RemoteException reason) {
         if (failure == null) {
             failure = reason;
         }
-        ungranted.clear();
+        awaitingGrant.clear();
         call.cancel(reason.getMessage(), reason);
         return reason;
     }
@@ -312,28 +313,31 @@ final class FrameUploadCall implements StorageClient.PutStream {
     private final class Callbacks extends ClientCall.Listener<PutReply> {
         @Override
         public void onMessage(PutReply reply) {
-            LongConsumer told;
+            LongConsumer currentListener;
             lock.lock();
             try {
-                events++;
-                durable = Math.max(durable, Math.min(reply.getDurableSequence(), sent));
+                eventCount++;
+                durableSequence =
+                        Math.max(
+                                durableSequence,
+                                Math.min(reply.getDurableSequence(), lastSequence));
                 for (Sent next = inFlight.peek();
-                        next != null && next.sequence() <= durable;
+                        next != null && next.sequence() <= durableSequence;
                         next = inFlight.peek()) {
                     inFlightBytes -= next.bytes();
                     inFlight.remove();
                 }
-                if (reply.getGranted() && !ungranted.isEmpty()) {
-                    call.sendMessage(ungranted.remove());
-                    askForNext();
+                if (reply.getGranted() && !awaitingGrant.isEmpty()) {
+                    call.sendMessage(awaitingGrant.remove());
+                    requestNextGrant();
                 }
-                told = listener;
+                currentListener = listener;
                 changed.signalAll();
             } finally {
                 lock.unlock();
             }
-            if (told != null) {
-                told.accept(reply.getDurableSequence());
+            if (currentListener != null) {
+                currentListener.accept(reply.getDurableSequence());
             }
         }
 
@@ -341,7 +345,7 @@ final class FrameUploadCall implements StorageClient.PutStream {
         public void onReady() {
             lock.lock();
             try {
-                events++;
+                eventCount++;
                 changed.signalAll();
             } finally {
                 lock.unlock();

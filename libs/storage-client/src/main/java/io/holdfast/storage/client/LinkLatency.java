@@ -8,26 +8,26 @@ final class LinkLatency {
     static final int CONNECTIONS = 3;
 
     /** Below this round trip, one connection carries 2 Gbit/s. */
-    private static final long LONG_NANOS = Duration.ofMillis(15).toNanos();
+    private static final long HIGH_LATENCY_NANOS = Duration.ofMillis(15).toNanos();
 
     /** After this time a slower answer replaces the fastest one: the route may have changed. */
-    private static final long RECENT_NANOS = Duration.ofSeconds(5).toNanos();
+    private static final long SAMPLE_TTL_NANOS = Duration.ofSeconds(5).toNanos();
 
     private long fastestNanos = Long.MAX_VALUE;
     private long fastestAt;
-    private volatile boolean isLong;
+    private volatile boolean high;
 
     /** Takes {@link System#nanoTime} values. The first sample alone decides nothing, because it includes connecting. */
-    synchronized void answered(long sentNanos, long nowNanos) {
+    synchronized void recordRoundTrip(long sentNanos, long nowNanos) {
         boolean first = fastestNanos == Long.MAX_VALUE;
-        if (nowNanos - sentNanos <= fastestNanos || nowNanos - fastestAt > RECENT_NANOS) {
+        if (nowNanos - sentNanos <= fastestNanos || nowNanos - fastestAt > SAMPLE_TTL_NANOS) {
             fastestNanos = nowNanos - sentNanos;
             fastestAt = nowNanos;
         }
-        isLong = !first && fastestNanos >= LONG_NANOS;
+        high = !first && fastestNanos >= HIGH_LATENCY_NANOS;
     }
 
-    boolean isLong() {
-        return isLong;
+    boolean isHigh() {
+        return high;
     }
 }

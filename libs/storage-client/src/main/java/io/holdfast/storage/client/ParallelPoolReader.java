@@ -25,13 +25,13 @@ import java.util.stream.Collectors;
  */
 final class ParallelPoolReader {
     /** The frames buffered per member, in addition to its call's prefetch. */
-    private static final int WAITING = 4;
+    private static final int QUEUE_CAPACITY = 4;
 
     private final PoolSession pool;
     private final Function<String, StorageClient> members;
 
     /** Members that lacked a frame which another had, as happens while catching up after an outage. */
-    private final Set<String> behind = new HashSet<>();
+    private final Set<String> laggingMembers = new HashSet<>();
 
     private sealed interface Event {}
 
@@ -47,24 +47,24 @@ final class ParallelPoolReader {
 
     void run(List<ChunkId> ids, FrameSink sink) throws IOException {
         for (int done = 0; done < ids.size(); ) {
-            done += untilOneFails(ids.subList(done, ids.size()), sink);
+            done += readUntilFailure(ids.subList(done, ids.size()), sink);
         }
     }
 
     /** @return the number of frames delivered */
-    private int untilOneFails(List<ChunkId> ids, FrameSink sink) throws IOException {
-        Set<String> shunned = new HashSet<>(pool.absent());
-        if (!behind.containsAll(pool.present())) {
-            shunned.addAll(behind);
+    private int readUntilFailure(List<ChunkId> ids, FrameSink sink) throws IOException {
+        Set<String> excluded = new HashSet<>(pool.excludedNodes());
+        if (!laggingMembers.containsAll(pool.activeNodes())) {
+            excluded.addAll(laggingMembers);
         }
-        Function<ChunkId, String> owner = id -> pool.map.owner(id.prefix(), shunned).node();
+        Function<ChunkId, String> owner = id -> pool.map.owner(id.prefix(), excluded).node();
         Map<String, BlockingQueue<Event>> queues = new HashMap<>();
         List<Thread> threads = new ArrayList<>();
         try {
             ids.stream()
                     .collect(Collectors.groupingBy(owner))
                     .forEach((node, own) -> {
-                        BlockingQueue<Event> queue = new ArrayBlockingQueue<>(WAITING);
+                        BlockingQueue<Event> queue = new ArrayBlockingQueue<>(QUEUE_CAPACITY);
                         queues.put(node, queue);
                         threads.add(
                                 Thread.ofVirtual()
@@ -78,12 +78,12 @@ final class ParallelPoolReader {
                 String node = owner.apply(id);
                 switch (Objects.requireNonNull(queues.get(node)).take()) {
                     case Came came -> sink.accept(id, came.frame());
-                    case Failed(RemoteException why) when isNotThere(why) -> {
-                        sink.accept(id, fromOthers(id, node, why));
+                    case Failed(RemoteException why) when isMissingOrCorrupt(why) -> {
+                        sink.accept(id, readFromOtherMembers(id, node, why));
                         return i + 1;
                     }
                     case Failed(RemoteException why) -> {
-                        pool.leaveOut(node, why);
+                        pool.exclude(node, why);
                         return i;
                     }
                 }
@@ -101,7 +101,7 @@ final class ParallelPoolReader {
         try {
             members.apply(node)
                     .read(
-                            pool.at(node),
+                            pool.sessionAt(node),
                             ids,
                             (_, frame) -> {
                                 if (!offer(queue, new Came(frame))) {
@@ -109,12 +109,12 @@ final class ParallelPoolReader {
                                 }
                             });
         } catch (IOException | RuntimeException | OutOfMemoryError e) {
-            var _ = offer(queue, new Failed(failure(e)));
+            var _ = offer(queue, new Failed(toRemoteException(e)));
         }
     }
 
     /** A read has no side effects, so a member that stalls is treated as gone. */
-    private static RemoteException failure(Throwable e) {
+    private static RemoteException toRemoteException(Throwable e) {
         return e instanceof RemoteException.Unavailable && e.getCause() == null
                 ? new RemoteException.Unknown(String.valueOf(e.getMessage()), e)
                 : RpcErrors.of(e);
@@ -130,25 +130,25 @@ final class ParallelPoolReader {
         }
     }
 
-    private static boolean isNotThere(RemoteException e) {
+    private static boolean isMissingOrCorrupt(RemoteException e) {
         return e instanceof RemoteException.Refused refused
                 && (refused.code() == ErrorDetail.Code.NOT_FOUND
                         || refused.code() == ErrorDetail.Code.CORRUPT);
     }
 
-    private byte[] fromOthers(ChunkId id, String owner, RemoteException why)
+    private byte[] readFromOtherMembers(ChunkId id, String owner, RemoteException why)
             throws RemoteException {
-        for (String node : pool.present()) {
+        for (String node : pool.activeNodes()) {
             if (node.equals(owner)) {
                 continue;
             }
             try {
-                byte[] frame = members.apply(node).read(pool.at(node), id);
-                behind.add(owner);
+                byte[] frame = members.apply(node).read(pool.sessionAt(node), id);
+                laggingMembers.add(owner);
                 return frame;
             } catch (RemoteException e) {
-                if (!isNotThere(e)) {
-                    pool.leaveOut(node, e);
+                if (!isMissingOrCorrupt(e)) {
+                    pool.exclude(node, e);
                 }
             }
         }

@@ -21,10 +21,10 @@ public final class ParsedPutRequest {
     static final int MAX_FRAMES = 4096;
 
     /** Limits the context and session fields, because protobuf keeps unknown fields at many times their size. */
-    private static final int MAX_HEAD_BYTES = 1024;
+    private static final int MAX_HEADER_FIELD_BYTES = 1024;
 
     /** Limits non-frame fields, each of which costs far more to parse than the two bytes it may take. */
-    private static final int MAX_OTHERS = 16;
+    private static final int MAX_OTHER_FIELDS = 16;
 
     private static final int FIELD_CONTEXT = 1;
     private static final int FIELD_SESSION = 2;
@@ -42,9 +42,9 @@ public final class ParsedPutRequest {
     public final long askBytes;
 
     public final byte[] buffer;
-    public final String malformed;
-    private final int[] ends;
-    private final int count;
+    public final String parseError;
+    private final int[] frameEnds;
+    private final int frameCount;
     private final BufferPool pool;
 
     private ParsedPutRequest(
@@ -53,38 +53,38 @@ public final class ParsedPutRequest {
             long sequence,
             long askBytes,
             byte[] buffer,
-            int[] ends,
-            int count,
-            String malformed,
+            int[] frameEnds,
+            int frameCount,
+            String parseError,
             BufferPool pool) {
         this.context = context;
         this.session = session;
         this.sequence = sequence;
         this.askBytes = askBytes;
         this.buffer = buffer;
-        this.ends = ends;
-        this.count = count;
-        this.malformed = malformed;
+        this.frameEnds = frameEnds;
+        this.frameCount = frameCount;
+        this.parseError = parseError;
         this.pool = pool;
     }
 
-    public int count() {
-        return count;
+    public int frameCount() {
+        return frameCount;
     }
 
     /** Where frame {@code i} begins in {@link #buffer}. */
     public int offset(int i) {
-        return i == 0 ? 0 : ends[i - 1];
+        return i == 0 ? 0 : frameEnds[i - 1];
     }
 
     /** Bytes of frame {@code i}. */
     public int length(int i) {
-        return ends[i] - offset(i);
+        return frameEnds[i] - offset(i);
     }
 
     /** Gives the buffer back; the frames must not be used any more. */
     public void recycle() {
-        pool.give(buffer);
+        pool.release(buffer);
     }
 
     /** Parses into buffers of {@code pool}. A malformed request sets {@link #parseError} instead of throwing. */
@@ -97,7 +97,7 @@ public final class ParsedPutRequest {
                                 .setSession(value.session)
                                 .setSequence(value.sequence)
                                 .setAskBytes((int) value.askBytes);
-                for (int i = 0; i < value.count; i++) {
+                for (int i = 0; i < value.frameCount; i++) {
                     request.addFrames(
                             UnsafeByteOperations.unsafeWrap(
                                     value.buffer, value.offset(i), value.length(i)));
@@ -123,9 +123,9 @@ public final class ParsedPutRequest {
         private long sequence;
         private long askBytes;
         private byte[] buffer = BufferPool.EMPTY;
-        private int[] ends = new int[1];
-        private int count;
-        private int others;
+        private int[] frameEnds = new int[1];
+        private int frameCount;
+        private int otherFieldCount;
 
         Reader(BufferPool pool) {
             this.pool = pool;
@@ -133,51 +133,62 @@ public final class ParsedPutRequest {
 
         ParsedPutRequest read(InputStream stream) {
             try {
-                for (int tag = ProtoStreamReader.tag(stream);
+                for (int tag = ProtoStreamReader.readTag(stream);
                         tag != 0;
-                        tag = ProtoStreamReader.tag(stream)) {
-                    field(tag >>> 3, tag & 7, stream);
+                        tag = ProtoStreamReader.readTag(stream)) {
+                    readField(tag >>> 3, tag & 7, stream);
                 }
-                return frames("");
+                return build("");
             } catch (IOException e) {
-                count = 0;
-                return frames(String.valueOf(e.getMessage()));
+                frameCount = 0;
+                return build(String.valueOf(e.getMessage()));
             }
         }
 
-        private ParsedPutRequest frames(String malformed) {
+        private ParsedPutRequest build(String parseError) {
             return new ParsedPutRequest(
-                    context, session, sequence, askBytes, buffer, ends, count, malformed, pool);
+                    context,
+                    session,
+                    sequence,
+                    askBytes,
+                    buffer,
+                    frameEnds,
+                    frameCount,
+                    parseError,
+                    pool);
         }
 
-        private void field(int field, int type, InputStream stream) throws IOException {
+        private void readField(int field, int type, InputStream stream) throws IOException {
             if (field == FIELD_FRAME && type == ProtoStreamReader.BYTES) {
-                frame(stream);
-            } else if (++others > MAX_OTHERS) {
-                throw new IOException("more than " + MAX_OTHERS + " fields beside the frames");
+                readFrame(stream);
+            } else if (++otherFieldCount > MAX_OTHER_FIELDS) {
+                throw new IOException(
+                        "more than " + MAX_OTHER_FIELDS + " fields beside the frames");
             } else if (field == FIELD_CONTEXT && type == ProtoStreamReader.BYTES) {
-                context = RequestContext.parseFrom(ProtoStreamReader.bytes(stream, MAX_HEAD_BYTES));
+                context =
+                        RequestContext.parseFrom(
+                                ProtoStreamReader.readBytes(stream, MAX_HEADER_FIELD_BYTES));
             } else if (field == FIELD_SESSION && type == ProtoStreamReader.BYTES) {
                 session =
                         UnsafeByteOperations.unsafeWrap(
-                                ProtoStreamReader.bytes(stream, MAX_HEAD_BYTES));
+                                ProtoStreamReader.readBytes(stream, MAX_HEADER_FIELD_BYTES));
             } else if (field == FIELD_SEQUENCE && type == ProtoStreamReader.VARINT) {
-                sequence = ProtoStreamReader.varint(stream);
+                sequence = ProtoStreamReader.readVarint(stream);
             } else if (field == FIELD_ASK && type == ProtoStreamReader.VARINT) {
-                askBytes = ProtoStreamReader.varint(stream);
+                askBytes = ProtoStreamReader.readVarint(stream);
             } else {
                 ProtoStreamReader.skip(stream, type);
             }
         }
 
-        private void frame(InputStream stream) throws IOException {
-            int length = ProtoStreamReader.length(stream);
-            int from = count == 0 ? 0 : ends[count - 1];
-            if (count == MAX_FRAMES) {
+        private void readFrame(InputStream stream) throws IOException {
+            int length = ProtoStreamReader.readLength(stream);
+            int from = frameCount == 0 ? 0 : frameEnds[frameCount - 1];
+            if (frameCount == MAX_FRAMES) {
                 throw new IOException("more than " + MAX_FRAMES + " frames in one request");
             }
-            if (count == ends.length) {
-                ends = Arrays.copyOf(ends, Math.min(MAX_FRAMES, 4 * count));
+            if (frameCount == frameEnds.length) {
+                frameEnds = Arrays.copyOf(frameEnds, Math.min(MAX_FRAMES, 4 * frameCount));
             }
             // gRPC delivers only complete messages, so available() is exact.
             int available = stream.available();
@@ -188,7 +199,7 @@ public final class ParsedPutRequest {
             if (stream.readNBytes(buffer, from, length) != length) {
                 throw new EOFException("frame of " + length + " bytes is cut off");
             }
-            ends[count++] = from + length;
+            frameEnds[frameCount++] = from + length;
         }
 
         /** Grows the buffer for this frame and the rest of the message. */
@@ -199,12 +210,12 @@ public final class ParsedPutRequest {
             }
             if (buffer.length < needed) {
                 byte[] larger =
-                        pool.take(
+                        pool.acquire(
                                 Math.min(
                                         WireCodec.MAX_MESSAGE_BYTES,
                                         Math.max(needed, used + available)));
                 System.arraycopy(buffer, 0, larger, 0, used);
-                pool.give(buffer);
+                pool.release(buffer);
                 buffer = larger;
             }
         }

@@ -32,14 +32,14 @@ final class ParsedReadReply {
                 public List<byte[]> parse(InputStream stream) {
                     List<byte[]> frames = new ArrayList<>();
                     try {
-                        int tag = ProtoStreamReader.tag(stream);
-                        for (; tag != 0; tag = ProtoStreamReader.tag(stream)) {
+                        int tag = ProtoStreamReader.readTag(stream);
+                        for (; tag != 0; tag = ProtoStreamReader.readTag(stream)) {
                             if (tag >>> 3 == FIELD_FRAME && (tag & 7) == ProtoStreamReader.BYTES) {
-                                if (frames.size() == FrameReadCall.ASKED) {
+                                if (frames.size() == FrameReadCall.MAX_PENDING_IDS) {
                                     throw new IOException("more frames than were asked for");
                                 }
                                 frames.add(
-                                        ProtoStreamReader.bytes(
+                                        ProtoStreamReader.readBytes(
                                                 stream, WireCodec.MAX_MESSAGE_BYTES));
                             } else {
                                 ProtoStreamReader.skip(stream, tag & 7);

@@ -38,33 +38,34 @@ import org.slf4j.LoggerFactory;
 public final class PoolClient implements StorageTarget {
     private static final Logger log = LoggerFactory.getLogger(PoolClient.class);
 
-    private static final int PROOFS_AT_ONCE = 4;
+    private static final int MAX_CONCURRENT_CHECKS = 4;
 
     private final PoolMap map;
-    private final Map<String, StorageClient> members = new HashMap<>();
-    private final Function<List<UUID>, UUID> identity;
+    private final Map<String, StorageClient> clientsByNode = new HashMap<>();
+    private final Function<List<UUID>, UUID> combineIncarnations;
     private final Map<StorageSession, PoolSession> sessions = new ConcurrentHashMap<>();
 
     /** A pool whose incarnation is that of its first member that answers. */
-    public PoolClient(PoolMap map, Function<PoolMap.Member, StorageClient> dial) {
-        this(map, dial, List::getFirst);
+    public PoolClient(PoolMap map, Function<PoolMap.Member, StorageClient> clientFactory) {
+        this(map, clientFactory, List::getFirst);
     }
 
     /** @param combineIncarnations derives the pool's incarnation from those of the responding members */
     public PoolClient(
             PoolMap map,
-            Function<PoolMap.Member, StorageClient> dial,
-            Function<List<UUID>, UUID> identity) {
+            Function<PoolMap.Member, StorageClient> clientFactory,
+            Function<List<UUID>, UUID> combineIncarnations) {
         this.map = map;
-        this.identity = identity;
-        map.members().forEach(member -> members.put(member.node(), dial.apply(member)));
+        this.combineIncarnations = combineIncarnations;
+        map.members()
+                .forEach(member -> clientsByNode.put(member.node(), clientFactory.apply(member)));
     }
 
     private StorageClient member(String node) {
-        return Objects.requireNonNull(members.get(node));
+        return Objects.requireNonNull(clientsByNode.get(node));
     }
 
-    private PoolSession pool(StorageSession session) {
+    private PoolSession poolSession(StorageSession session) {
         return Objects.requireNonNull(sessions.get(session), "the session is closed");
     }
 
@@ -76,27 +77,28 @@ public final class PoolClient implements StorageTarget {
         PoolResponses<StorageSession> opened =
                 PoolResponses.of(
                                 map.nodes(),
-                                PoolResponses.PROMPT,
+                                PoolResponses.SHORT_GRACE,
                                 node ->
                                         member(node)
                                                 .openSession(
                                                         job, identifier, purpose, ticket, text))
-                        .requireOne();
+                        .requireAnySuccess();
         StorageSession session =
                 new StorageSession(
                         UUID.randomUUID(),
-                        identity.apply(
-                                opened.given().values().stream()
+                        combineIncarnations.apply(
+                                opened.successes().values().stream()
                                         .map(StorageSession::storeIncarnation)
                                         .toList()),
                         false,
                         Collections.min(
-                                opened.given().values().stream()
-                                        .map(StorageSession::idle)
+                                opened.successes().values().stream()
+                                        .map(StorageSession::idleTimeout)
                                         .toList()));
-        sessions.put(session, new PoolSession(map, opened.given()));
+        sessions.put(session, new PoolSession(map, opened.successes()));
         for (Map.Entry<String, RemoteException> failed : opened.failed().entrySet()) {
-            if (failed.getValue() instanceof RemoteException.Refused refused && refused.stale()) {
+            if (failed.getValue() instanceof RemoteException.Refused refused
+                    && refused.isStaleEpoch()) {
                 closeSession(session);
                 throw refused;
             }
@@ -109,18 +111,24 @@ public final class PoolClient implements StorageTarget {
     }
 
     @Override
-    public BitSet know(StorageSession session, List<ChunkId> pieces) throws RemoteException {
-        PoolSession pool = pool(session);
+    public BitSet declareBasePieces(StorageSession session, List<ChunkId> pieces)
+            throws RemoteException {
+        PoolSession pool = poolSession(session);
         while (true) {
             PoolResponses<BitSet> known =
                     PoolResponses.of(
-                            pool.present(),
-                            PoolResponses.PATIENT,
-                            node -> member(node).know(pool.at(node), pieces, pool.absent()));
-            if (pool.hasAll(known)) {
+                            pool.activeNodes(),
+                            PoolResponses.UNLIMITED_GRACE,
+                            node ->
+                                    member(node)
+                                            .know(
+                                                    pool.sessionAt(node),
+                                                    pieces,
+                                                    pool.excludedNodes()));
+            if (pool.excludeFailed(known)) {
                 BitSet all = new BitSet();
                 all.set(0, pieces.size());
-                known.given().values().forEach(all::and);
+                known.successes().values().forEach(all::and);
                 return all;
             }
         }
@@ -129,7 +137,7 @@ public final class PoolClient implements StorageTarget {
     /** Asks each frame's owner, and then all members about the frames that are nodes or pieces. */
     @Override
     public BitSet missing(StorageSession session, List<ChunkId> ids) throws RemoteException {
-        PoolSession pool = pool(session);
+        PoolSession pool = poolSession(session);
         while (true) {
             BitSet missing = new BitSet();
             BitSet shared = new BitSet();
@@ -137,15 +145,15 @@ public final class PoolClient implements StorageTarget {
                     IntStream.range(0, ids.size())
                             .boxed()
                             .collect(Collectors.groupingBy(i -> pool.owner(ids.get(i))));
-            if (!ask(pool, ids, owned, missing, shared)) {
+            if (!queryMissing(pool, ids, owned, missing, shared)) {
                 continue;
             }
             Map<String, List<Integer>> again = new HashMap<>();
             if (!shared.isEmpty()) {
-                List<Integer> places = shared.stream().boxed().toList();
-                pool.present().forEach(node -> again.put(node, places));
+                List<Integer> indexes = shared.stream().boxed().toList();
+                pool.activeNodes().forEach(node -> again.put(node, indexes));
             }
-            if (ask(pool, ids, again, missing, new BitSet())) {
+            if (queryMissing(pool, ids, again, missing, new BitSet())) {
                 return missing;
             }
         }
@@ -158,82 +166,85 @@ public final class PoolClient implements StorageTarget {
      *
      * @return false if a member was excluded
      */
-    private boolean ask(
+    private boolean queryMissing(
             PoolSession pool,
             List<ChunkId> ids,
-            Map<String, List<Integer>> places,
+            Map<String, List<Integer>> indexes,
             BitSet missing,
             BitSet shared)
             throws RemoteException {
         PoolResponses<Had> answers =
                 PoolResponses.of(
-                        places.keySet(),
-                        PoolResponses.PATIENT,
+                        indexes.keySet(),
+                        PoolResponses.UNLIMITED_GRACE,
                         node -> {
                             BitSet kinds = new BitSet();
                             List<ChunkId> own =
-                                    places.getOrDefault(node, List.of()).stream()
+                                    indexes.getOrDefault(node, List.of()).stream()
                                             .map(ids::get)
                                             .toList();
-                            return new Had(member(node).missing(pool.at(node), own, kinds), kinds);
+                            return new Had(
+                                    member(node).missing(pool.sessionAt(node), own, kinds), kinds);
                         });
-        answers.given()
+        answers.successes()
                 .forEach((node, had) -> {
-                    List<Integer> own = places.getOrDefault(node, List.of());
+                    List<Integer> own = indexes.getOrDefault(node, List.of());
                     had.missing().stream().forEach(i -> missing.set(own.get(i)));
                     had.shared().stream().forEach(i -> shared.set(own.get(i)));
                 });
-        return pool.hasAll(answers);
+        return pool.excludeFailed(answers);
     }
 
     @Override
     public StorageClient.PutStream put(StorageSession session) {
-        PoolSession pool = pool(session);
-        return new PoolUpload(pool, node -> member(node).put(pool.at(node)));
+        PoolSession pool = poolSession(session);
+        return new PoolUpload(pool, node -> member(node).put(pool.sessionAt(node)));
     }
 
     @Override
     public CommitResult commitPiece(StorageSession session, byte[] frame) throws RemoteException {
-        return commit(pool(session), frame, false, true);
+        return commit(poolSession(session), frame, false, true);
     }
 
     /**
      * Like {@link #commitPiece}, for a session shared by many clients. Fails instead of excluding an unresponsive coordinator,
      * because one client's manifest can make verification outlast the call.
      */
-    public CommitResult commitBeside(StorageSession session, byte[] frame) throws RemoteException {
-        return commit(pool(session), frame, false, false);
+    public CommitResult commitWithoutFailover(StorageSession session, byte[] frame)
+            throws RemoteException {
+        return commit(poolSession(session), frame, false, false);
     }
 
-    private CommitResult commit(PoolSession pool, byte[] frame, boolean proveOnly, boolean goesOn)
+    private CommitResult commit(PoolSession pool, byte[] frame, boolean proveOnly, boolean failOver)
             throws RemoteException {
         ChunkId id = Frame.id(frame);
         while (true) {
-            List<String> present = pool.present();
+            List<String> present = pool.activeNodes();
             String first = pool.owner(id);
             CommitPieceRequest.Builder request =
                     CommitPieceRequest.newBuilder()
                             .setFrame(ByteString.copyFrom(frame))
                             .setProveOnly(proveOnly);
-            present.forEach(node -> request.putMembers(node, WireCodec.bytes(pool.at(node).id())));
+            present.forEach(
+                    node -> request.putMembers(node, WireCodec.bytes(pool.sessionAt(node).id())));
             CommitPieceReply reply;
             try {
-                reply = member(first).commit(pool.at(first), request);
+                reply = member(first).commit(pool.sessionAt(first), request);
             } catch (RemoteException e) {
-                if (!goesOn) {
+                if (!failOver) {
                     throw e;
                 }
-                pool.leaveOut(first, e);
+                pool.exclude(first, e);
                 continue;
             }
             if (reply.getSilentCount() == 0) {
-                return StorageClient.result(reply);
+                return StorageClient.toCommitResult(reply);
             }
             for (String node : reply.getSilentList()) {
                 if (!present.contains(node)) {
                     throw new RemoteException.Unknown("The storage's answer is malformed", null);
                 }
-                pool.leaveOut(
+                pool.exclude(
                         node,
                         new RemoteException.Unknown(
                                 "Storage " + node + " has not answered storage " + first, null));
@@ -246,14 +257,14 @@ public final class PoolClient implements StorageTarget {
             throws IOException {
         List<ChunkId> all = new ArrayList<>();
         ids.forEach(all::add);
-        new ParallelPoolReader(pool(session), this::member).run(all, sink);
+        new ParallelPoolReader(poolSession(session), this::member).run(all, sink);
     }
 
     @Override
     public void keepAlive(StorageSession session) throws RemoteException {
         PoolSession pool = sessions.get(session);
         if (pool != null) {
-            atEach(pool.present(), node -> member(node).keepAlive(pool.at(node)));
+            broadcast(pool.activeNodes(), node -> member(node).keepAlive(pool.sessionAt(node)));
         }
     }
 
@@ -262,7 +273,9 @@ public final class PoolClient implements StorageTarget {
     public void closeSession(StorageSession session) throws RemoteException {
         PoolSession pool = sessions.remove(session);
         if (pool != null) {
-            atEach(pool.opened(), node -> member(node).closeSession(pool.at(node)));
+            broadcast(
+                    pool.nodesWithSession(),
+                    node -> member(node).closeSession(pool.sessionAt(node)));
         }
     }
 
@@ -271,7 +284,7 @@ public final class PoolClient implements StorageTarget {
     }
 
     /** Waits briefly, and fails only when no member has answered. */
-    private static void atEach(Collection<String> nodes, Notice notice) throws RemoteException {
+    private static void broadcast(Collection<String> nodes, Notice notice) throws RemoteException {
         var _ =
                 PoolResponses.of(
                                 nodes,
@@ -280,80 +293,89 @@ public final class PoolClient implements StorageTarget {
                                     notice.send(node);
                                     return node;
                                 })
-                        .requireOne();
+                        .requireAnySuccess();
     }
 
     /** Verifies the piece again on the members that respond. */
     @Override
     public boolean holds(UUID operation, ChunkId piece) throws RemoteException {
         Optional<StoredPiece> found =
-                ask(piece).given().values().stream().flatMap(Optional::stream).findFirst();
+                queryPiece(piece).successes().values().stream()
+                        .flatMap(Optional::stream)
+                        .findFirst();
         if (found.isEmpty()) {
             return false;
         }
-        StorageSession session = replicate(operation);
+        StorageSession session = openReplicationSession(operation);
         try {
-            return commit(pool(session), found.get().header().frame(), true, true).committed();
+            return commit(poolSession(session), found.get().header().frame(), true, true)
+                    .committed();
         } finally {
             closeSession(session);
         }
     }
 
     @Override
-    public boolean keeps(UUID operation, ChunkId piece) throws RemoteException {
-        return ask(piece).given().values().stream().anyMatch(Optional::isPresent);
+    public boolean hasCommitted(UUID operation, ChunkId piece) throws RemoteException {
+        return queryPiece(piece).successes().values().stream().anyMatch(Optional::isPresent);
     }
 
     /** Verifies several pieces in parallel, since each needs a walk of its manifest. */
     @Override
-    public BitSet lacks(UUID operation, List<ChunkId> pieces) throws RemoteException {
+    public BitSet missingPieces(UUID operation, List<ChunkId> pieces) throws RemoteException {
         BitSet lacking = new BitSet();
-        for (int from = 0; from < pieces.size(); from += PROOFS_AT_ONCE) {
-            List<String> places =
-                    IntStream.range(from, Math.min(pieces.size(), from + PROOFS_AT_ONCE))
+        for (int from = 0; from < pieces.size(); from += MAX_CONCURRENT_CHECKS) {
+            List<String> indexes =
+                    IntStream.range(from, Math.min(pieces.size(), from + MAX_CONCURRENT_CHECKS))
                             .mapToObj(Integer::toString)
                             .toList();
             PoolResponses<Boolean> held =
                     PoolResponses.of(
-                                    places,
-                                    PoolResponses.PATIENT,
+                                    indexes,
+                                    PoolResponses.UNLIMITED_GRACE,
                                     place -> holds(operation, pieces.get(Integer.parseInt(place))))
-                            .requireOne();
+                            .requireAnySuccess();
             // A piece without a result counts as missing, so it is checked again.
-            places.forEach(place ->
-                    lacking.set(Integer.parseInt(place), !held.given().getOrDefault(place, false)));
+            indexes.forEach(place ->
+                    lacking.set(
+                            Integer.parseInt(place), !held.successes().getOrDefault(place, false)));
         }
         return lacking;
     }
 
     /** No member keeps a piece before all have proved their shares, so one that has it is enough. */
     @Override
-    public Optional<StoredPiece> piece(ChunkId header) throws RemoteException {
-        PoolResponses<Optional<StoredPiece>> answers = ask(header);
+    public Optional<StoredPiece> findPiece(ChunkId header) throws RemoteException {
+        PoolResponses<Optional<StoredPiece>> answers = queryPiece(header);
         Optional<StoredPiece> found =
-                answers.given().values().stream().flatMap(Optional::stream).findFirst();
+                answers.successes().values().stream().flatMap(Optional::stream).findFirst();
         if (found.isEmpty() && !answers.failed().isEmpty()) {
             throw answers.failed().values().iterator().next();
         }
         return found;
     }
 
-    private PoolResponses<Optional<StoredPiece>> ask(ChunkId header) throws RemoteException {
+    private PoolResponses<Optional<StoredPiece>> queryPiece(ChunkId header) throws RemoteException {
         return PoolResponses.of(
-                        map.nodes(), PoolResponses.PROMPT, node -> member(node).piece(header))
-                .requireOne();
+                        map.nodes(),
+                        PoolResponses.SHORT_GRACE,
+                        node -> member(node).findPiece(header))
+                .requireAnySuccess();
     }
 
     /** Sums over the responding members. Data is spread evenly, so capacity is the smallest member's times their number. */
     @Override
     public StoreStatus status() throws RemoteException {
         Collection<StoreStatus> all =
-                PoolResponses.of(map.nodes(), PoolResponses.PROMPT, node -> member(node).status())
-                        .requireOne()
-                        .given()
+                PoolResponses.of(
+                                map.nodes(),
+                                PoolResponses.SHORT_GRACE,
+                                node -> member(node).status())
+                        .requireAnySuccess()
+                        .successes()
                         .values();
         return new StoreStatus(
-                identity.apply(all.stream().map(StoreStatus::incarnation).toList()),
+                combineIncarnations.apply(all.stream().map(StoreStatus::incarnation).toList()),
                 all.stream().mapToLong(StoreStatus::frames).sum(),
                 all.stream().mapToLong(StoreStatus::frameBytes).sum(),
                 all.stream().mapToLong(StoreStatus::packs).sum(),

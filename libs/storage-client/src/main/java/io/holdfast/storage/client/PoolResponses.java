@@ -20,16 +20,16 @@ import org.jspecify.annotations.Nullable;
  * @param successes the responses by node, in request order
  * @param failed the errors by node
  */
-public record PoolResponses<T>(Map<String, T> given, Map<String, RemoteException> failed) {
+public record PoolResponses<T>(Map<String, T> successes, Map<String, RemoteException> failed) {
     /** For cheap calls: how long to wait for the other members after the first response. */
-    public static final Duration PROMPT = Duration.ofSeconds(10);
+    public static final Duration SHORT_GRACE = Duration.ofSeconds(10);
 
     /** Waits as long as each call's own timeout. */
-    public static final Duration PATIENT = Duration.ofDays(1);
+    public static final Duration UNLIMITED_GRACE = Duration.ofDays(1);
 
     /** A blocking call to one member. */
     public interface Call<T> {
-        T ask(String node) throws RemoteException;
+        T call(String node) throws RemoteException;
     }
 
     private record Outcome<T>(String node, @Nullable T answer, @Nullable RemoteException failure) {}
@@ -39,27 +39,27 @@ public record PoolResponses<T>(Map<String, T> given, Map<String, RemoteException
      *
      * @param grace how long to wait after the first success; slower calls are cancelled
      */
-    public static <T> PoolResponses<T> of(
-            Collection<String> nodes, Duration patience, Call<T> question) throws RemoteException {
+    public static <T> PoolResponses<T> of(Collection<String> nodes, Duration grace, Call<T> call)
+            throws RemoteException {
         BlockingQueue<Outcome<T>> outcomes = new LinkedBlockingQueue<>();
-        Map<String, Outcome<T>> heard = new HashMap<>();
+        Map<String, Outcome<T>> outcomesByNode = new HashMap<>();
         try (Context.CancellableContext calls = Context.current().withCancellation()) {
             for (String node : nodes) {
                 Thread.ofVirtual()
                         .name("ask-" + node)
                         .start(
                                 calls.wrap(() -> {
-                                    outcomes.add(ask(node, question));
+                                    outcomes.add(callOne(node, call));
                                 }));
             }
-            long until = System.nanoTime() + PATIENT.toNanos();
-            while (heard.size() < nodes.size()) {
+            long until = System.nanoTime() + UNLIMITED_GRACE.toNanos();
+            while (outcomesByNode.size() < nodes.size()) {
                 Outcome<T> next = outcomes.poll(until - System.nanoTime(), TimeUnit.NANOSECONDS);
                 if (next == null) {
                     break;
                 }
-                heard.put(next.node(), next);
-                long soon = System.nanoTime() + patience.toNanos();
+                outcomesByNode.put(next.node(), next);
+                long soon = System.nanoTime() + grace.toNanos();
                 until = next.failure() == null && soon - until < 0 ? soon : until;
             }
         } catch (InterruptedException e) {
@@ -69,7 +69,7 @@ public record PoolResponses<T>(Map<String, T> given, Map<String, RemoteException
         PoolResponses<T> answers =
                 new PoolResponses<>(new LinkedHashMap<>(), new LinkedHashMap<>());
         for (String node : nodes) {
-            Outcome<T> one = heard.get(node);
+            Outcome<T> one = outcomesByNode.get(node);
             if (one == null) {
                 answers.failed.put(
                         node,
@@ -78,23 +78,23 @@ public record PoolResponses<T>(Map<String, T> given, Map<String, RemoteException
             } else if (one.failure() != null) {
                 answers.failed.put(node, one.failure());
             } else {
-                answers.given.put(node, Objects.requireNonNull(one.answer()));
+                answers.successes.put(node, Objects.requireNonNull(one.answer()));
             }
         }
         return answers;
     }
 
-    private static <T> Outcome<T> ask(String node, Call<T> question) {
+    private static <T> Outcome<T> callOne(String node, Call<T> call) {
         try {
-            return new Outcome<>(node, question.ask(node), null);
+            return new Outcome<>(node, call.call(node), null);
         } catch (RemoteException | RuntimeException | OutOfMemoryError e) {
             return new Outcome<>(node, null, RpcErrors.of(e));
         }
     }
 
     /** @throws RemoteException the first failure, if no call succeeded */
-    PoolResponses<T> requireOne() throws RemoteException {
-        if (given.isEmpty()) {
+    PoolResponses<T> requireAnySuccess() throws RemoteException {
+        if (successes.isEmpty()) {
             throw failed.values().iterator().next();
         }
         return this;

@@ -20,43 +20,43 @@ public final class PoolSession {
 
     final PoolMap map;
     private final Map<String, StorageSession> sessions;
-    private volatile Set<String> absent;
+    private volatile Set<String> excludedNodes;
 
     /** @param sessions by node; members without one are excluded */
     PoolSession(PoolMap map, Map<String, StorageSession> sessions) {
         this.map = map;
         this.sessions = Map.copyOf(sessions);
-        this.absent =
+        this.excludedNodes =
                 map.nodes().stream()
                         .filter(node -> !sessions.containsKey(node))
                         .collect(Collectors.toUnmodifiableSet());
     }
 
-    Set<String> absent() {
-        return absent;
+    Set<String> excludedNodes() {
+        return excludedNodes;
     }
 
     /** Never empty. */
-    List<String> present() {
-        Set<String> now = absent;
+    List<String> activeNodes() {
+        Set<String> now = excludedNodes;
         return map.nodes().stream().filter(node -> !now.contains(node)).toList();
     }
 
     /** Includes members that were excluded later. */
-    Set<String> opened() {
+    Set<String> nodesWithSession() {
         return sessions.keySet();
     }
 
-    StorageSession at(String node) {
+    StorageSession sessionAt(String node) {
         return Objects.requireNonNull(sessions.get(node));
     }
 
     String owner(ChunkId id) {
-        return map.owner(id.prefix(), absent).node();
+        return map.owner(id.prefix(), excludedNodes).node();
     }
 
     /** Whether the member is unreachable or has lost the session. Any other failure must reach the caller. */
-    public static boolean isGone(RemoteException e) {
+    public static boolean isMemberGone(RemoteException e) {
         return switch (e) {
             case RemoteException.Refused refused -> refused.code() == ErrorDetail.Code.NOT_FOUND;
             case RemoteException.Unavailable unavailable -> !unavailable.fromServer();
@@ -69,28 +69,28 @@ public final class PoolSession {
      *
      * @throws RemoteException {@code cause}, unless the member is gone and others remain
      */
-    synchronized void leaveOut(String node, RemoteException why) throws RemoteException {
-        if (!isGone(why)
+    synchronized void exclude(String node, RemoteException cause) throws RemoteException {
+        if (!isMemberGone(cause)
                 || Thread.currentThread().isInterrupted()
                 || Context.current().isCancelled()) {
-            throw why;
+            throw cause;
         }
-        if (absent.contains(node)) {
+        if (excludedNodes.contains(node)) {
             return;
         }
-        if (present().size() == 1) {
-            throw why;
+        if (activeNodes().size() == 1) {
+            throw cause;
         }
-        log.warn("Continues without storage {} of the pool: {}", node, why.getMessage());
-        absent =
-                Stream.concat(absent.stream(), Stream.of(node))
+        log.warn("Continues without storage {} of the pool: {}", node, cause.getMessage());
+        excludedNodes =
+                Stream.concat(excludedNodes.stream(), Stream.of(node))
                         .collect(Collectors.toUnmodifiableSet());
     }
 
     /** @return true if no member failed */
-    boolean hasAll(PoolResponses<?> answers) throws RemoteException {
+    boolean excludeFailed(PoolResponses<?> answers) throws RemoteException {
         for (Map.Entry<String, RemoteException> failed : answers.failed().entrySet()) {
-            leaveOut(failed.getKey(), failed.getValue());
+            exclude(failed.getKey(), failed.getValue());
         }
         return answers.failed().isEmpty();
     }

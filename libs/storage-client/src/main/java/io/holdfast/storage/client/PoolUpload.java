@@ -21,22 +21,23 @@ final class PoolUpload implements StorageClient.PutStream {
     private final Map<String, Lane> lanes = new ConcurrentSkipListMap<>();
 
     /** Ensures that each stream receives its frames in sequence order. */
-    private final ReentrantLock putting = new ReentrantLock();
+    private final ReentrantLock putLock = new ReentrantLock();
 
-    private volatile long sent;
+    private volatile long lastSequence;
     private volatile LongConsumer listener = _ -> {};
 
     private record Lane(String node, UploadLane frames) {}
 
     private interface Step {
-        void take(Lane lane) throws RemoteException;
+        void apply(Lane lane) throws RemoteException;
     }
 
-    PoolUpload(PoolSession pool, Function<String, StorageClient.PutStream> open) {
+    PoolUpload(PoolSession pool, Function<String, StorageClient.PutStream> openStream) {
         this.pool = pool;
-        for (String node : pool.present()) {
+        for (String node : pool.activeNodes()) {
             UploadLane frames =
-                    new UploadLane(open.apply(node), () -> listener.accept(durableSequence()));
+                    new UploadLane(
+                            openStream.apply(node), () -> listener.accept(durableSequence()));
             lanes.put(node, new Lane(node, frames));
         }
     }
@@ -45,22 +46,22 @@ final class PoolUpload implements StorageClient.PutStream {
     public long put(byte[] frame, int offset, int length) throws RemoteException {
         boolean data = isData(frame, offset, length);
         ChunkId id = Frame.id(frame, offset, length);
-        putting.lock();
+        putLock.lock();
         try {
-            long whole = sent + 1;
-            Step send = lane -> lane.frames.put(whole, frame, offset, length);
+            long sequence = lastSequence + 1;
+            Step send = lane -> lane.frames.put(sequence, frame, offset, length);
             if (data) {
                 boolean taken = false;
                 while (!taken) {
-                    taken = tried(Objects.requireNonNull(lanes.get(pool.owner(id))), send);
+                    taken = tryOrExclude(Objects.requireNonNull(lanes.get(pool.owner(id))), send);
                 }
             } else {
-                each(send);
+                forEachActiveLane(send);
             }
-            sent = whole;
-            return whole;
+            lastSequence = sequence;
+            return sequence;
         } finally {
-            putting.unlock();
+            putLock.unlock();
         }
     }
 
@@ -72,35 +73,35 @@ final class PoolUpload implements StorageClient.PutStream {
         }
     }
 
-    private boolean tried(Lane lane, Step step) throws RemoteException {
+    private boolean tryOrExclude(Lane lane, Step step) throws RemoteException {
         try {
-            step.take(lane);
+            step.apply(lane);
             return true;
         } catch (RemoteException e) {
-            pool.leaveOut(lane.node, e);
+            pool.exclude(lane.node, e);
             return false;
         }
     }
 
-    private void each(Step step) throws RemoteException {
+    private void forEachActiveLane(Step step) throws RemoteException {
         for (Lane lane : lanes.values()) {
-            if (!pool.absent().contains(lane.node)) {
-                var _ = tried(lane, step);
+            if (!pool.excludedNodes().contains(lane.node)) {
+                var _ = tryOrExclude(lane, step);
             }
         }
     }
 
     @Override
     public void flush() throws RemoteException {
-        each(lane -> lane.frames.stream.flush());
+        forEachActiveLane(lane -> lane.frames.stream.flush());
     }
 
     /** Must not take a stream's lock, because the streams call this method. */
     @Override
     public synchronized long durableSequence() {
-        long durable = sent;
+        long durable = lastSequence;
         for (Lane lane : lanes.values()) {
-            if (!pool.absent().contains(lane.node)) {
+            if (!pool.excludedNodes().contains(lane.node)) {
                 durable = lane.frames.durableUpTo(durable);
             }
         }
@@ -110,19 +111,19 @@ final class PoolUpload implements StorageClient.PutStream {
     @Override
     public void awaitDurable(long sequence) throws RemoteException {
         flush();
-        each(lane -> lane.frames.awaitDurable(sequence));
+        forEachActiveLane(lane -> lane.frames.awaitDurable(sequence));
         listener.accept(durableSequence());
     }
 
     @Override
-    public void onDurable(LongConsumer told) {
-        listener = told;
+    public void onDurable(LongConsumer newListener) {
+        listener = newListener;
     }
 
     @Override
     public void finish() throws RemoteException {
-        awaitDurable(sent);
-        each(lane -> lane.frames.stream.finish());
+        awaitDurable(lastSequence);
+        forEachActiveLane(lane -> lane.frames.stream.finish());
     }
 
     @Override

@@ -18,23 +18,23 @@ final class ProtoStreamReader {
     private ProtoStreamReader() {}
 
     /** The next field's number and type, or 0 at the end. */
-    static int tag(InputStream in) throws IOException {
+    static int readTag(InputStream in) throws IOException {
         int first = in.read();
         if (first < 0) {
             return 0;
         }
-        long tag = varint(first, in);
+        long tag = readVarint(first, in);
         if (tag >>> 3 == 0 || tag > 0xffffffffL) {
             throw new IOException("field number " + (tag >>> 3) + " is impossible");
         }
         return (int) tag;
     }
 
-    static long varint(InputStream in) throws IOException {
-        return varint(in.read(), in);
+    static long readVarint(InputStream in) throws IOException {
+        return readVarint(in.read(), in);
     }
 
-    private static long varint(int first, InputStream in) throws IOException {
+    private static long readVarint(int first, InputStream in) throws IOException {
         long value = 0;
         int next = first;
         for (int shift = 0; shift < 64; shift += 7) {
@@ -50,18 +50,18 @@ final class ProtoStreamReader {
         throw new IOException("a number has more than ten bytes");
     }
 
-    static int length(InputStream in) throws IOException {
-        long length = varint(in);
+    static int readLength(InputStream in) throws IOException {
+        long length = readVarint(in);
         if (length < 0 || length > WireCodec.MAX_MESSAGE_BYTES) {
             throw new IOException("a field of " + length + " bytes is longer than a message");
         }
         return (int) length;
     }
 
-    static byte[] bytes(InputStream in, int most) throws IOException {
-        int length = length(in);
-        if (length > most) {
-            throw new IOException("a field has " + length + " bytes, and may have " + most);
+    static byte[] readBytes(InputStream in, int maxBytes) throws IOException {
+        int length = readLength(in);
+        if (length > maxBytes) {
+            throw new IOException("a field has " + length + " bytes, and may have " + maxBytes);
         }
         // gRPC delivers only complete messages, so available() caps the allocation for a forged
         // length.
@@ -74,9 +74,9 @@ final class ProtoStreamReader {
 
     static void skip(InputStream in, int type) throws IOException {
         switch (type) {
-            case VARINT -> varint(in);
+            case VARINT -> readVarint(in);
             case FIXED64 -> in.skipNBytes(8);
-            case BYTES -> in.skipNBytes(length(in));
+            case BYTES -> in.skipNBytes(readLength(in));
             case FIXED32 -> in.skipNBytes(4);
             default -> throw new IOException("wire type " + type + " is not known");
         }

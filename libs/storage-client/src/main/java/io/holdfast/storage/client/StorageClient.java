@@ -64,7 +64,7 @@ public final class StorageClient implements StorageTarget {
     public static final int MAX_HAVE_IDS = 4096;
 
     /** For calls such as CommitPiece, which verifies a whole manifest. */
-    private static final int LONG = 10;
+    private static final int LONG_TIMEOUT_FACTOR = 10;
 
     private static final int SEND_AHEAD_BYTES = 2 << 20;
 
@@ -151,7 +151,8 @@ public final class StorageClient implements StorageTarget {
      * @return the usable ones; bit i stands for {@code pieces.get(i)}
      */
     @Override
-    public BitSet know(StorageSession session, List<ChunkId> pieces) throws RemoteException {
+    public BitSet declareBasePieces(StorageSession session, List<ChunkId> pieces)
+            throws RemoteException {
         return know(session, pieces, Set.of());
     }
 
@@ -173,8 +174,8 @@ public final class StorageClient implements StorageTarget {
 
     /** Uses a single request. */
     @Override
-    public BitSet lacks(UUID operation, List<ChunkId> pieces) throws RemoteException {
-        StorageSession session = replicate(operation);
+    public BitSet missingPieces(UUID operation, List<ChunkId> pieces) throws RemoteException {
+        StorageSession session = openReplicationSession(operation);
         try {
             return missing(session, pieces);
         } finally {
@@ -223,14 +224,14 @@ public final class StorageClient implements StorageTarget {
 
     @Override
     public PutStream putUnordered(StorageSession session) {
-        return new StripedUpload(connection -> put(session, connection), latency::isLong);
+        return new StripedUpload(connection -> put(session, connection), latency::isHigh);
     }
 
     private PutStream put(StorageSession session, int connection) {
         return new FrameUploadCall(
                 channel.newCall(
                         StorageGrpc.getPutMethod(),
-                        on(connection).withOnReadyThreshold(SEND_AHEAD_BYTES)),
+                        optionsFor(connection).withOnReadyThreshold(SEND_AHEAD_BYTES)),
                 contexts,
                 session,
                 options);
@@ -243,7 +244,7 @@ public final class StorageClient implements StorageTarget {
      */
     @Override
     public CommitResult commitPiece(StorageSession session, byte[] frame) throws RemoteException {
-        return result(
+        return toCommitResult(
                 commit(
                         session,
                         CommitPieceRequest.newBuilder()
@@ -257,7 +258,7 @@ public final class StorageClient implements StorageTarget {
                 request.setContext(contexts.get())
                         .setSession(WireCodec.bytes(session.id()))
                         .build(),
-                LONG);
+                LONG_TIMEOUT_FACTOR);
     }
 
     /** Asks another member of this storage's pool for its part of a commit. */
@@ -265,10 +266,10 @@ public final class StorageClient implements StorageTarget {
         return call(
                 StorageGrpc.getProveShareMethod(),
                 request.toBuilder().setContext(contexts.get()).build(),
-                LONG);
+                LONG_TIMEOUT_FACTOR);
     }
 
-    static CommitResult result(CommitPieceReply reply) throws RemoteException {
+    static CommitResult toCommitResult(CommitPieceReply reply) throws RemoteException {
         try {
             return new CommitResult(WireCodec.chunkIds(reply.getMissing(), 10_000));
         } catch (FormatException e) {
@@ -286,7 +287,7 @@ public final class StorageClient implements StorageTarget {
     @Override
     public void read(StorageSession session, Iterable<ChunkId> ids, FrameSink sink)
             throws IOException {
-        for (List<ChunkId> some : Iterables.partition(ids, FrameReadCall.ASKED)) {
+        for (List<ChunkId> some : Iterables.partition(ids, FrameReadCall.MAX_PENDING_IDS)) {
             reader.readInOrder(some, readCalls(session), sink);
         }
     }
@@ -300,7 +301,7 @@ public final class StorageClient implements StorageTarget {
     private StripedReader.Calls readCalls(StorageSession session) {
         return (connection, some) ->
                 new FrameReadCall(
-                        channel.newCall(ParsedReadReply.METHOD, on(connection)),
+                        channel.newCall(ParsedReadReply.METHOD, optionsFor(connection)),
                         contexts,
                         session,
                         options.stallTimeout().toNanos(),
@@ -309,8 +310,8 @@ public final class StorageClient implements StorageTarget {
     }
 
     @Override
-    public int readsToFillLink() {
-        return latency.isLong() ? LinkLatency.CONNECTIONS : 1;
+    public int readConcurrency() {
+        return latency.isHigh() ? LinkLatency.CONNECTIONS : 1;
     }
 
     /** Sends an empty read, which every release accepts in any kind of session. */
@@ -332,7 +333,7 @@ public final class StorageClient implements StorageTarget {
         }
     }
 
-    private static CallOptions on(int connection) {
+    private static CallOptions optionsFor(int connection) {
         return CallOptions.DEFAULT.withOption(MultiConnectionChannel.CONNECTION, connection);
     }
 
@@ -357,21 +358,22 @@ public final class StorageClient implements StorageTarget {
                             channel,
                             StorageGrpc.getInventoryMethod(),
                             CallOptions.DEFAULT.withDeadlineAfter(
-                                    options.callTimeout().toNanos() * LONG, TimeUnit.NANOSECONDS),
+                                    options.callTimeout().toNanos() * LONG_TIMEOUT_FACTOR,
+                                    TimeUnit.NANOSECONDS),
                             InventoryRequest.newBuilder()
                                     .setContext(contexts.get())
                                     .setFromPack(from.pack())
                                     .setFromOffset(from.offset())
                                     .build());
             while (entries.hasNext()) {
-                consumer.accept(tailed(entries.next()));
+                consumer.accept(toTailEntry(entries.next()));
             }
         } catch (StatusRuntimeException e) {
             throw RpcErrors.of(e);
         }
     }
 
-    private static ChunkStore.TailEntry tailed(InventoryEntry entry) throws RemoteException {
+    private static ChunkStore.TailEntry toTailEntry(InventoryEntry entry) throws RemoteException {
         try {
             return new ChunkStore.TailEntry(
                     WireCodec.chunkId(entry.getId()),
@@ -396,7 +398,7 @@ public final class StorageClient implements StorageTarget {
     }
 
     @Override
-    public Optional<StoredPiece> piece(ChunkId header) throws RemoteException {
+    public Optional<StoredPiece> findPiece(ChunkId header) throws RemoteException {
         PieceReply reply;
         try {
             reply =
@@ -450,7 +452,7 @@ public final class StorageClient implements StorageTarget {
         }
     }
 
-    private <A, B> B call(MethodDescriptor<A, B> method, A request, int timeouts)
+    private <A, B> B call(MethodDescriptor<A, B> method, A request, int timeoutFactor)
             throws RemoteException {
         try {
             long sentNanos = System.nanoTime();
@@ -459,10 +461,10 @@ public final class StorageClient implements StorageTarget {
                             channel,
                             method,
                             CallOptions.DEFAULT.withDeadlineAfter(
-                                    options.callTimeout().toNanos() * timeouts,
+                                    options.callTimeout().toNanos() * timeoutFactor,
                                     TimeUnit.NANOSECONDS),
                             request);
-            latency.answered(sentNanos, System.nanoTime());
+            latency.recordRoundTrip(sentNanos, System.nanoTime());
             return reply;
         } catch (StatusRuntimeException e) {
             throw RpcErrors.of(e);

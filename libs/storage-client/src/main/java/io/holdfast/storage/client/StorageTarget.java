@@ -17,7 +17,7 @@ import java.util.function.BiFunction;
 /** The client interface to one storage ({@link StorageClient}, which documents each call) or to a pool ({@link PoolClient}). Thread-safe. */
 public interface StorageTarget {
     /** Only nodes and storage services may call this. */
-    default StorageSession replicate(UUID operation) throws RemoteException {
+    default StorageSession openReplicationSession(UUID operation) throws RemoteException {
         return openSession(
                 operation, "", OpenSessionRequest.Purpose.REPLICATE, Ticket.getDefaultInstance());
     }
@@ -28,7 +28,7 @@ public interface StorageTarget {
             throws RemoteException;
 
     /** Declares the client's earlier backups for reuse, and returns which of them are usable. */
-    BitSet know(StorageSession session, List<ChunkId> pieces) throws RemoteException;
+    BitSet declareBasePieces(StorageSession session, List<ChunkId> pieces) throws RemoteException;
 
     /** Returns which of these ids must be uploaded. */
     BitSet missing(StorageSession session, List<ChunkId> ids) throws RemoteException;
@@ -42,7 +42,7 @@ public interface StorageTarget {
     }
 
     /** How many reads should be open at once, judging by how long the answers so far have taken. */
-    default int readsToFillLink() {
+    default int readConcurrency() {
         return 1;
     }
 
@@ -81,7 +81,7 @@ public interface StorageTarget {
 
     /** Whether the storage has a piece complete and durable. For nodes only. */
     default boolean holds(UUID operation, ChunkId piece) throws RemoteException {
-        StorageSession session = replicate(operation);
+        StorageSession session = openReplicationSession(operation);
         try {
             return missing(session, List.of(piece)).isEmpty();
         } finally {
@@ -90,7 +90,7 @@ public interface StorageTarget {
     }
 
     /** Returns the pieces that the storage does not {@linkplain #holds hold}; bit i stands for {@code pieces.get(i)}. */
-    default BitSet lacks(UUID operation, List<ChunkId> pieces) throws RemoteException {
+    default BitSet missingPieces(UUID operation, List<ChunkId> pieces) throws RemoteException {
         BitSet lacking = new BitSet();
         for (int i = 0; i < pieces.size(); i++) {
             lacking.set(i, !holds(operation, pieces.get(i)));
@@ -99,12 +99,12 @@ public interface StorageTarget {
     }
 
     /** Whether a piece was committed and is still stored. Unlike {@link #holds}, a client's manifest cannot make this slow. */
-    default boolean keeps(UUID operation, ChunkId piece) throws RemoteException {
+    default boolean hasCommitted(UUID operation, ChunkId piece) throws RemoteException {
         return holds(operation, piece);
     }
 
     /** Looks up a committed piece by the id of its PIECE frame. */
-    Optional<StoredPiece> piece(ChunkId header) throws RemoteException;
+    Optional<StoredPiece> findPiece(ChunkId header) throws RemoteException;
 
     /** Returns the store's size and free space. */
     StoreStatus status() throws RemoteException;

@@ -17,37 +17,37 @@ import java.util.stream.IntStream;
  */
 final class StripedReader {
     /** A shorter read is not worth several calls. */
-    private static final int LEAST_FRAMES = 8;
+    private static final int MIN_STRIPED_FRAMES = 8;
 
-    private static final int LARGE_FRAMES = 256;
-    private static final long FIRST_PAUSE_MILLIS = 20;
-    private static final long LONGEST_PAUSE_MILLIS = 1_000;
+    private static final int LARGE_READ_FRAMES = 256;
+    private static final long MIN_RETRY_DELAY_MILLIS = 20;
+    private static final long MAX_RETRY_DELAY_MILLIS = 1_000;
 
     /** Starts a call for some ids on the connection with this number. */
     interface Calls extends BiFunction<Integer, Iterator<ChunkId>, FrameReadCall> {}
 
     private final LinkLatency latency;
-    private final Duration patience;
+    private final Duration busyTimeout;
     private final AtomicInteger openCalls = new AtomicInteger();
     private final AtomicInteger lastConnection = new AtomicInteger();
 
-    /** @param patience how long to wait for a free stream */
-    StripedReader(LinkLatency latency, Duration patience) {
+    /** @param busyTimeout how long to wait for a free stream */
+    StripedReader(LinkLatency latency, Duration busyTimeout) {
         this.latency = latency;
-        this.patience = patience;
+        this.busyTimeout = busyTimeout;
     }
 
     /** Hands the frames to {@code sink} in the order of {@code ids}. */
-    void read(List<ChunkId> ids, Calls open, FrameSink sink) throws IOException {
-        read(ids, stripesFor(ids), open, sink);
+    void read(List<ChunkId> ids, Calls callFactory, FrameSink sink) throws IOException {
+        read(ids, stripesFor(ids), callFactory, sink);
     }
 
     /** Uses a single call, so that the storage sees a parent before its children. */
-    void readInOrder(List<ChunkId> ids, Calls open, FrameSink sink) throws IOException {
-        read(ids, 1, open, sink);
+    void readInOrder(List<ChunkId> ids, Calls callFactory, FrameSink sink) throws IOException {
+        read(ids, 1, callFactory, sink);
     }
 
-    private void read(List<ChunkId> ids, int stripes, Calls open, FrameSink sink)
+    private void read(List<ChunkId> ids, int stripes, Calls callFactory, FrameSink sink)
             throws IOException {
         AtomicInteger done = new AtomicInteger();
         FrameSink counting =
@@ -59,27 +59,27 @@ final class StripedReader {
         while (done.get() < ids.size()) {
             List<ChunkId> rest = ids.subList(done.get(), ids.size());
             try {
-                readStripes(rest, waited == 0 ? stripes : 1, open, counting);
+                readStripes(rest, waited == 0 ? stripes : 1, callFactory, counting);
             } catch (FrameReadCall.Busy busy) {
-                if (waited >= patience.toMillis()) {
+                if (waited >= busyTimeout.toMillis()) {
                     throw busy.refusal;
                 }
-                waited += pause(Math.clamp(waited, FIRST_PAUSE_MILLIS, LONGEST_PAUSE_MILLIS));
+                waited += pause(Math.clamp(waited, MIN_RETRY_DELAY_MILLIS, MAX_RETRY_DELAY_MILLIS));
             }
         }
     }
 
     /** Returns one stripe per unused connection. A large read may outlast the others, so it uses all connections. */
     private int stripesFor(List<ChunkId> ids) {
-        int least = ids.size() > LARGE_FRAMES ? LinkLatency.CONNECTIONS : 1;
-        return latency.isLong() && ids.size() >= LEAST_FRAMES
-                ? Math.max(least, LinkLatency.CONNECTIONS - openCalls.get())
+        int minStripes = ids.size() > LARGE_READ_FRAMES ? LinkLatency.CONNECTIONS : 1;
+        return latency.isHigh() && ids.size() >= MIN_STRIPED_FRAMES
+                ? Math.max(minStripes, LinkLatency.CONNECTIONS - openCalls.get())
                 : 1;
     }
 
-    private void readStripes(List<ChunkId> ids, int stripes, Calls open, FrameSink sink)
+    private void readStripes(List<ChunkId> ids, int stripes, Calls callFactory, FrameSink sink)
             throws IOException {
-        boolean spread = latency.isLong() && ids.size() > 1;
+        boolean spread = latency.isHigh() && ids.size() > 1;
         List<FrameReadCall> calls = new ArrayList<>();
         try {
             for (int first = 0; first < stripes; first++) {
@@ -87,7 +87,7 @@ final class StripedReader {
                         IntStream.iterate(first, i -> i < ids.size(), i -> i + stripes)
                                 .mapToObj(ids::get)
                                 .iterator();
-                calls.add(open.apply(spread ? nextConnection() : 0, stripe));
+                calls.add(callFactory.apply(spread ? nextConnection() : 0, stripe));
                 openCalls.incrementAndGet();
             }
             for (int turn = 0, ended = 0; ended < stripes; turn = (turn + 1) % stripes) {

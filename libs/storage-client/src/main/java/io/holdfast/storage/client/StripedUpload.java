@@ -17,21 +17,21 @@ final class StripedUpload implements StorageClient.PutStream {
     /** Another lane is opened only when each has this much in flight, so a slow upload needs only one. */
     private static final long LANE_BYTES = 1 << 20;
 
-    private final IntFunction<StorageClient.PutStream> open;
-    private final BooleanSupplier isLongLink;
+    private final IntFunction<StorageClient.PutStream> openStream;
+    private final BooleanSupplier isHighLatency;
 
     /** The lane at index i uses connection i. */
     private final List<UploadLane> lanes = new CopyOnWriteArrayList<>();
 
-    private final ReentrantLock putting = new ReentrantLock();
-    private volatile long sent;
+    private final ReentrantLock putLock = new ReentrantLock();
+    private volatile long lastSequence;
     private volatile LongConsumer listener = _ -> {};
     private boolean ended;
 
-    /** @param open opens a stream on the connection with this number */
-    StripedUpload(IntFunction<StorageClient.PutStream> open, BooleanSupplier isLongLink) {
-        this.open = open;
-        this.isLongLink = isLongLink;
+    /** @param openStream opens a stream on the connection with this number */
+    StripedUpload(IntFunction<StorageClient.PutStream> openStream, BooleanSupplier isHighLatency) {
+        this.openStream = openStream;
+        this.isHighLatency = isHighLatency;
         addLane();
     }
 
@@ -40,36 +40,36 @@ final class StripedUpload implements StorageClient.PutStream {
             if (!ended) {
                 lanes.add(
                         new UploadLane(
-                                open.apply(lanes.size()),
+                                openStream.apply(lanes.size()),
                                 () -> listener.accept(durableSequence())));
             }
         }
     }
 
-    private UploadLane choose() {
-        if (!isLongLink.getAsBoolean()) {
+    private UploadLane chooseLane() {
+        if (!isHighLatency.getAsBoolean()) {
             return lanes.getFirst();
         }
         if (lanes.size() <= LinkLatency.CONNECTIONS
-                && lanes.stream().skip(1).allMatch(lane -> lane.waitingBytes() >= LANE_BYTES)) {
+                && lanes.stream().skip(1).allMatch(lane -> lane.inFlightBytes() >= LANE_BYTES)) {
             addLane();
         }
         return lanes.stream()
                 .skip(1)
-                .min(Comparator.comparingLong(UploadLane::waitingBytes))
+                .min(Comparator.comparingLong(UploadLane::inFlightBytes))
                 .orElseGet(lanes::getFirst);
     }
 
     @Override
     public long put(byte[] frame, int offset, int length) throws RemoteException {
-        putting.lock();
+        putLock.lock();
         try {
-            long whole = sent + 1;
-            choose().put(whole, frame, offset, length);
-            sent = whole;
-            return whole;
+            long sequence = lastSequence + 1;
+            chooseLane().put(sequence, frame, offset, length);
+            lastSequence = sequence;
+            return sequence;
         } finally {
-            putting.unlock();
+            putLock.unlock();
         }
     }
 
@@ -82,7 +82,7 @@ final class StripedUpload implements StorageClient.PutStream {
 
     @Override
     public long durableSequence() {
-        long durable = sent;
+        long durable = lastSequence;
         for (UploadLane lane : lanes) {
             durable = lane.durableUpTo(durable);
         }
@@ -98,24 +98,24 @@ final class StripedUpload implements StorageClient.PutStream {
     }
 
     @Override
-    public void onDurable(LongConsumer told) {
-        listener = told;
+    public void onDurable(LongConsumer newListener) {
+        listener = newListener;
     }
 
     @Override
     public void finish() throws RemoteException {
-        awaitDurable(sent);
-        for (UploadLane lane : end()) {
+        awaitDurable(lastSequence);
+        for (UploadLane lane : stopAddingLanes()) {
             lane.stream.finish();
         }
     }
 
     @Override
     public void close() {
-        end().forEach(lane -> lane.stream.close());
+        stopAddingLanes().forEach(lane -> lane.stream.close());
     }
 
-    private List<UploadLane> end() {
+    private List<UploadLane> stopAddingLanes() {
         synchronized (lanes) {
             ended = true;
             return lanes;

@@ -7,52 +7,52 @@ import java.util.concurrent.atomic.AtomicLong;
 
 /** One of several streams of an upload. Maps the upload's sequence numbers to the stream's own. */
 final class UploadLane {
-    private record Sent(long whole, long own, int bytes) {}
+    private record Sent(long uploadSequence, long laneSequence, int bytes) {}
 
     final StorageClient.PutStream stream;
-    private final Deque<Sent> waiting = new ConcurrentLinkedDeque<>();
-    private final AtomicLong waitingBytes = new AtomicLong();
-    private final AtomicLong durable = new AtomicLong();
+    private final Deque<Sent> inFlight = new ConcurrentLinkedDeque<>();
+    private final AtomicLong inFlightBytes = new AtomicLong();
+    private final AtomicLong durableSequence = new AtomicLong();
 
     /** @param onDurable runs after each acknowledgement, in a thread of the channel */
     UploadLane(StorageClient.PutStream stream, Runnable onDurable) {
         this.stream = stream;
         stream.onDurable(sequence -> {
-            durable.accumulateAndGet(sequence, Math::max);
+            durableSequence.accumulateAndGet(sequence, Math::max);
             onDurable.run();
         });
     }
 
     /** Frames must be sent in ascending {@code uploadSequence}. */
-    void put(long whole, byte[] frame, int offset, int length) throws RemoteException {
-        waiting.add(new Sent(whole, stream.put(frame, offset, length), length));
-        waitingBytes.addAndGet(length);
+    void put(long uploadSequence, byte[] frame, int offset, int length) throws RemoteException {
+        inFlight.add(new Sent(uploadSequence, stream.put(frame, offset, length), length));
+        inFlightBytes.addAndGet(length);
     }
 
     /** Bytes that were sent and not acknowledged, as of the last {@link #durableUpTo}. */
-    long waitingBytes() {
-        return waitingBytes.get();
+    long inFlightBytes() {
+        return inFlightBytes.get();
     }
 
     /** Returns the upload sequence number up to which this lane has nothing unacknowledged. Does not lock the stream. */
-    synchronized long durableUpTo(long sent) {
-        Sent first = waiting.peek();
-        while (first != null && first.own() <= durable.get()) {
-            waitingBytes.addAndGet(-waiting.remove().bytes());
-            first = waiting.peek();
+    synchronized long durableUpTo(long lastSequence) {
+        Sent first = inFlight.peek();
+        while (first != null && first.laneSequence() <= durableSequence.get()) {
+            inFlightBytes.addAndGet(-inFlight.remove().bytes());
+            first = inFlight.peek();
         }
-        return first == null ? sent : Math.min(sent, first.whole() - 1);
+        return first == null ? lastSequence : Math.min(lastSequence, first.uploadSequence() - 1);
     }
 
     /** Blocks until this lane's frames up to {@code uploadSequence} are durable. */
-    void awaitDurable(long whole) throws RemoteException {
+    void awaitDurable(long uploadSequence) throws RemoteException {
         long last =
-                waiting.stream()
-                        .filter(frame -> frame.whole() <= whole)
-                        .mapToLong(Sent::own)
+                inFlight.stream()
+                        .filter(frame -> frame.uploadSequence() <= uploadSequence)
+                        .mapToLong(Sent::laneSequence)
                         .max()
                         .orElse(0);
         stream.awaitDurable(last);
-        durable.accumulateAndGet(last, Math::max);
+        durableSequence.accumulateAndGet(last, Math::max);
     }
 }

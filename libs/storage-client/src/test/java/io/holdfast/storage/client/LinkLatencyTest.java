@@ -8,8 +8,8 @@ class LinkLatencyTest {
     private final LinkLatency latency = new LinkLatency();
 
     private boolean isLongAfter(long sentMillis, long tookMillis) {
-        latency.answered(sentMillis * 1_000_000, (sentMillis + tookMillis) * 1_000_000);
-        return latency.isLong();
+        latency.recordRoundTrip(sentMillis * 1_000_000, (sentMillis + tookMillis) * 1_000_000);
+        return latency.isHigh();
     }
 
     @Test

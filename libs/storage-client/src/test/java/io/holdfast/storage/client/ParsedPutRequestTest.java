@@ -40,7 +40,7 @@ class ParsedPutRequestTest {
     @Test
     void readsWhatProtobufWrites() {
         ParsedPutRequest frames = parse(request.toByteArray());
-        assertThat(frames.malformed).isEmpty();
+        assertThat(frames.parseError).isEmpty();
         assertThat(frames.context).isEqualTo(request.getContext());
         assertThat(frames.session).isEqualTo(request.getSession());
         assertThat(frames.sequence).isEqualTo(300);
@@ -73,7 +73,7 @@ class ParsedPutRequestTest {
         out.writeBytes(4, ByteString.copyFromUtf8("second"));
         out.flush();
         ParsedPutRequest frames = parse(bytes.toByteArray());
-        assertThat(frames.malformed).isEmpty();
+        assertThat(frames.parseError).isEmpty();
         assertThat(frames.context).isNull();
         assertThat(frames.sequence).isEqualTo(7);
         assertThat(texts(frames))
@@ -89,18 +89,18 @@ class ParsedPutRequestTest {
         }
         assertThat(texts(parse(many.build().toByteArray()))).isEqualTo(many.getFramesList());
         ParsedPutRequest more = parse(many.addFrames(ByteString.EMPTY).build().toByteArray());
-        assertThat(more.malformed).isEqualTo("more than 4096 frames in one request");
-        assertThat(more.count()).isZero();
+        assertThat(more.parseError).isEqualTo("more than 4096 frames in one request");
+        assertThat(more.frameCount()).isZero();
     }
 
     @Test
     void readsNoFurtherThanAFewFieldsThatAreNoFrames() {
         byte[] contexts = "\n\0".repeat(1_000).getBytes(StandardCharsets.US_ASCII);
-        assertThat(parse(contexts).malformed).isEqualTo("more than 16 fields beside the frames");
+        assertThat(parse(contexts).parseError).isEqualTo("more than 16 fields beside the frames");
     }
 
     private static List<ByteString> texts(ParsedPutRequest frames) {
-        return IntStream.range(0, frames.count())
+        return IntStream.range(0, frames.frameCount())
                 .mapToObj(
                         i -> ByteString.copyFrom(frames.buffer, frames.offset(i), frames.length(i)))
                 .toList();
@@ -110,7 +110,7 @@ class ParsedPutRequestTest {
     void neverThrowsOnGarbage() {
         byte[] whole = request.toByteArray();
         for (int length = 0; length < whole.length; length++) {
-            assertThat(parse(Arrays.copyOf(whole, length)).count()).isBetween(0, 3);
+            assertThat(parse(Arrays.copyOf(whole, length)).frameCount()).isBetween(0, 3);
         }
         SplittableRandom random = new SplittableRandom(4711);
         for (int round = 0; round < 5_000; round++) {
@@ -120,7 +120,7 @@ class ParsedPutRequestTest {
             }
             assertThat(parse(damaged)).isNotNull();
         }
-        assertThat(parse(Arrays.copyOf(whole, whole.length - 1)).malformed).contains("cut off");
+        assertThat(parse(Arrays.copyOf(whole, whole.length - 1)).parseError).contains("cut off");
     }
 
     @Test
@@ -134,7 +134,7 @@ class ParsedPutRequestTest {
         out.writeByteArray(1, groups);
         out.flush();
         ParsedPutRequest frames = parse(bytes.toByteArray());
-        assertThat(frames.malformed).contains("100000 bytes");
+        assertThat(frames.parseError).contains("100000 bytes");
         assertThat(frames.context).isNull();
     }
 
@@ -142,7 +142,7 @@ class ParsedPutRequestTest {
     void aLengthThatIsOnlyClaimedTakesNoMemory() {
         ParsedPutRequest frames =
                 parse(new byte[] {4 << 3 | 2, (byte) 0x80, (byte) 0x80, (byte) 0x80, 3});
-        assertThat(frames.malformed).contains("cut off");
+        assertThat(frames.parseError).contains("cut off");
         assertThat(frames.buffer.length).isZero();
     }
 
@@ -151,13 +151,13 @@ class ParsedPutRequestTest {
         BufferPool large = new BufferPool(32);
         byte[] given = new byte[9 << 20];
         for (int i = 0; i < 32; i++) {
-            large.give(given);
+            large.release(given);
         }
-        assertThat(IntStream.range(0, 32).filter(_ -> large.take(1 << 20) == given).count())
+        assertThat(IntStream.range(0, 32).filter(_ -> large.acquire(1 << 20) == given).count())
                 .isEqualTo(7);
-        large.give(given);
+        large.release(given);
         large.clear();
-        assertThat(large.bytes()).isZero();
-        assertThat(large.take(1 << 20)).isNotSameAs(given);
+        assertThat(large.idleBytes()).isZero();
+        assertThat(large.acquire(1 << 20)).isNotSameAs(given);
     }
 }

@@ -14,7 +14,7 @@ public interface ComputeGrid extends AutoCloseable {
     int PORT = 9874;
 
     /** The maximum size of an order or a result. */
-    int MAX_BYTES = 16 << 20;
+    int MAX_MESSAGE_BYTES = 16 << 20;
 
     /** Runs jobs on this member's own store. */
     interface Worker {
@@ -29,7 +29,7 @@ public interface ComputeGrid extends AutoCloseable {
     /** Sends a job's progress to the member that started the task. */
     interface Progress {
         /** @return false once nobody waits for the job */
-        boolean report(byte[] soFar);
+        boolean report(byte[] partialResult);
     }
 
     /**
@@ -37,13 +37,13 @@ public interface ComputeGrid extends AutoCloseable {
      *
      * @param hosts their hosts, by certificate id
      */
-    void members(Map<String, String> hosts);
+    void setMembers(Map<String, String> hosts);
 
     /** Starts a task with one job on each of these members, which may include this one. Does not block. */
     GridTask execute(TaskKind kind, byte[] order, Collection<String> members);
 
     /** Returns the connected members, oldest first; empty while this grid node is not running. */
-    List<String> present();
+    List<String> liveMembers();
 
     @Override
     void close();

@@ -22,7 +22,7 @@ public interface GridEngine {
     ComputeGrid start(
             TlsMaterial storage,
             Map<String, String> hosts,
-            Path work,
+            Path workFolder,
             ComputeGrid.Worker worker,
             SecurityAlarmSink alarms);
 

@@ -13,21 +13,21 @@ import java.util.concurrent.TimeUnit;
 
 /** A task in a grid, as the member that began it sees it: one job for each of some members. Thread-safe. */
 public final class GridTask {
-    private final Map<String, CompletableFuture<byte[]>> results = new TreeMap<>();
-    private final Map<String, byte[]> progress = new ConcurrentHashMap<>();
+    private final Map<String, CompletableFuture<byte[]>> resultsByMember = new TreeMap<>();
+    private final Map<String, byte[]> progressByMember = new ConcurrentHashMap<>();
     private final CompletableFuture<Boolean> cancelled = new CompletableFuture<>();
 
     public GridTask(Collection<String> members) {
-        members.forEach(member -> results.put(member, new CompletableFuture<>()));
+        members.forEach(member -> resultsByMember.put(member, new CompletableFuture<>()));
     }
 
     public Collection<String> members() {
-        return results.keySet();
+        return resultsByMember.keySet();
     }
 
     /** What a member's job returns. It fails with an {@link IOException} that says why the job was not done. */
     public CompletableFuture<byte[]> result(String member) {
-        return Objects.requireNonNull(results.get(member), member);
+        return Objects.requireNonNull(resultsByMember.get(member), member);
     }
 
     /** The result of a job that is done, or the last report of one that runs. Empty for any other. */
@@ -35,51 +35,52 @@ public final class GridTask {
         CompletableFuture<byte[]> result = result(member);
         return switch (result.state()) {
             case SUCCESS -> Optional.of(result.resultNow());
-            case RUNNING -> Optional.ofNullable(progress.get(member));
+            case RUNNING -> Optional.ofNullable(progressByMember.get(member));
             case FAILED, CANCELLED -> Optional.empty();
         };
     }
 
     /** Whether every job has succeeded or failed. */
     public boolean hasEnded() {
-        return results.values().stream().allMatch(CompletableFuture::isDone);
+        return resultsByMember.values().stream().allMatch(CompletableFuture::isDone);
     }
 
     /** Waits until all jobs have ended, or the time is over. */
-    public void await(Duration time) {
+    public void await(Duration timeout) {
         var _ =
-                CompletableFuture.allOf(results.values().toArray(CompletableFuture<?>[]::new))
+                CompletableFuture.allOf(
+                                resultsByMember.values().toArray(CompletableFuture<?>[]::new))
                         .exceptionally(_ -> null)
-                        .completeOnTimeout(null, time.toMillis(), TimeUnit.MILLISECONDS)
+                        .completeOnTimeout(null, timeout.toMillis(), TimeUnit.MILLISECONDS)
                         .join();
     }
 
     /** Fails the unfinished jobs and runs the cancel actions. */
     public void cancel() {
-        fail("the task was cancelled");
+        failAll("the task was cancelled");
         cancelled.complete(true);
     }
 
     // ---- Called by the grid
 
-    public void reported(String member, byte[] soFar) {
-        progress.put(member, soFar);
+    public void recordProgress(String member, byte[] partialResult) {
+        progressByMember.put(member, partialResult);
     }
 
     /** Clears the progress of a job that waits for its member to rejoin. */
-    public void interrupted(String member) {
-        progress.remove(member);
+    public void markInterrupted(String member) {
+        progressByMember.remove(member);
     }
 
     /** Has no effect if the job has already ended. */
-    public void fail(String member, String why) {
+    public void fail(String member, String reason) {
         result(member)
                 .completeExceptionally(
-                        new IOException("Storage " + member + " has not done its job: " + why));
+                        new IOException("Storage " + member + " has not done its job: " + reason));
     }
 
-    public void fail(String why) {
-        members().forEach(member -> fail(member, why));
+    public void failAll(String reason) {
+        members().forEach(member -> fail(member, reason));
     }
 
     public void onCancel(Runnable action) {

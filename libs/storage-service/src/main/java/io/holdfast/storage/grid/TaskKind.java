@@ -27,11 +27,15 @@ public enum TaskKind {
     }
 
     /** @param total 0 if unknown */
-    public RunningTask at(long done, long total) {
-        return RunningTask.newBuilder().setKind(word()).setDone(done).setTotal(total).build();
+    public RunningTask toRunningTask(long done, long total) {
+        return RunningTask.newBuilder()
+                .setKind(displayName())
+                .setDone(done)
+                .setTotal(total)
+                .build();
     }
 
-    public String word() {
+    public String displayName() {
         return name().toLowerCase(Locale.ROOT);
     }
 }

@@ -40,10 +40,10 @@ public final class ClientBudget implements FrameRepairer.Budget {
         /** Nanoseconds of lookups, commits and reads of manifests. */
         SERVER_TIME("server time");
 
-        private final String words;
+        private final String description;
 
-        Kind(String words) {
-            this.words = words;
+        Kind(String description) {
+            this.description = description;
         }
 
         /** Its name in metrics and files. */
@@ -66,34 +66,35 @@ public final class ClientBudget implements FrameRepairer.Budget {
     }
 
     /** The {@link ClientBudgetFile} key of the {@link #bytesSent} counts. */
-    static final String SENT = "client";
+    static final String SENT_KEY = "client";
 
-    private final ClientBudgets all;
-    private final boolean client;
+    private final ClientBudgets budgets;
+    private final boolean isClient;
     private final Map<Kind, Long> used = new EnumMap<>(Kind.class);
     private final Map<Exclusive, Lock> locks = new EnumMap<>(Exclusive.class);
 
     /** All bytes sent, under {@link #SENT_KEY}, and the usage of each space's last tenth, under its label. */
-    private final Map<String, SlidingDailySum> history = new HashMap<>();
+    private final Map<String, SlidingDailySum> dailySums = new HashMap<>();
 
     private long timeRefilledAt;
     private long nextAlarmAt;
 
-    /** @param client false for a node or a storage */
-    ClientBudget(ClientBudgets all, boolean client) {
-        this.all = all;
-        this.client = client;
-        this.timeRefilledAt = all.now();
+    /** @param isClient false for a node or a storage */
+    ClientBudget(ClientBudgets budgets, boolean isClient) {
+        this.budgets = budgets;
+        this.isClient = isClient;
+        this.timeRefilledAt = budgets.nowNanos();
     }
 
     boolean isClient() {
-        return client;
+        return isClient;
     }
 
     /** Whether this budget has {@code amount} left. Acquires nothing and counts no refusal. */
     public boolean allows(Kind resource, long amount) {
         if (resource.isSpace()) {
-            return all.space(resource).admits(amount, sum(resource.label(), SlidingDailySum.DAYS));
+            return budgets.space(resource)
+                    .admits(amount, sum(resource.label(), SlidingDailySum.DAYS));
         }
         return used(resource) + amount <= limit(resource);
     }
@@ -102,25 +103,25 @@ public final class ClientBudget implements FrameRepairer.Budget {
     public boolean tryAcquire(Kind resource, long amount) {
         boolean acquired =
                 resource.isSpace()
-                        ? tryTake(resource, all.space(resource), amount)
-                        : tryHold(resource, amount);
+                        ? tryAcquireSpace(resource, budgets.space(resource), amount)
+                        : tryAcquireReleasable(resource, amount);
         if (!acquired) {
-            all.countRefusal(resource);
+            budgets.countRefusal(resource);
         }
         return acquired;
     }
 
-    private synchronized boolean tryTake(Kind resource, FreeSpace space, long amount) {
+    private synchronized boolean tryAcquireSpace(Kind resource, FreeSpace space, long amount) {
         if (!space.admits(amount, sum(resource.label(), SlidingDailySum.DAYS))) {
             return false;
         }
         add(resource.label(), space.inLastTenth(amount));
-        add(SENT, resource == Kind.STORED_BYTES ? amount : 0);
+        add(SENT_KEY, resource == Kind.STORED_BYTES ? amount : 0);
         return true;
     }
 
-    private synchronized boolean tryHold(Kind resource, long amount) {
-        if (!allows(resource, amount) || !all.tryAdd(resource, amount, client)) {
+    private synchronized boolean tryAcquireReleasable(Kind resource, long amount) {
+        if (!allows(resource, amount) || !budgets.tryAdd(resource, amount, isClient)) {
             return false;
         }
         used.merge(resource, amount, Long::sum);
@@ -132,16 +133,19 @@ public final class ClientBudget implements FrameRepairer.Budget {
         if (!tryAcquire(resource, amount)) {
             throw resource.isSpace()
                     ? RpcErrors.status(
-                            ErrorDetail.Code.FULL, refusal(resource), "See: holdfast status", null)
+                            ErrorDetail.Code.FULL,
+                            refusalMessage(resource),
+                            "See: holdfast status",
+                            null)
                     : RpcErrors.status(
                             ErrorDetail.Code.UNAVAILABLE,
-                            refusal(resource),
+                            refusalMessage(resource),
                             "Try again when other jobs have ended",
                             null);
         }
     }
 
-    String refusal(Kind resource) {
+    String refusalMessage(Kind resource) {
         String rule =
                 switch (resource) {
                     case STORED_BYTES ->
@@ -155,10 +159,10 @@ public final class ClientBudget implements FrameRepairer.Budget {
                             "a client may take five minutes, and from then on a quarter of the time";
                     case SESSIONS, WRITE_STREAMS, READ_STREAMS, CALLS, UNSYNCED_BYTES ->
                             "it may have %d of the storage's %d"
-                                    .formatted(limit(resource), all.limits.total(resource));
+                                    .formatted(limit(resource), budgets.limits.total(resource));
                 };
         return "No %s left for this %s at the storage: %s"
-                .formatted(resource.words, client ? "client" : "node", rule);
+                .formatted(resource.description, isClient ? "client" : "node", rule);
     }
 
     /** Records an amount that is already in use, even beyond the budget. Not for space. */
@@ -168,7 +172,7 @@ public final class ClientBudget implements FrameRepairer.Budget {
         used.put(
                 resource,
                 resource == Kind.SERVER_TIME ? Math.clamp(now, 0, limit(resource) / 5 * 6) : now);
-        all.add(resource, amount, client);
+        budgets.add(resource, amount, isClient);
     }
 
     /** Gives back what was acquired or charged. Not for space. */
@@ -178,14 +182,14 @@ public final class ClientBudget implements FrameRepairer.Budget {
 
     /** Takes the index entries and the bytes of some frames. */
     @Override
-    public boolean tryStore(int frames, long bytes) {
+    public boolean tryReserve(int frames, long bytes) {
         return tryAcquire(Kind.INDEX_ENTRIES, frames) && tryAcquire(Kind.STORED_BYTES, bytes);
     }
 
     synchronized long used(Kind resource) {
         if (resource == Kind.SERVER_TIME) {
-            long now = all.now();
-            long refill = (now - timeRefilledAt) / all.limits.clients();
+            long now = budgets.nowNanos();
+            long refill = (now - timeRefilledAt) / budgets.limits.clients();
             used.computeIfPresent(resource, (_, nanos) -> Math.max(0, nanos - refill));
             timeRefilledAt = now;
         }
@@ -193,19 +197,19 @@ public final class ClientBudget implements FrameRepairer.Budget {
     }
 
     long limit(Kind resource) {
-        return client ? all.limits.perClient(resource) : all.limits.total(resource);
+        return isClient ? budgets.limits.perClient(resource) : budgets.limits.total(resource);
     }
 
     /** True at most once in five minutes, so that a client at its limit does not fill the log. */
     synchronized boolean isAlarmDue() {
-        boolean due = all.now() >= nextAlarmAt;
-        nextAlarmAt = due ? all.now() + TimeUnit.MINUTES.toNanos(5) : nextAlarmAt;
+        boolean due = budgets.nowNanos() >= nextAlarmAt;
+        nextAlarmAt = due ? budgets.nowNanos() + TimeUnit.MINUTES.toNanos(5) : nextAlarmAt;
         return due;
     }
 
     /** Nodes and storages get a new lock each time, so they never wait. */
     synchronized Lock lock(Exclusive work) {
-        return client
+        return isClient
                 ? locks.computeIfAbsent(work, _ -> new ReentrantLock(true))
                 : new ReentrantLock();
     }
@@ -215,36 +219,39 @@ public final class ClientBudget implements FrameRepairer.Budget {
         Lock lock = lock(work);
         lock.lock();
         try {
-            return call.answer();
+            return call.run();
         } finally {
             lock.unlock();
         }
     }
 
     /** Returns the bytes sent in the last {@code days} days, including today. */
-    long sent(int days) {
-        return sum(SENT, days);
+    long bytesSent(int days) {
+        return sum(SENT_KEY, days);
     }
 
     private synchronized long sum(String name, int days) {
-        SlidingDailySum counts = history.get(name);
-        return counts == null ? 0 : counts.sum(all.now(), days);
+        SlidingDailySum counts = dailySums.get(name);
+        return counts == null ? 0 : counts.sum(budgets.nowNanos(), days);
     }
 
     private void add(String name, long amount) {
         if (amount > 0) {
-            history.computeIfAbsent(name, _ -> new SlidingDailySum(all.now()))
-                    .add(all.now(), amount);
+            dailySums
+                    .computeIfAbsent(name, _ -> new SlidingDailySum(budgets.nowNanos()))
+                    .add(budgets.nowNanos(), amount);
         }
     }
 
     /** The counts that outlive a restart, by name. */
-    synchronized Map<String, long[]> saved() {
-        history.values().removeIf(counts -> counts.sum(all.now(), SlidingDailySum.DAYS) == 0);
-        return Map.copyOf(Maps.transformValues(history, SlidingDailySum::saved));
+    synchronized Map<String, long[]> snapshot() {
+        dailySums
+                .values()
+                .removeIf(counts -> counts.sum(budgets.nowNanos(), SlidingDailySum.DAYS) == 0);
+        return Map.copyOf(Maps.transformValues(dailySums, SlidingDailySum::snapshot));
     }
 
     synchronized void restore(String name, long[] saved) {
-        history.put(name, new SlidingDailySum(all.now(), saved));
+        dailySums.put(name, new SlidingDailySum(budgets.nowNanos(), saved));
     }
 }

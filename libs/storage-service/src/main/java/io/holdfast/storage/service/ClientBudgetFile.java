@@ -22,16 +22,16 @@ import org.slf4j.LoggerFactory;
  */
 final class ClientBudgetFile {
     private static final Logger log = LoggerFactory.getLogger(StorageService.class);
-    private static final String JOB = "job";
+    private static final String JOB_KEY = "job";
 
     /** Other kinds of line come from a later release and are ignored. */
-    private static final Set<String> COUNTS =
-            Set.of(ClientBudget.SENT, Kind.STORED_BYTES.label(), Kind.INDEX_ENTRIES.label());
+    private static final Set<String> CLIENT_COUNT_KEYS =
+            Set.of(ClientBudget.SENT_KEY, Kind.STORED_BYTES.label(), Kind.INDEX_ENTRIES.label());
 
     private final Path file;
     private final StorageSessionRegistry sessions;
-    private String saved = "";
-    private boolean fails;
+    private String lastSavedText = "";
+    private boolean lastSaveFailed;
 
     ClientBudgetFile(Path file, StorageSessionRegistry sessions) {
         this.file = file;
@@ -44,7 +44,7 @@ final class ClientBudgetFile {
             return;
         }
         try (Stream<String> lines = Files.lines(file)) {
-            lines.forEach(this::take);
+            lines.forEach(this::parseLine);
         } catch (IOException | RuntimeException e) {
             log.warn(
                     "Some upload totals of clients restart from zero: {} cannot be read: {}",
@@ -53,15 +53,15 @@ final class ClientBudgetFile {
         }
     }
 
-    private void take(String line) {
+    private void parseLine(String line) {
         String[] words = line.split(" ", -1);
         long[] numbers = Arrays.stream(words).skip(2).mapToLong(Long::parseLong).toArray();
         if (Arrays.stream(numbers).anyMatch(number -> number < 0)) {
             throw new IllegalArgumentException("a count is below 0");
         }
-        if (words[0].equals(JOB)) {
+        if (words[0].equals(JOB_KEY)) {
             sessions.restore(UUID.fromString(words[1]), numbers);
-        } else if (COUNTS.contains(words[0])) {
+        } else if (CLIENT_COUNT_KEYS.contains(words[0])) {
             sessions.budgets.of(words[1]).restore(words[0], numbers);
         }
     }
@@ -72,22 +72,22 @@ final class ClientBudgetFile {
         sessions.budgets
                 .clients()
                 .forEach((client, budget) ->
-                        new TreeMap<>(budget.saved())
+                        new TreeMap<>(budget.snapshot())
                                 .forEach((kind, counts) -> append(lines, kind, client, counts)));
-        sessions.saved().forEach((job, counts) -> append(lines, JOB, job, counts));
+        sessions.snapshot().forEach((job, counts) -> append(lines, JOB_KEY, job, counts));
         String text = lines.toString();
-        if (text.equals(saved)) {
+        if (text.equals(lastSavedText)) {
             return;
         }
         try {
             DurableFile.write(file, text.getBytes(StandardCharsets.UTF_8));
-            saved = text;
-            fails = false;
+            lastSavedText = text;
+            lastSaveFailed = false;
         } catch (IOException e) {
-            if (!fails) {
+            if (!lastSaveFailed) {
                 log.warn("Could not write {}; will retry: {}", file, e.toString());
             }
-            fails = true;
+            lastSaveFailed = true;
         }
     }
 

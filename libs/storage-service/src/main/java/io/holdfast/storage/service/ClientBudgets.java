@@ -18,10 +18,10 @@ import org.jspecify.annotations.Nullable;
 
 /** The {@link ClientBudget}s of one storage, their totals, and what {@code status} and the metrics say of them. Thread-safe. */
 public final class ClientBudgets {
-    public static final int NAMED = 3;
+    public static final int MAX_TOP_SENDERS = 3;
 
     /** Today and the day before. */
-    private static final int LATELY_DAYS = 2;
+    private static final int RECENT_DAYS = 2;
 
     /**
      * A client's upload volume.
@@ -34,58 +34,59 @@ public final class ClientBudgets {
     private record Refusal(long at, long freeBytes) {}
 
     final StorageLimits limits;
-    private final Function<Kind, FreeSpace> spaces;
+    private final Function<Kind, FreeSpace> freeSpace;
     private final LongSupplier nanoClock;
 
     /** Converts {@code nanoClock} to nanoseconds since 1970, which stay valid across restarts. */
-    private final long offset;
+    private final long epochOffsetNanos;
 
-    private final Map<String, ClientBudget> clients = new ConcurrentHashMap<>();
-    private final Map<PeerIdentity, ClientBudget> nodes = new ConcurrentHashMap<>();
-    private final Map<Kind, Long> held = new EnumMap<>(Kind.class);
+    private final Map<String, ClientBudget> clientBudgets = new ConcurrentHashMap<>();
+    private final Map<PeerIdentity, ClientBudget> nodeBudgets = new ConcurrentHashMap<>();
+    private final Map<Kind, Long> totalInUse = new EnumMap<>(Kind.class);
     private final Map<Kind, Long> refusals = new EnumMap<>(Kind.class);
     private long clientSessions;
-    private volatile @Nullable List<Sender> most;
+    private volatile @Nullable List<Sender> cachedTopSenders;
     private volatile @Nullable Refusal lastRefusal;
 
     /** @param freeSpace returns the current free {@link Kind#STORED_BYTES} or {@link Kind#INDEX_ENTRIES} */
     public ClientBudgets(
             StorageLimits limits,
-            Function<Kind, FreeSpace> spaces,
+            Function<Kind, FreeSpace> freeSpace,
             LongSupplier nanoClock,
             Instant now) {
         this.limits = limits;
-        this.spaces = spaces;
+        this.freeSpace = freeSpace;
         this.nanoClock = nanoClock;
-        this.offset = ChronoUnit.NANOS.between(Instant.EPOCH, now) - nanoClock.getAsLong();
+        this.epochOffsetNanos =
+                ChronoUnit.NANOS.between(Instant.EPOCH, now) - nanoClock.getAsLong();
     }
 
     /** The budget of a client, by the id in its agents' certificates. */
     public ClientBudget of(String client) {
-        return clients.computeIfAbsent(client, _ -> new ClientBudget(this, true));
+        return clientBudgets.computeIfAbsent(client, _ -> new ClientBudget(this, true));
     }
 
     ClientBudget of(PeerIdentity peer) {
         return peer.role().equals(PeerIdentity.AGENT)
                 ? of(peer.id())
-                : nodes.computeIfAbsent(peer, _ -> new ClientBudget(this, false));
+                : nodeBudgets.computeIfAbsent(peer, _ -> new ClientBudget(this, false));
     }
 
     Map<String, ClientBudget> clients() {
-        return clients;
+        return clientBudgets;
     }
 
-    long now() {
-        return nanoClock.getAsLong() + offset;
+    long nowNanos() {
+        return nanoClock.getAsLong() + epochOffsetNanos;
     }
 
     FreeSpace space(Kind resource) {
-        return spaces.apply(resource);
+        return freeSpace.apply(resource);
     }
 
     /** Adds to the total of a resource, unless that exceeds the storage's limit. */
     synchronized boolean tryAdd(Kind resource, long amount, boolean client) {
-        if (held.getOrDefault(resource, 0L) + amount > limits.total(resource)) {
+        if (totalInUse.getOrDefault(resource, 0L) + amount > limits.total(resource)) {
             return false;
         }
         add(resource, amount, client);
@@ -94,7 +95,7 @@ public final class ClientBudgets {
 
     synchronized void add(Kind resource, long amount, boolean client) {
         // Time is not held, so it has no total.
-        held.merge(resource, resource == Kind.SERVER_TIME ? 0 : amount, Long::sum);
+        totalInUse.merge(resource, resource == Kind.SERVER_TIME ? 0 : amount, Long::sum);
         clientSessions += resource == Kind.SESSIONS && client ? amount : 0;
     }
 
@@ -113,53 +114,54 @@ public final class ClientBudgets {
     }
 
     /** Records that a backup was refused for lack of space. */
-    void backupRefused(long freeBytes) {
-        lastRefusal = new Refusal(now(), freeBytes);
-        recount();
+    void recordBackupRefused(long freeBytes) {
+        lastRefusal = new Refusal(nowNanos(), freeBytes);
+        invalidateTopSenders();
     }
 
     /** Whether a backup was refused recently and no space has been freed since. */
-    public boolean refuses(long freeBytes, long diskBytes) {
+    public boolean isRefusingBackups(long freeBytes, long diskBytes) {
         Refusal last = lastRefusal;
         return last != null
-                && now() - last.at() < TimeUnit.DAYS.toNanos(LATELY_DAYS)
+                && nowNanos() - last.at() < TimeUnit.DAYS.toNanos(RECENT_DAYS)
                 && freeBytes <= last.freeBytes() + diskBytes / 100;
     }
 
     /** Makes the next {@link #topSenders()} recompute, in time linear in the number of clients. */
-    void recount() {
-        most = null;
+    void invalidateTopSenders() {
+        cachedTopSenders = null;
     }
 
-    public List<Sender> most() {
-        List<Sender> known = most;
+    public List<Sender> topSenders() {
+        List<Sender> known = cachedTopSenders;
         if (known == null) {
             known =
-                    most(
-                            clients.entrySet().stream()
+                    topSenders(
+                            clientBudgets.entrySet().stream()
                                     .map(one -> sender(one.getKey(), one.getValue()))
                                     .filter(sender -> sender.bytes() > 0)
                                     .toList());
-            most = known;
+            cachedTopSenders = known;
         }
         return known;
     }
 
     private static Sender sender(String client, ClientBudget budget) {
-        return new Sender(client, budget.sent(SlidingDailySum.DAYS), budget.sent(LATELY_DAYS));
+        return new Sender(
+                client, budget.bytesSent(SlidingDailySum.DAYS), budget.bytesSent(RECENT_DAYS));
     }
 
     /**
      * Returns the largest recent sender, then the largest over two weeks, so that a legitimate first backup cannot hide a
      * flood.
      */
-    public static List<Sender> most(List<Sender> all) {
+    public static List<Sender> topSenders(List<Sender> all) {
         return Stream.concat(
                         all.stream().max(Comparator.comparingLong(Sender::lately)).stream()
                                 .filter(sender -> sender.lately() > 0),
                         all.stream().sorted(Comparator.comparingLong(Sender::bytes).reversed()))
                 .distinct()
-                .limit(NAMED)
+                .limit(MAX_TOP_SENDERS)
                 .toList();
     }
 }

@@ -18,10 +18,10 @@ import org.slf4j.LoggerFactory;
  */
 final class ErrorRedactor extends ClientVisibleFrames.ForwardingFrames {
     private static final Logger log = LoggerFactory.getLogger(StorageService.class);
-    private static final String SEE = "; the log of the storage's node says more";
+    private static final String SEE_LOG_HINT = "; the log of the storage's node says more";
 
-    ErrorRedactor(ClientVisibleFrames.Frames lent) {
-        super(lent);
+    ErrorRedactor(ClientVisibleFrames.Frames delegate) {
+        super(delegate);
     }
 
     @Override
@@ -32,7 +32,8 @@ final class ErrorRedactor extends ClientVisibleFrames.ForwardingFrames {
             throw new StoreException.Missing("Chunk " + id + " is not in this store");
         } catch (StoreException.Corrupt e) {
             log.warn("{}", e.getMessage());
-            throw new StoreException.Corrupt("Chunk " + id + " is damaged in this store" + SEE);
+            throw new StoreException.Corrupt(
+                    "Chunk " + id + " is damaged in this store" + SEE_LOG_HINT);
         }
     }
 
@@ -40,24 +41,24 @@ final class ErrorRedactor extends ClientVisibleFrames.ForwardingFrames {
      * Like {@link RpcErrors#fromHandler}, but redacted for agents. Read errors must already have been redacted by {@link
      * #read}.
      */
-    static StatusRuntimeException status(PeerIdentity peer, Throwable thrown) {
-        StatusRuntimeException whole = RpcErrors.fromHandler(thrown);
+    static StatusRuntimeException toStatus(PeerIdentity peer, Throwable thrown) {
+        StatusRuntimeException unredacted = RpcErrors.fromHandler(thrown);
         if (!peer.role().equals(PeerIdentity.AGENT)) {
-            return whole;
+            return unredacted;
         }
         if (thrown instanceof StoreException.Full && thrown.getCause() != null) {
             log.warn("{}", thrown.getMessage());
             return RpcErrors.fromHandler(
                     new StoreException.Full(
-                            "The storage has no space left, or can open no file" + SEE));
+                            "The storage has no space left, or can open no file" + SEE_LOG_HINT));
         }
-        if (whole.getStatus().getCode() != Status.Code.UNKNOWN) {
-            return whole;
+        if (unredacted.getStatus().getCode() != Status.Code.UNKNOWN) {
+            return unredacted;
         }
         String what =
                 thrown instanceof IOException || thrown instanceof UncheckedIOException
                         ? "The storage could not read or write: its disk or its bucket fails"
                         : "The storage had an internal error";
-        return Status.UNKNOWN.withDescription(what + SEE).asRuntimeException();
+        return Status.UNKNOWN.withDescription(what + SEE_LOG_HINT).asRuntimeException();
     }
 }

@@ -24,70 +24,70 @@ import org.jspecify.annotations.Nullable;
  * at a time; frames are read only when the socket takes more.
  */
 final class FrameReadHandler implements StreamObserver<ReadRequest> {
-    static final int MAX_IDS = 1024;
+    static final int MAX_IDS_PER_REQUEST = 1024;
 
     /** Frames are batched up to this size, because each reply costs as much as decrypting several small frames. */
-    private static final int GATHER_BYTES = 256 << 10;
+    private static final int BATCH_BYTES = 256 << 10;
 
     /** A batch is sent after this time at the latest, so that the agent does not time out on a slow disk. */
-    private static final long GATHER_NANOS = TimeUnit.SECONDS.toNanos(2);
+    private static final long MAX_BATCH_NANOS = TimeUnit.SECONDS.toNanos(2);
 
-    private static final int READY_BYTES = 2 << 20;
+    private static final int READY_THRESHOLD_BYTES = 2 << 20;
     private static final Set<Purpose> PURPOSES =
             Set.of(Purpose.RESTORE, Purpose.BACKUP, Purpose.REPLICATE);
 
-    private final RequestContextCheck check;
+    private final RequestContextCheck contextCheck;
     private final StorageSessionRegistry sessions;
     private final ClientBudget budget;
-    private final RequestTimeThrottle time;
+    private final RequestTimeThrottle throttle;
     private final PeerIdentity peer;
     private final ServerCallStreamObserver<ReadReply> replies;
-    private final ArrayDeque<ChunkId> wanted = new ArrayDeque<>();
-    private StorageSessionRegistry.@Nullable Use use;
+    private final ArrayDeque<ChunkId> pendingIds = new ArrayDeque<>();
+    private StorageSessionRegistry.@Nullable Use sessionUse;
     private boolean halfClosed;
     private boolean ended;
-    private boolean asked;
-    private boolean together;
-    private boolean placed;
+    private boolean nextRequested;
+    private boolean batchReplies;
+    private boolean holdsStreamSlot;
 
     FrameReadHandler(
-            RequestContextCheck check,
+            RequestContextCheck contextCheck,
             StorageSessionRegistry sessions,
-            RequestTimeThrottle time,
+            RequestTimeThrottle throttle,
             PeerIdentity peer,
             ServerCallStreamObserver<ReadReply> replies) {
-        this.check = check;
+        this.contextCheck = contextCheck;
         this.sessions = sessions;
         this.budget = sessions.budgets.of(peer);
-        this.time = time;
+        this.throttle = throttle;
         this.peer = peer;
 
         this.replies = replies;
-        replies.setOnReadyThreshold(READY_BYTES);
-        replies.setOnReadyHandler(this::pump);
-        replies.setOnCancelHandler(this::gone);
-        replies.setOnCloseHandler(this::gone);
+        replies.setOnReadyThreshold(READY_THRESHOLD_BYTES);
+        replies.setOnReadyHandler(this::sendWhileReady);
+        replies.setOnCancelHandler(this::onCallClosed);
+        replies.setOnCloseHandler(this::onCallClosed);
         replies.disableAutoRequest();
-        ask();
+        requestNext();
     }
 
     @Override
     public void onNext(ReadRequest request) {
-        asked = false;
+        nextRequested = false;
         try {
-            if (use == null) {
+            if (sessionUse == null) {
                 begin(request);
             }
-            wanted.addAll(WireCodec.chunkIds(request.getIds(), MAX_IDS));
+            pendingIds.addAll(WireCodec.chunkIds(request.getIds(), MAX_IDS_PER_REQUEST));
         } catch (RuntimeException e) {
             fail(e);
             return;
         }
-        pump();
+        sendWhileReady();
     }
 
     private void begin(ReadRequest request) {
-        check.acceptStale(request.getContext());
+        contextCheck.acceptStale(request.getContext());
         StorageSessionRegistry.Use begun = sessions.use(request.getSession(), peer, PURPOSES);
         try {
             budget.acquire(Kind.READ_STREAMS, 1);
@@ -95,34 +95,34 @@ final class FrameReadHandler implements StreamObserver<ReadRequest> {
             begun.close();
             throw e;
         }
-        use = begun;
-        placed = true;
-        together = request.getTogether();
+        sessionUse = begun;
+        holdsStreamSlot = true;
+        batchReplies = request.getTogether();
     }
 
     @Override
     public void onError(Throwable why) {
-        gone();
+        onCallClosed();
     }
 
     /** Called when the call has ended in any way and no reply is buffered. */
-    private void gone() {
+    private void onCallClosed() {
         end();
-        leave();
+        releaseStreamSlot();
     }
 
     @Override
     public void onCompleted() {
         halfClosed = true;
-        pump();
+        sendWhileReady();
     }
 
-    private void pump() {
+    private void sendWhileReady() {
         try {
-            StorageSessionRegistry.Use current = use;
-            while (!ended && current != null && !wanted.isEmpty() && replies.isReady()) {
+            StorageSessionRegistry.Use current = sessionUse;
+            while (!ended && current != null && !pendingIds.isEmpty() && replies.isReady()) {
                 serve(current.session());
-                sessions.weigh(current.session());
+                sessions.chargeMemory(current.session());
             }
         } catch (IOException | RuntimeException e) {
             fail(e);
@@ -130,31 +130,31 @@ final class FrameReadHandler implements StreamObserver<ReadRequest> {
         if (ended) {
             return;
         }
-        if (wanted.isEmpty() && halfClosed) {
+        if (pendingIds.isEmpty() && halfClosed) {
             end();
             replies.onCompleted();
-        } else if (wanted.size() < MAX_IDS && !halfClosed) {
-            ask();
+        } else if (pendingIds.size() < MAX_IDS_PER_REQUEST && !halfClosed) {
+            requestNext();
         }
     }
 
     /** Restoring file content is not charged as server time: it may take as long as the disk needs. */
     private void serve(StorageSessionRegistry.Session session) throws IOException {
         if (session.purpose == Purpose.RESTORE && !session.ticket.getNamesOnly()) {
-            reply(session);
+            sendBatch(session);
             return;
         }
         var _ =
-                time.charged(
+                throttle.runCharged(
                         peer,
                         () -> {
-                            reply(session);
+                            sendBatch(session);
                             return true;
                         });
     }
 
     /** Sends the next batch. If a frame cannot be read, still sends those before it. */
-    private void reply(StorageSessionRegistry.Session session) throws IOException {
+    private void sendBatch(StorageSessionRegistry.Session session) throws IOException {
         ReadReply.Builder reply = ReadReply.newBuilder();
         long began = System.nanoTime();
         int bytes = 0;
@@ -163,10 +163,10 @@ final class FrameReadHandler implements StreamObserver<ReadRequest> {
                 byte[] frame = readNext(session);
                 reply.addFrames(UnsafeByteOperations.unsafeWrap(frame));
                 bytes += frame.length;
-            } while (together
-                    && bytes < GATHER_BYTES
-                    && !wanted.isEmpty()
-                    && System.nanoTime() - began < GATHER_NANOS);
+            } while (batchReplies
+                    && bytes < BATCH_BYTES
+                    && !pendingIds.isEmpty()
+                    && System.nanoTime() - began < MAX_BATCH_NANOS);
         } finally {
             if (bytes > 0) {
                 replies.onNext(reply.build());
@@ -178,16 +178,17 @@ final class FrameReadHandler implements StreamObserver<ReadRequest> {
         if (Context.current().isCancelled()) {
             throw Status.CANCELLED.asRuntimeException(); // each frame may have to be fetched
         }
-        if (session.ended()) {
-            throw StorageSessionRegistry.ended(session.id); // nobody would release what a read pins
+        if (session.hasEnded()) {
+            throw StorageSessionRegistry.sessionEndedError(
+                    session.id); // nobody would release what a read pins
         }
-        session.store.ahead(wanted);
-        return session.store.read(wanted.remove());
+        session.store.prefetch(pendingIds);
+        return session.store.read(pendingIds.remove());
     }
 
-    private void ask() {
-        if (!asked) {
-            asked = true;
+    private void requestNext() {
+        if (!nextRequested) {
+            nextRequested = true;
             replies.request(1);
         }
     }
@@ -195,28 +196,28 @@ final class FrameReadHandler implements StreamObserver<ReadRequest> {
     private void fail(Throwable thrown) {
         if (!ended) {
             end();
-            replies.onError(ErrorRedactor.status(peer, thrown));
+            replies.onError(ErrorRedactor.toStatus(peer, thrown));
         }
     }
 
     private void end() {
         if (!ended) {
             ended = true;
-            wanted.clear();
-            if (use != null) {
-                use.close();
+            pendingIds.clear();
+            if (sessionUse != null) {
+                sessionUse.close();
             }
             // Stream slots bound the buffered replies, so a stream with a backlog keeps its slot
             // until it has drained.
             if (replies.isReady()) {
-                leave();
+                releaseStreamSlot();
             }
         }
     }
 
-    private void leave() {
-        if (placed) {
-            placed = false;
+    private void releaseStreamSlot() {
+        if (holdsStreamSlot) {
+            holdsStreamSlot = false;
             budget.release(Kind.READ_STREAMS, 1);
         }
     }

@@ -39,14 +39,14 @@ import org.slf4j.LoggerFactory;
  */
 final class FrameUploadHandler implements StreamObserver<ParsedPutRequest> {
     private static final Logger log = LoggerFactory.getLogger(StorageService.class);
-    private static final long GATHER_BYTES = 4 << 20;
-    private static final long GATHER_NANOS = TimeUnit.MILLISECONDS.toNanos(8);
+    private static final long SYNC_BATCH_BYTES = 4 << 20;
+    private static final long SYNC_DELAY_NANOS = TimeUnit.MILLISECONDS.toNanos(8);
 
     /** Covers the fixed cost of a frame: an index entry, memory and a share of an fsync. */
-    private static final int LEAST_BYTES = 4096;
+    private static final int MIN_CHARGE_BYTES = 4096;
 
     /** Limits the replies buffered for a slow sender; each takes thirty times its size in memory. */
-    private static final int UNREAD_BYTES = 1024;
+    private static final int MAX_UNREAD_REPLY_BYTES = 1024;
 
     /** The interval of heartbeats to a sender that waits for a grant. */
     private static final long HEARTBEAT_SECONDS = 10;
@@ -54,21 +54,21 @@ final class FrameUploadHandler implements StreamObserver<ParsedPutRequest> {
     private static final Set<Purpose> PURPOSES = Set.of(Purpose.BACKUP, Purpose.REPLICATE);
 
     private final ChunkStore store;
-    private final RequestContextCheck check;
+    private final RequestContextCheck contextCheck;
     private final StorageSessionRegistry sessions;
     private final UploadGrants grants;
     private final SecurityAlarmSink alarms;
     private final ClientBudget budget;
     private final PeerIdentity peer;
-    private final boolean agent;
+    private final boolean isAgent;
     private final ServerCallStreamObserver<PutReply> replies;
 
     private final ReentrantLock lock = new ReentrantLock();
     private final Condition changed = lock.newCondition();
-    private StorageSessionRegistry.@Nullable Use use;
-    private long appended;
-    private long durable;
-    private long told;
+    private StorageSessionRegistry.@Nullable Use sessionUse;
+    private long appendedSequence;
+    private long durableSequence;
+    private long ackedSequence;
 
     /** This stream's part of the budget's unsynced bytes. */
     private long unsyncedBytes;
@@ -80,29 +80,29 @@ final class FrameUploadHandler implements StreamObserver<ParsedPutRequest> {
     private boolean released;
 
     /** The last frame that may have reached the store. Accessed only by the call's thread. */
-    private long offered;
+    private long offeredSequence;
 
     FrameUploadHandler(
             ChunkStore store,
-            RequestContextCheck check,
+            RequestContextCheck contextCheck,
             StorageSessionRegistry sessions,
             UploadGrants grants,
             SecurityAlarmSink alarms,
             PeerIdentity peer,
             ServerCallStreamObserver<PutReply> replies) {
         this.store = store;
-        this.check = check;
+        this.contextCheck = contextCheck;
         this.sessions = sessions;
         this.grants = grants;
         this.alarms = alarms;
         this.budget = sessions.budgets.of(peer);
         this.peer = peer;
-        this.agent = peer.role().equals(PeerIdentity.AGENT);
+        this.isAgent = peer.role().equals(PeerIdentity.AGENT);
         this.replies = replies;
-        replies.setOnCancelHandler(this::cancelled);
+        replies.setOnCancelHandler(this::onCancelled);
         replies.setOnCloseHandler(this::end); // also after an Error
-        replies.setOnReadyThreshold(UNREAD_BYTES);
-        replies.setOnReadyHandler(this::tellIfRoom);
+        replies.setOnReadyThreshold(MAX_UNREAD_REPLY_BYTES);
+        replies.setOnReadyHandler(this::acknowledgeIfReady);
         replies.disableAutoRequest();
         replies.request(1);
     }
@@ -110,23 +110,23 @@ final class FrameUploadHandler implements StreamObserver<ParsedPutRequest> {
     @Override
     public void onNext(ParsedPutRequest frames) {
         try {
-            take(frames);
+            handleRequest(frames);
             frames.recycle(); // the buffer of a refused request is not pooled
         } catch (IOException | RuntimeException e) {
-            syncRest();
+            syncAfterAbort();
             fail(e);
         }
     }
 
-    private void take(ParsedPutRequest frames) throws IOException {
-        if (!frames.malformed.isEmpty()) {
-            if (use != null) {
-                bar(use.session(), "A request is malformed: " + frames.malformed);
+    private void handleRequest(ParsedPutRequest frames) throws IOException {
+        if (!frames.parseError.isEmpty()) {
+            if (sessionUse != null) {
+                banJob(sessionUse.session(), "A request is malformed: " + frames.parseError);
             }
             throw RpcErrors.refused(
-                    "PutRequest is malformed: " + frames.malformed, "Correct the sender");
+                    "PutRequest is malformed: " + frames.parseError, "Correct the sender");
         }
-        StorageSessionRegistry.Use current = use;
+        StorageSessionRegistry.Use current = sessionUse;
         if (current == null) {
             current = begin(frames);
         }
@@ -135,37 +135,40 @@ final class FrameUploadHandler implements StreamObserver<ParsedPutRequest> {
             grant(session, frames);
             return;
         }
-        if (frames.sequence != appended + 1) {
+        if (frames.sequence != appendedSequence + 1) {
             throw RpcErrors.refused(
-                    "Frame has sequence number " + frames.sequence + ", expected " + (appended + 1),
+                    "Frame has sequence number "
+                            + frames.sequence
+                            + ", expected "
+                            + (appendedSequence + 1),
                     "Number the frames of a stream 1, 2, 3, ...");
         }
-        requireFrames(session, frames);
+        validateFrames(session, frames);
         long frameBytes = 0;
         long bytes = 0;
-        for (int i = 0; i < frames.count(); i++) {
+        for (int i = 0; i < frames.frameCount(); i++) {
             frameBytes += frames.length(i);
-            bytes += Math.max(LEAST_BYTES, frames.length(i));
+            bytes += Math.max(MIN_CHARGE_BYTES, frames.length(i));
         }
-        if (session.asksFirst && frameBytes > grantedBytes) {
+        if (session.needsGrants && frameBytes > grantedBytes) {
             throw RpcErrors.refused(
                     "Frames of " + frameBytes + " bytes came without a grant for them",
                     "Ask first");
         }
         awaitOwnSync(bytes);
-        if (session.ended()) {
-            throw StorageSessionRegistry.ended(session.id);
+        if (session.hasEnded()) {
+            throw StorageSessionRegistry.sessionEndedError(session.id);
         }
-        session.send(bytes, frameBytes);
-        takeSpace(frames.count(), bytes);
-        budget.release(Kind.SERVER_TIME, frameBytes * RequestTimeThrottle.NANOS_PER_BYTE);
-        offered = appended + frames.count();
-        for (int i = 0; i < frames.count(); i++) {
+        session.chargeUpload(bytes, frameBytes);
+        reserveSpace(frames.frameCount(), bytes);
+        budget.release(Kind.SERVER_TIME, frameBytes * RequestTimeThrottle.CREDIT_NANOS_PER_BYTE);
+        offeredSequence = appendedSequence + frames.frameCount();
+        for (int i = 0; i < frames.frameCount(); i++) {
             session.store.append(frames.buffer, frames.offset(i), frames.length(i));
         }
         lock.lock();
         try {
-            appended += frames.count();
+            appendedSequence += frames.frameCount();
             chargeUnsynced(bytes);
             releaseGrant();
             changed.signalAll();
@@ -177,32 +180,35 @@ final class FrameUploadHandler implements StreamObserver<ParsedPutRequest> {
         }
     }
 
-    private void grant(StorageSessionRegistry.Session session, ParsedPutRequest ask) {
-        if (!session.asksFirst
+    private void grant(StorageSessionRegistry.Session session, ParsedPutRequest request) {
+        if (!session.needsGrants
                 || grantedBytes > 0
-                || ask.count() > 0
-                || ask.askBytes < 0
-                || ask.askBytes > WireCodec.MAX_MESSAGE_BYTES) {
+                || request.frameCount() > 0
+                || request.askBytes < 0
+                || request.askBytes > WireCodec.MAX_MESSAGE_BYTES) {
             throw RpcErrors.refused(
-                    "A grant of " + ask.askBytes + " bytes cannot be given",
+                    "A grant of " + request.askBytes + " bytes cannot be given",
                     "Ask where the session needs it, without frames, and for one request at a time");
         }
-        locked(() -> awaitsGrant = true);
-        grants.acquire(budget, (int) ask.askBytes);
-        locked(() -> {
+        withLock(() -> awaitsGrant = true);
+        grants.acquire(budget, (int) request.askBytes);
+        withLock(() -> {
             awaitsGrant = false;
-            grantedBytes = (int) ask.askBytes;
+            grantedBytes = (int) request.askBytes;
             if (ended) {
                 releaseGrant();
             } else {
                 replies.onNext(
-                        PutReply.newBuilder().setDurableSequence(told).setGranted(true).build());
+                        PutReply.newBuilder()
+                                .setDurableSequence(ackedSequence)
+                                .setGranted(true)
+                                .build());
                 replies.request(1);
             }
         });
     }
 
-    private void locked(Runnable step) {
+    private void withLock(Runnable step) {
         lock.lock();
         try {
             step.run();
@@ -240,9 +246,9 @@ final class FrameUploadHandler implements StreamObserver<ParsedPutRequest> {
     }
 
     /** A client takes space from its budget; the other site's storage may take all but what the node itself needs. */
-    private void takeSpace(int frames, long bytes) throws IOException {
-        if (!agent) {
-            if (store.usage().roomBytes() < bytes) {
+    private void reserveSpace(int frames, long bytes) throws IOException {
+        if (!isAgent) {
+            if (store.usage().freeForReplication() < bytes) {
                 requireWorkingStore();
                 throw new StoreException.Full(
                         "No space left on the storage's disk except its node's reserve; see: holdfast status");
@@ -254,7 +260,7 @@ final class FrameUploadHandler implements StreamObserver<ParsedPutRequest> {
             budget.acquire(Kind.STORED_BYTES, bytes);
         } catch (StatusRuntimeException full) {
             requireWorkingStore();
-            sessions.budgets.backupRefused(store.usage().freeBytes());
+            sessions.budgets.recordBackupRefused(store.usage().freeBytes());
             throw full;
         }
     }
@@ -268,38 +274,38 @@ final class FrameUploadHandler implements StreamObserver<ParsedPutRequest> {
     }
 
     /** Validates all frames before any is appended. A correct agent never fails this, so the job of one that does is banned. */
-    private void requireFrames(StorageSessionRegistry.Session session, ParsedPutRequest frames)
+    private void validateFrames(StorageSessionRegistry.Session session, ParsedPutRequest frames)
             throws StoreException.Corrupt {
-        for (int i = 0; i < frames.count(); i++) {
+        for (int i = 0; i < frames.frameCount(); i++) {
             Frame.Header header;
             try {
                 header = Frame.parse(frames.buffer, frames.offset(i), frames.length(i));
-                if (agent && PaddingFrame.is(header)) {
+                if (isAgent && PaddingFrame.isPadding(header)) {
                     // The other site would drop it, and never have this backup whole.
                     throw new StoreException.Corrupt("Not a frame: its domain is that of filler");
                 }
             } catch (StoreException.Corrupt e) {
-                bar(session, String.valueOf(e.getMessage()));
+                banJob(session, String.valueOf(e.getMessage()));
                 throw e;
             }
             if (header.kind() == FrameKind.PIECE) {
-                String what = "Frame " + (frames.sequence + i) + " is a PIECE";
-                bar(session, what);
-                throw RpcErrors.refused(what, "Send a PIECE by CommitPiece");
+                String reason = "Frame " + (frames.sequence + i) + " is a PIECE";
+                banJob(session, reason);
+                throw RpcErrors.refused(reason, "Send a PIECE by CommitPiece");
             }
         }
     }
 
-    private void bar(StorageSessionRegistry.Session session, String what) {
-        if (agent) {
+    private void banJob(StorageSessionRegistry.Session session, String reason) {
+        if (isAgent) {
             alarms.raise(
                     peer.uri(),
                     SecurityAlarmSink.NO_FRAME,
                     "Job %s of client %s is no longer served by this storage. %s"
                             .formatted(
-                                    sessions.bar(session),
+                                    sessions.banJob(session),
                                     session.ticket.getFields().getClientName(),
-                                    what));
+                                    reason));
         }
     }
 
@@ -307,11 +313,11 @@ final class FrameUploadHandler implements StreamObserver<ParsedPutRequest> {
      * Syncs the frames of an aborted stream, or a client could fill the store's memory with unsynced frames. Runs on the call's
      * thread, so nothing is appended meanwhile.
      */
-    private void syncRest() {
-        if (offered <= durable()) {
+    private void syncAfterAbort() {
+        if (offeredSequence <= durableSequence()) {
             return;
         }
-        offered = 0;
+        offeredSequence = 0;
         try {
             store.sync();
         } catch (IOException | RuntimeException e) {
@@ -319,10 +325,10 @@ final class FrameUploadHandler implements StreamObserver<ParsedPutRequest> {
         }
     }
 
-    private long durable() {
+    private long durableSequence() {
         lock.lock();
         try {
-            return durable;
+            return durableSequence;
         } finally {
             lock.unlock();
         }
@@ -335,21 +341,21 @@ final class FrameUploadHandler implements StreamObserver<ParsedPutRequest> {
                     "The first PutRequest of a stream has no context",
                     "Send context and session in the first message");
         }
-        check.acceptStale(frames.context);
+        contextCheck.acceptStale(frames.context);
         StorageSessionRegistry.Use begun = sessions.use(frames.session, peer, PURPOSES);
         try {
-            budget.acquire(Kind.WRITE_STREAMS, places(begun));
+            budget.acquire(Kind.WRITE_STREAMS, streamSlots(begun));
         } catch (RuntimeException e) {
             begun.close();
             throw e;
         }
         lock.lock();
         try {
-            use = begun;
+            sessionUse = begun;
             if (ended) {
                 release();
             } else {
-                Thread.ofVirtual().name("put-sync").start(() -> syncAll(begun.session()));
+                Thread.ofVirtual().name("put-sync").start(() -> runSyncLoop(begun.session()));
             }
         } finally {
             lock.unlock();
@@ -357,17 +363,17 @@ final class FrameUploadHandler implements StreamObserver<ParsedPutRequest> {
         return begun;
     }
 
-    private static int places(StorageSessionRegistry.Use use) {
-        return use.session().asksFirst ? 0 : 1;
+    private static int streamSlots(StorageSessionRegistry.Use sessionUse) {
+        return sessionUse.session().needsGrants ? 0 : 1;
     }
 
     @Override
     public void onError(Throwable why) {
-        cancelled();
+        onCancelled();
     }
 
-    private void cancelled() {
-        syncRest();
+    private void onCancelled() {
+        syncAfterAbort();
         end();
     }
 
@@ -376,7 +382,7 @@ final class FrameUploadHandler implements StreamObserver<ParsedPutRequest> {
         lock.lock();
         try {
             halfClosed = true;
-            if (use == null && !ended) {
+            if (sessionUse == null && !ended) {
                 ended = true;
                 replies.onCompleted(); // a stream without frames
             }
@@ -386,7 +392,7 @@ final class FrameUploadHandler implements StreamObserver<ParsedPutRequest> {
         }
     }
 
-    private void syncAll(StorageSessionRegistry.Session session) {
+    private void runSyncLoop(StorageSessionRegistry.Session session) {
         try {
             while (awaitWork()) {
                 syncOnce(session);
@@ -405,20 +411,20 @@ final class FrameUploadHandler implements StreamObserver<ParsedPutRequest> {
     private boolean awaitWork() throws InterruptedException {
         lock.lock();
         try {
-            while (!ended && appended == durable && !halfClosed) {
+            while (!ended && appendedSequence == durableSequence && !halfClosed) {
                 if (!changed.await(HEARTBEAT_SECONDS, TimeUnit.SECONDS)
                         && awaitsGrant
                         && !ended
                         && replies.isReady()) {
-                    replies.onNext(PutReply.newBuilder().setDurableSequence(told).build());
+                    replies.onNext(PutReply.newBuilder().setDurableSequence(ackedSequence).build());
                 }
             }
-            long nanos = GATHER_NANOS;
-            while (!ended && !halfClosed && unsyncedBytes < GATHER_BYTES && nanos > 0) {
+            long nanos = SYNC_DELAY_NANOS;
+            while (!ended && !halfClosed && unsyncedBytes < SYNC_BATCH_BYTES && nanos > 0) {
                 nanos = changed.awaitNanos(nanos);
             }
-            if (!ended && halfClosed && appended == durable) {
-                tell();
+            if (!ended && halfClosed && appendedSequence == durableSequence) {
+                acknowledge();
                 ended = true;
                 replies.onCompleted();
             }
@@ -433,30 +439,30 @@ final class FrameUploadHandler implements StreamObserver<ParsedPutRequest> {
         long bytes;
         lock.lock();
         try {
-            target = appended;
+            target = appendedSequence;
             bytes = unsyncedBytes;
         } finally {
             lock.unlock();
         }
         store.sync();
-        sessions.weigh(session);
+        sessions.chargeMemory(session);
         lock.lock();
         try {
-            durable = target;
+            durableSequence = target;
             chargeUnsynced(-bytes);
             changed.signalAll();
-            tellIfRoom();
+            acknowledgeIfReady();
         } finally {
             lock.unlock();
         }
     }
 
     /** Acknowledgements are cumulative, so none is queued for a sender that is not reading. */
-    private void tellIfRoom() {
+    private void acknowledgeIfReady() {
         lock.lock();
         try {
             if (!ended && replies.isReady()) {
-                tell();
+                acknowledge();
             }
         } finally {
             lock.unlock();
@@ -464,10 +470,10 @@ final class FrameUploadHandler implements StreamObserver<ParsedPutRequest> {
     }
 
     /** Requires the lock. */
-    private void tell() {
-        if (told < durable) {
-            told = durable;
-            replies.onNext(PutReply.newBuilder().setDurableSequence(told).build());
+    private void acknowledge() {
+        if (ackedSequence < durableSequence) {
+            ackedSequence = durableSequence;
+            replies.onNext(PutReply.newBuilder().setDurableSequence(ackedSequence).build());
         }
     }
 
@@ -475,7 +481,7 @@ final class FrameUploadHandler implements StreamObserver<ParsedPutRequest> {
         lock.lock();
         try {
             if (!ended) {
-                replies.onError(ErrorRedactor.status(peer, thrown));
+                replies.onError(ErrorRedactor.toStatus(peer, thrown));
             }
             end();
         } finally {
@@ -496,11 +502,11 @@ final class FrameUploadHandler implements StreamObserver<ParsedPutRequest> {
     }
 
     private void release() {
-        if (use != null && !released) {
+        if (sessionUse != null && !released) {
             chargeUnsynced(-unsyncedBytes);
             released = true;
-            use.close();
-            budget.release(Kind.WRITE_STREAMS, places(use));
+            sessionUse.close();
+            budget.release(Kind.WRITE_STREAMS, streamSlots(sessionUse));
             releaseGrant();
         }
     }

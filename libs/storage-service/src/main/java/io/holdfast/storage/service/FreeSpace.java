@@ -11,7 +11,7 @@ public record FreeSpace(long free, long total) {
     /** Returns the free space of a store's index, or of its disk without the node's reserve. */
     public static FreeSpace of(ChunkStore.Usage usage, ClientBudget.Kind resource) {
         return resource == ClientBudget.Kind.STORED_BYTES
-                ? new FreeSpace(usage.clientBytes(), usage.diskBytes())
+                ? new FreeSpace(usage.freeForClients(), usage.diskBytes())
                 : ofIndex(usage.frames(), usage.freeFrames());
     }
 

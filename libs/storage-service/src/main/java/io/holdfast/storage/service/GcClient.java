@@ -40,11 +40,11 @@ import java.util.function.Supplier;
 /** The leader's client for a storage's garbage collector. Blocking; thread-safe. */
 public final class GcClient {
 
-    public static final int MAX_VERIFIED = 1_000;
+    public static final int MAX_VERIFY_PIECES = 1_000;
 
-    private static final Duration CALL = Duration.ofSeconds(30);
-    private static final Duration BRIEF = Duration.ofSeconds(5);
-    private static final Duration EXPLAIN = Duration.ofMinutes(30);
+    private static final Duration CALL_TIMEOUT = Duration.ofSeconds(30);
+    private static final Duration END_JOB_TIMEOUT = Duration.ofSeconds(5);
+    private static final Duration EXPLAIN_TIMEOUT = Duration.ofMinutes(30);
 
     /** Bounds a dry-run report, which the leader holds in memory. Enough for half a million pieces. */
     private static final long MAX_EXPLAINED_BYTES = 64L << 20;
@@ -84,34 +84,34 @@ public final class GcClient {
                         .setContext(contexts.get())
                         .setIds(WireCodec.bytes(ids))
                         .build();
-        return call(() -> stub(CALL).collectorStatus(request));
+        return call(() -> stub(CALL_TIMEOUT).collectorStatus(request));
     }
 
     /** Returns the result of the storage's most recently finished mark or sweep. */
-    public static Optional<Work> last(CollectorStatusReply status) throws RemoteException {
-        return read(() -> Work.of(status.getLast()));
+    public static Optional<Work> lastResult(CollectorStatusReply status) throws RemoteException {
+        return parseReply(() -> Work.of(status.getLast()));
     }
 
     /** Closes the sessions of finished jobs. */
     public void endJobs(Collection<UUID> jobs) throws RemoteException {
-        var _ = end(jobs, CALL);
+        var _ = end(jobs, CALL_TIMEOUT);
     }
 
     /** Closes one job's sessions, with a short timeout. Returns the bytes it uploaded; empty from an older release. */
     public Optional<Long> endJob(UUID job) throws RemoteException {
-        return end(List.of(job), BRIEF).stream().findFirst();
+        return end(List.of(job), END_JOB_TIMEOUT).stream().findFirst();
     }
 
-    private List<Long> end(Collection<UUID> jobs, Duration patience) throws RemoteException {
+    private List<Long> end(Collection<UUID> jobs, Duration timeout) throws RemoteException {
         EndJobsRequest request =
                 EndJobsRequest.newBuilder()
                         .setContext(contexts.get())
                         .setJobs(WireCodec.uuids(jobs))
                         .build();
-        return call(() -> stub(patience).endJobs(request)).getSentList();
+        return call(() -> stub(timeout).endJobs(request)).getSentList();
     }
 
-    public static List<EndedJob> proto(EndedJobPieces ended) {
+    public static List<EndedJob> toEndedJobs(EndedJobPieces ended) {
         return ended.pieces().entrySet().stream()
                 .map(job ->
                         EndedJob.newBuilder()
@@ -124,7 +124,7 @@ public final class GcClient {
                 .toList();
     }
 
-    public static List<RevokedClient> revoked(EndedJobPieces ended) {
+    public static List<RevokedClient> toRevokedClients(EndedJobPieces ended) {
         return ended.revoked().entrySet().stream()
                 .map(client ->
                         RevokedClient.newBuilder()
@@ -140,8 +140,8 @@ public final class GcClient {
         return MarkRequest.newBuilder()
                 .setOrder(order)
                 .setExpired(WireCodec.bytes(List.copyOf(expired)))
-                .addAllEnded(proto(ended))
-                .addAllRevoked(revoked(ended))
+                .addAllEnded(toEndedJobs(ended))
+                .addAllRevoked(toRevokedClients(ended))
                 .build();
     }
 
@@ -154,11 +154,11 @@ public final class GcClient {
                         .setContext(contexts.get())
                         .setRun(WireCodec.bytes(run))
                         .build();
-        return work(call(() -> stub(CALL).mark(request)));
+        return parseResult(call(() -> stub(CALL_TIMEOUT).mark(request)));
     }
 
-    static Optional<Work> work(CollectReply reply) throws RemoteException {
-        return read(() -> Work.of(reply.getWork()));
+    static Optional<Work> parseResult(CollectReply reply) throws RemoteException {
+        return parseReply(() -> Work.of(reply.getWork()));
     }
 
     /** Orders a sweep. @return how it ended; empty when it is in progress */
@@ -171,7 +171,7 @@ public final class GcClient {
                         .setOrder(order)
                         .setStanding(standing)
                         .build();
-        return work(call(() -> stub(CALL).sweep(request)));
+        return parseResult(call(() -> stub(CALL_TIMEOUT).sweep(request)));
     }
 
     /**
@@ -180,20 +180,20 @@ public final class GcClient {
      * @param pieces at most 1,000 PIECE frames; empty for the whole store
      * @param repair whether to repair damage from the other site
      */
-    public StoreVerifier.Progress verify(UUID run, List<ChunkId> pieces, boolean heals)
+    public StoreVerifier.Progress verify(UUID run, List<ChunkId> pieces, boolean repair)
             throws RemoteException {
         VerifyRequest request =
                 VerifyRequest.newBuilder()
                         .setContext(contexts.get())
                         .setRun(WireCodec.bytes(run))
                         .setPieces(WireCodec.bytes(pieces))
-                        .setHeals(heals)
+                        .setHeals(repair)
                         .build();
-        return progress(call(() -> stub(CALL).verify(request)));
+        return parseProgress(call(() -> stub(CALL_TIMEOUT).verify(request)));
     }
 
-    static StoreVerifier.Progress progress(VerifyReply reply) throws RemoteException {
-        return read(() ->
+    static StoreVerifier.Progress parseProgress(VerifyReply reply) throws RemoteException {
+        return parseReply(() ->
                 new StoreVerifier.Progress(
                         reply.getEnded(),
                         reply.getFrames(),
@@ -201,7 +201,7 @@ public final class GcClient {
                         reply.getAllBytes(),
                         reply.getFound(),
                         reply.getLeft(),
-                        WireCodec.chunkIds(reply.getPieces(), MAX_VERIFIED),
+                        WireCodec.chunkIds(reply.getPieces(), MAX_VERIFY_PIECES),
                         reply.getProblem()));
     }
 
@@ -211,8 +211,9 @@ public final class GcClient {
         ExplainRequest built = request.setContext(contexts.get()).build();
         try {
             long bytes = 0;
-            for (Iterator<ExplainReply> told = stub(EXPLAIN).explain(built); told.hasNext(); ) {
-                ExplainReply line = told.next();
+            for (Iterator<ExplainReply> replies = stub(EXPLAIN_TIMEOUT).explain(built);
+                    replies.hasNext(); ) {
+                ExplainReply line = replies.next();
                 bytes += line.getSerializedSize();
                 if (bytes > MAX_EXPLAINED_BYTES) {
                     throw new RemoteException.Unknown(
@@ -240,7 +241,7 @@ public final class GcClient {
         }
     }
 
-    private static <T> T read(Supplier<T> reading) throws RemoteException {
+    private static <T> T parseReply(Supplier<T> reading) throws RemoteException {
         try {
             return reading.get();
         } catch (FormatException e) {

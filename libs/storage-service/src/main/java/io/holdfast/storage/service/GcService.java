@@ -89,27 +89,27 @@ public final class GcService extends CollectorGrpc.CollectorImplBase implements 
     public static final int MAX_IDS = 100_000;
 
     private static final Logger log = LoggerFactory.getLogger(GcService.class);
-    private static final Duration PATIENCE = Duration.ofSeconds(10);
-    private static final Duration CLOSING = Duration.ofSeconds(5);
+    private static final Duration RESULT_TIMEOUT = Duration.ofSeconds(10);
+    private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(5);
     private static final int MAX_REASONS = 20;
 
-    private static final Duration REPORT = Duration.ofMillis(400);
+    private static final Duration PROGRESS_INTERVAL = Duration.ofMillis(400);
 
-    private static final int MAX_REMEMBERED = 64;
+    private static final int MAX_RECENT_RUNS = 64;
 
     private final CollectableStore store;
     private final StoreVerifier verifier;
     private final JobsWithOpenSessions sessions;
-    private final Semaphore explaining = new Semaphore(1);
-    private final RequestContextCheck check;
+    private final Semaphore explainPermit = new Semaphore(1);
+    private final RequestContextCheck contextCheck;
     private final UUID cluster;
-    private final Function<Epoch, Local> local;
+    private final Function<Epoch, Local> localState;
     private final InstantSource clock;
-    private @Nullable Running running;
-    private @Nullable CollectedWork last;
+    private @Nullable Running currentRun;
+    private @Nullable CollectedWork lastResult;
 
     /** Detects duplicates: an order may arrive both directly and, later, through the grid. */
-    private final Queue<UUID> begun = EvictingQueue.create(MAX_REMEMBERED);
+    private final Queue<UUID> recentRuns = EvictingQueue.create(MAX_RECENT_RUNS);
 
     private boolean markFailed;
     private boolean closed;
@@ -143,15 +143,15 @@ public final class GcService extends CollectorGrpc.CollectorImplBase implements 
             JobsWithOpenSessions sessions,
             EpochGuard guard,
             UUID cluster,
-            Function<Epoch, Local> local,
+            Function<Epoch, Local> localState,
             InstantSource clock,
             SecurityAlarmSink alarms) {
         this.store = store;
         this.verifier = verifier;
         this.sessions = sessions;
-        this.check = new RequestContextCheck(cluster, guard, alarms);
+        this.contextCheck = new RequestContextCheck(cluster, guard, alarms);
         this.cluster = cluster;
-        this.local = local;
+        this.localState = localState;
         this.clock = clock;
     }
 
@@ -164,34 +164,34 @@ public final class GcService extends CollectorGrpc.CollectorImplBase implements 
     @Override
     public void collectorStatus(
             CollectorStatusRequest request, StreamObserver<CollectorStatusReply> replies) {
-        StorageService.answer(
+        StorageService.respond(
                 replies,
                 () -> {
-                    Epoch epoch = check.acceptStale(request.getContext()).epoch();
+                    Epoch epoch = contextCheck.acceptStale(request.getContext()).epoch();
                     return status(epoch, WireCodec.chunkIds(request.getIds(), MAX_IDS));
                 });
     }
 
-    private CollectorStatusReply status(Epoch epoch, List<ChunkId> asked) throws IOException {
-        CollectableStore.GcStatus collected = store.collected();
+    private CollectorStatusReply status(Epoch epoch, List<ChunkId> ids) throws IOException {
+        CollectableStore.GcStatus collected = store.gcStatus();
         GcState state = collected.state();
         BitSet held = new BitSet();
         BitSet inPart = new BitSet();
-        for (int i = 0; i < asked.size(); i++) {
-            held.set(i, store.holds(asked.get(i)));
-            inPart.set(i, store.pooling().lacksShareOf(asked.get(i)));
+        for (int i = 0; i < ids.size(); i++) {
+            held.set(i, store.holds(ids.get(i)));
+            inPart.set(i, store.poolMembership().lacksShareOf(ids.get(i)));
         }
-        Local here = local.apply(epoch);
+        Local here = localState.apply(epoch);
         CollectorStatusReply.Builder reply =
                 CollectorStatusReply.newBuilder()
                         .setStoreIncarnation(WireCodec.bytes(store.incarnation()))
                         .setStoreMicros(nowMicros())
                         .setGraceMillis(state.config().grace().toMillis())
                         .setSessions(state.sessions().size())
-                        .setHeld(WireCodec.bytes(held, asked.size()))
-                        .setInPart(WireCodec.bytes(inPart, asked.size()))
+                        .setHeld(WireCodec.bytes(held, ids.size()))
+                        .setInPart(WireCodec.bytes(inPart, ids.size()))
                         .setRole(here.role())
-                        .setJobs(WireCodec.uuids(sessions.jobs()))
+                        .setJobs(WireCodec.uuids(sessions.jobIds()))
                         .addAllPins(new TreeSet<>(here.pins()));
         for (GcState.Run run : state.runs()) {
             CollectableStore.Count count =
@@ -209,26 +209,29 @@ public final class GcService extends CollectorGrpc.CollectorImplBase implements 
                             .setBytes(count.bytes()));
         }
         synchronized (this) {
-            if (running != null) {
-                reply.setWorking(WireCodec.bytes(running.run()));
+            if (currentRun != null) {
+                reply.setWorking(WireCodec.bytes(currentRun.run()));
             }
-            if (last != null) {
-                reply.setLast(last);
+            if (lastResult != null) {
+                reply.setLast(lastResult);
             }
             reply.setSound(
-                    collected.damagedFrames() == 0 && !markFailed && store.pooling().isSound());
+                    collected.damagedFrames() == 0
+                            && !markFailed
+                            && store.poolMembership().isHealthy());
         }
         return reply.build();
     }
 
     @Override
     public void endJobs(EndJobsRequest request, StreamObserver<EndJobsReply> replies) {
-        StorageService.answer(
+        StorageService.respond(
                 replies,
                 () -> {
-                    var _ = check.accept(request.getContext());
+                    var _ = contextCheck.accept(request.getContext());
                     return EndJobsReply.newBuilder()
-                            .addAllSent(sessions.end(WireCodec.uuids(request.getJobs(), MAX_IDS)))
+                            .addAllSent(
+                                    sessions.endJobs(WireCodec.uuids(request.getJobs(), MAX_IDS)))
                             .build();
                 });
     }
@@ -237,38 +240,40 @@ public final class GcService extends CollectorGrpc.CollectorImplBase implements 
 
     @Override
     public void mark(MarkRequest request, StreamObserver<CollectReply> replies) {
-        StorageService.answer(
+        StorageService.respond(
                 replies,
                 () -> {
-                    Epoch epoch = check.accept(request.getContext()).epoch();
+                    Epoch epoch = contextCheck.accept(request.getContext()).epoch();
                     UUID run = WireCodec.uuid(request.getRun(), "run id");
-                    return work(run, TaskKind.MARK, marking(run, epoch, request), PATIENCE);
+                    return startOrAwait(
+                            run, TaskKind.MARK, markWork(run, epoch, request), RESULT_TIMEOUT);
                 });
     }
 
-    private Work marking(UUID run, Epoch epoch, MarkRequest request) {
+    private Work markWork(UUID run, Epoch epoch, MarkRequest request) {
         Set<ChunkId> expired = new HashSet<>(WireCodec.chunkIds(request.getExpired(), MAX_IDS));
-        EndedJobPieces ended = ended(request.getEndedList(), request.getRevokedList());
+        EndedJobPieces ended = toEndedJobPieces(request.getEndedList(), request.getRevokedList());
         return () -> mark(run, order(epoch, request.getOrder()), expired, ended);
     }
 
     @Override
     public void sweep(SweepRequest request, StreamObserver<CollectReply> replies) {
-        StorageService.answer(
+        StorageService.respond(
                 replies,
                 () -> {
-                    Epoch epoch = check.accept(request.getContext()).epoch();
+                    Epoch epoch = contextCheck.accept(request.getContext()).epoch();
                     UUID run = WireCodec.uuid(request.getRun(), "run id");
-                    return work(run, TaskKind.SWEEP, sweeping(run, epoch, request), PATIENCE);
+                    return startOrAwait(
+                            run, TaskKind.SWEEP, sweepWork(run, epoch, request), RESULT_TIMEOUT);
                 });
     }
 
-    private Work sweeping(UUID run, Epoch epoch, SweepRequest request) {
+    private Work sweepWork(UUID run, Epoch epoch, SweepRequest request) {
         return () ->
                 sweep(
                         run,
                         order(epoch, request.getOrder()),
-                        standing(epoch, request.getStanding()));
+                        combinedStanding(epoch, request.getStanding()));
     }
 
     /**
@@ -278,27 +283,28 @@ public final class GcService extends CollectorGrpc.CollectorImplBase implements 
      * @param self this member's id
      * @return a serialized {@link JobReport}, like each progress report
      */
-    public byte[] job(String self, byte[] order, ComputeGrid.Progress progress) throws IOException {
+    public byte[] runGridJob(String self, byte[] order, ComputeGrid.Progress progress)
+            throws IOException {
         PoolTaskRequest request = PoolTaskRequest.parseFrom(order);
-        RequestContextCheck.requireFitting(
+        RequestContextCheck.requireCompatible(
                 request.getContext(), cluster, EpochNamespace.PRODUCTION);
         Epoch epoch = Epoch.decode(request.getContext().getEpoch());
-        if (!epoch.equals(check.maxEpoch())) {
+        if (!epoch.equals(contextCheck.maxEpoch())) {
             throw new IOException(
                     "its order is of epoch "
                             + epoch
                             + ", and "
-                            + check.maxEpoch()
+                            + contextCheck.maxEpoch()
                             + " is obeyed here");
         }
         UUID run = WireCodec.uuid(request.getRunsOrDefault(self, ByteString.EMPTY), "run id");
         Function<Duration, JobReport> step =
                 switch (request.getOrderCase()) {
                     case MARK ->
-                            collecting(run, TaskKind.MARK, marking(run, epoch, request.getMark()));
+                            gcPoller(run, TaskKind.MARK, markWork(run, epoch, request.getMark()));
                     case SWEEP ->
-                            collecting(
-                                    run, TaskKind.SWEEP, sweeping(run, epoch, request.getSweep()));
+                            gcPoller(
+                                    run, TaskKind.SWEEP, sweepWork(run, epoch, request.getSweep()));
                     case VERIFY ->
                             pause -> {
                                 LockSupport.parkNanos(pause.toNanos());
@@ -313,31 +319,33 @@ public final class GcService extends CollectorGrpc.CollectorImplBase implements 
             if (!progress.report(now.toByteArray())) {
                 throw new IOException("nobody waits for it any more");
             }
-            now = step.apply(REPORT);
+            now = step.apply(PROGRESS_INTERVAL);
         }
         return now.toByteArray();
     }
 
-    private Function<Duration, JobReport> collecting(UUID run, TaskKind kind, Work work) {
-        return patience ->
-                JobReport.newBuilder().setCollect(work(run, kind, work, patience)).build();
+    private Function<Duration, JobReport> gcPoller(UUID run, TaskKind kind, Work work) {
+        return timeout ->
+                JobReport.newBuilder().setCollect(startOrAwait(run, kind, work, timeout)).build();
     }
 
     /** The mark or sweep, and the verification, that are in progress. */
-    public List<RunningTask> running() {
+    public List<RunningTask> runningTasks() {
         List<RunningTask> tasks = new ArrayList<>();
         synchronized (this) {
-            if (running != null) {
-                CollectableStore.GcProgress now = store.collecting();
-                tasks.add(running.kind().at(now.done(), now.total()));
+            if (currentRun != null) {
+                CollectableStore.GcProgress now = store.gcProgress();
+                tasks.add(currentRun.kind().toRunningTask(now.done(), now.total()));
             }
         }
-        verifier.running()
-                .ifPresent(now -> tasks.add(TaskKind.VERIFY.at(now.bytes(), now.allBytes())));
+        verifier.currentProgress()
+                .ifPresent(now ->
+                        tasks.add(TaskKind.VERIFY.toRunningTask(now.bytes(), now.allBytes())));
         return tasks;
     }
 
-    private static EndedJobPieces ended(List<EndedJob> jobs, List<RevokedClient> revoked) {
+    private static EndedJobPieces toEndedJobPieces(
+            List<EndedJob> jobs, List<RevokedClient> revoked) {
         Map<UUID, Optional<ChunkId>> pieces = new HashMap<>();
         for (EndedJob job : jobs) {
             pieces.put(
@@ -361,8 +369,8 @@ public final class GcService extends CollectorGrpc.CollectorImplBase implements 
                 epoch, order.getLeaderMicros(), nowMicros(), order.getPeersSkewMillis());
     }
 
-    private GcEvent.Standing standing(Epoch epoch, GcStanding given) {
-        Local here = local.apply(epoch);
+    private GcEvent.Standing combinedStanding(Epoch epoch, GcStanding given) {
+        Local here = localState.apply(epoch);
         Set<String> pins = new TreeSet<>(given.getPinsList());
         pins.addAll(here.pins());
         return new GcEvent.Standing(
@@ -380,27 +388,27 @@ public final class GcService extends CollectorGrpc.CollectorImplBase implements 
         try {
             effect = store.mark(order, expired, ended).getLast();
         } catch (IOException | RuntimeException e) {
-            markFailed(true);
+            setMarkFailed(true);
             throw e;
         }
         CollectableStore.Count made = new CollectableStore.Count(0, 0);
         if (effect instanceof GcEffect.Fossilise fossils) {
-            markFailed(false);
-            made = store.collected().fossils().getOrDefault(fossils.run(), made);
+            setMarkFailed(false);
+            made = store.gcStatus().fossils().getOrDefault(fossils.run(), made);
         }
-        return worked(run, effect, made);
+        return toResult(run, effect, made);
     }
 
-    private synchronized void markFailed(boolean failed) {
+    private synchronized void setMarkFailed(boolean failed) {
         markFailed = failed;
     }
 
     private CollectedWork sweep(UUID run, GcEvent.Order order, GcEvent.Standing standing)
             throws IOException {
-        CollectableStore.GcStatus before = store.collected();
+        CollectableStore.GcStatus before = store.gcStatus();
         GcEffect effect = store.sweep(order, standing).getLast();
-        CollectableStore.GcStatus after = store.collected();
-        return worked(
+        CollectableStore.GcStatus after = store.gcStatus();
+        return toResult(
                 run,
                 effect,
                 new CollectableStore.Count(
@@ -408,18 +416,18 @@ public final class GcService extends CollectorGrpc.CollectorImplBase implements 
                         after.deletedBytes() - before.deletedBytes()));
     }
 
-    private static CollectedWork worked(UUID run, GcEffect effect, CollectableStore.Count count) {
+    private static CollectedWork toResult(UUID run, GcEffect effect, CollectableStore.Count count) {
         return switch (effect) {
             case GcEffect.Fossilise _, GcEffect.Delete _ ->
-                    work(run, "DONE", List.of(), count.frames(), count.bytes());
-            case GcEffect.Wait waits -> work(run, "WAITS", waits.reasons(), 0, 0);
-            case GcEffect.Refuse refuses -> work(run, "REFUSED", refuses.reasons(), 0, 0);
+                    buildResult(run, "DONE", List.of(), count.frames(), count.bytes());
+            case GcEffect.Wait waits -> buildResult(run, "WAITS", waits.reasons(), 0, 0);
+            case GcEffect.Refuse refuses -> buildResult(run, "REFUSED", refuses.reasons(), 0, 0);
             case GcEffect.Walk _, GcEffect.PersistFence _ ->
                     throw new IllegalStateException("the last effect is " + effect);
         };
     }
 
-    private static CollectedWork work(
+    private static CollectedWork buildResult(
             UUID run, String outcome, List<String> reasons, long frames, long bytes) {
         return CollectedWork.newBuilder()
                 .setRun(WireCodec.bytes(run))
@@ -431,14 +439,14 @@ public final class GcService extends CollectorGrpc.CollectorImplBase implements 
     }
 
     /** Starts an order unless it was started before, and waits up to {@code timeout} for its result. */
-    private CollectReply work(UUID run, TaskKind kind, Work work, Duration patience) {
-        Running mine;
+    private CollectReply startOrAwait(UUID run, TaskKind kind, Work work, Duration timeout) {
+        Running awaited;
         synchronized (this) {
-            CollectedWork before = last;
+            CollectedWork before = lastResult;
             if (before != null && before.getRun().equals(WireCodec.bytes(run))) {
                 return CollectReply.newBuilder().setWork(before).build();
             }
-            Running now = running;
+            Running now = currentRun;
             if (closed || now != null && !now.run().equals(run)) {
                 throw RpcErrors.status(
                         ErrorDetail.Code.UNAVAILABLE,
@@ -448,12 +456,12 @@ public final class GcService extends CollectorGrpc.CollectorImplBase implements 
                         "Try again when it has ended",
                         null);
             }
-            if (now == null && begun.contains(run)) {
+            if (now == null && recentRuns.contains(run)) {
                 throw RpcErrors.refused(
                         "Mark or sweep " + run + " has ended, and another since", "");
             }
             if (now == null) {
-                begun.add(run);
+                recentRuns.add(run);
                 CountDownLatch ended = new CountDownLatch(1);
                 now =
                         new Running(
@@ -464,15 +472,15 @@ public final class GcService extends CollectorGrpc.CollectorImplBase implements 
                                         .name("collector")
                                         .unstarted(() -> run(run, work, ended)),
                                 ended);
-                running = now;
+                currentRun = now;
                 now.thread().start();
             }
-            mine = now;
+            awaited = now;
         }
         try {
-            if (mine.ended().await(patience.toMillis(), TimeUnit.MILLISECONDS)) {
+            if (awaited.ended().await(timeout.toMillis(), TimeUnit.MILLISECONDS)) {
                 synchronized (this) {
-                    CollectedWork done = last;
+                    CollectedWork done = lastResult;
                     if (done != null && done.getRun().equals(WireCodec.bytes(run))) {
                         return CollectReply.newBuilder().setWork(done).build();
                     }
@@ -490,11 +498,11 @@ public final class GcService extends CollectorGrpc.CollectorImplBase implements 
             done = work.run();
         } catch (IOException | RuntimeException e) {
             log.warn("Collection {} failed", run, e);
-            done = work(run, "FAILED", List.of(ErrorText.of(e)), 0, 0);
+            done = buildResult(run, "FAILED", List.of(ErrorText.of(e)), 0, 0);
         }
         synchronized (this) {
-            last = done;
-            running = null;
+            lastResult = done;
+            currentRun = null;
         }
         ended.countDown();
     }
@@ -503,10 +511,10 @@ public final class GcService extends CollectorGrpc.CollectorImplBase implements 
 
     @Override
     public void verify(VerifyRequest request, StreamObserver<VerifyReply> replies) {
-        StorageService.answer(
+        StorageService.respond(
                 replies,
                 () -> {
-                    var _ = check.acceptStale(request.getContext());
+                    var _ = contextCheck.acceptStale(request.getContext());
                     return verify(WireCodec.uuid(request.getRun(), "run id"), request);
                 });
     }
@@ -515,7 +523,7 @@ public final class GcService extends CollectorGrpc.CollectorImplBase implements 
         StoreVerifier.Progress now =
                 verifier.verify(
                                 run,
-                                WireCodec.chunkIds(request.getPieces(), GcClient.MAX_VERIFIED),
+                                WireCodec.chunkIds(request.getPieces(), GcClient.MAX_VERIFY_PIECES),
                                 request.getHeals())
                         .orElseThrow(() ->
                                 RpcErrors.status(
@@ -541,7 +549,7 @@ public final class GcService extends CollectorGrpc.CollectorImplBase implements 
     public void explain(ExplainRequest request, StreamObserver<ExplainReply> replies) {
         ServerCallStreamObserver<ExplainReply> call =
                 (ServerCallStreamObserver<ExplainReply>) replies;
-        if (!explaining.tryAcquire()) {
+        if (!explainPermit.tryAcquire()) {
             replies.onError(
                     RpcErrors.status(
                             ErrorDetail.Code.UNAVAILABLE,
@@ -551,7 +559,7 @@ public final class GcService extends CollectorGrpc.CollectorImplBase implements 
             return;
         }
         try {
-            Epoch epoch = check.acceptStale(request.getContext()).epoch();
+            Epoch epoch = contextCheck.acceptStale(request.getContext()).epoch();
             Map<ChunkId, GcPlan.Fate> fates = new HashMap<>();
             for (FateGroup group : request.getGroupsList()) {
                 GcPlan.Fate fate = new GcPlan.Fate(group.getStays(), group.getReason());
@@ -560,26 +568,27 @@ public final class GcService extends CollectorGrpc.CollectorImplBase implements 
             GcPlan.Fate unknown =
                     new GcPlan.Fate(
                             request.getUnknown().getStays(), request.getUnknown().getReason());
-            EndedJobPieces ended = ended(request.getEndedList(), request.getRevokedList());
+            EndedJobPieces ended =
+                    toEndedJobPieces(request.getEndedList(), request.getRevokedList());
             GcPlan plan =
                     store.explain(
                             order(epoch, request.getOrder()),
-                            standing(epoch, request.getStanding()),
+                            combinedStanding(epoch, request.getStanding()),
                             new GcPlan.Fates() {
                                 @Override
                                 public GcPlan.Fate of(UUID job, ChunkId id) {
-                                    return ended.disown(job, id)
-                                            ? GcPlan.Fate.NOBODYS
+                                    return ended.isOrphaned(job, id)
+                                            ? GcPlan.Fate.ORPHANED
                                             : fates.getOrDefault(id, unknown);
                                 }
 
                                 @Override
-                                public boolean dropsPart(PieceHeader part) {
-                                    return ended.disownPart(part);
+                                public boolean isOrphanedPart(PieceHeader part) {
+                                    return ended.isOrphanedPart(part);
                                 }
 
                                 @Override
-                                public void requireWanted() throws IOException {
+                                public void checkCancelled() throws IOException {
                                     if (call.isCancelled()) {
                                         throw new IOException("Nobody waits for the plan any more");
                                     }
@@ -589,7 +598,7 @@ public final class GcService extends CollectorGrpc.CollectorImplBase implements 
         } catch (IOException | RuntimeException e) {
             replies.onError(RpcErrors.fromHandler(e));
         } finally {
-            explaining.release();
+            explainPermit.release();
         }
     }
 
@@ -639,11 +648,11 @@ public final class GcService extends CollectorGrpc.CollectorImplBase implements 
         Running now;
         synchronized (this) {
             closed = true;
-            now = running;
+            now = currentRun;
         }
         if (now != null) {
             try {
-                now.thread().join(CLOSING);
+                now.thread().join(CLOSE_TIMEOUT);
             } catch (InterruptedException e) {
                 Thread.currentThread().interrupt();
             }

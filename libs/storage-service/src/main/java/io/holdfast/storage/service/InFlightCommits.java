@@ -20,12 +20,12 @@ import org.slf4j.LoggerFactory;
  */
 final class InFlightCommits {
     private static final Logger log = LoggerFactory.getLogger(StorageService.class);
-    private static final int ROUNDS = 64;
+    private static final int MAX_ATTEMPTS = 64;
 
     /** Pool members replicate the same piece at about the same time, and most commits take less than this. */
-    private static final long PATIENCE_MILLIS = 500;
+    private static final long WAIT_TIMEOUT_MILLIS = 500;
 
-    private final Map<ChunkId, CountDownLatch> underWay = new ConcurrentHashMap<>();
+    private final Map<ChunkId, CountDownLatch> commitsByPiece = new ConcurrentHashMap<>();
 
     /**
      * Commits a piece, or returns its missing frames.
@@ -33,13 +33,13 @@ final class InFlightCommits {
      * @throws io.grpc.StatusRuntimeException UNAVAILABLE while another commit of it is running
      */
     List<ChunkId> commit(SessionScopedStore store, byte[] pieceFrame) throws IOException {
-        return alone(Frame.id(pieceFrame), () -> prove(store, pieceFrame));
+        return runExclusively(Frame.id(pieceFrame), () -> commitWithRetries(store, pieceFrame));
     }
 
     /** Runs a commit unless another commit of the same piece is still running. */
-    <B> B alone(ChunkId piece, StorageService.Call<B> commit) throws IOException {
+    <B> B runExclusively(ChunkId piece, StorageService.Call<B> commit) throws IOException {
         CountDownLatch ended = new CountDownLatch(1);
-        if (!begin(piece, ended)) {
+        if (!tryRegister(piece, ended)) {
             throw RpcErrors.status(
                     ErrorDetail.Code.UNAVAILABLE,
                     "The storage is still verifying backup " + piece,
@@ -47,19 +47,19 @@ final class InFlightCommits {
                     null);
         }
         try {
-            return commit.answer();
+            return commit.run();
         } finally {
-            underWay.remove(piece);
+            commitsByPiece.remove(piece);
             ended.countDown();
         }
     }
 
-    private boolean begin(ChunkId piece, CountDownLatch ended) {
-        long until = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(PATIENCE_MILLIS);
+    private boolean tryRegister(ChunkId piece, CountDownLatch ended) {
+        long until = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(WAIT_TIMEOUT_MILLIS);
         try {
-            CountDownLatch other = underWay.putIfAbsent(piece, ended);
+            CountDownLatch other = commitsByPiece.putIfAbsent(piece, ended);
             while (other != null && other.await(until - System.nanoTime(), TimeUnit.NANOSECONDS)) {
-                other = underWay.putIfAbsent(piece, ended);
+                other = commitsByPiece.putIfAbsent(piece, ended);
             }
             return other == null;
         } catch (InterruptedException e) {
@@ -69,14 +69,15 @@ final class InFlightCommits {
     }
 
     /** A damaged manifest node counts as missing once detected, so a retry asks the sender for it. */
-    private static List<ChunkId> prove(SessionScopedStore store, byte[] frame) throws IOException {
+    private static List<ChunkId> commitWithRetries(SessionScopedStore store, byte[] frame)
+            throws IOException {
         String before = "";
         for (int round = 1; ; round++) {
             try {
                 return store.commit(frame);
             } catch (StoreException.Corrupt e) {
                 String now = String.valueOf(e.getMessage());
-                if (round == ROUNDS || now.equals(before)) {
+                if (round == MAX_ATTEMPTS || now.equals(before)) {
                     throw e; // the piece itself is invalid, so retrying cannot help
                 }
                 log.warn("Damage found while verifying a backup: {}", now);

@@ -11,7 +11,7 @@ import java.util.ArrayDeque;
 
 /** Streams a store's inventory: walks the log in batches, only as fast as the caller reads. */
 final class InventoryHandler {
-    private static final int BATCH = 1024;
+    private static final int BATCH_SIZE = 1024;
 
     private final ChunkStore store;
     private final ServerCallStreamObserver<InventoryEntry> replies;
@@ -24,15 +24,15 @@ final class InventoryHandler {
         this.store = store;
         this.position = from;
         this.replies = replies;
-        replies.setOnReadyHandler(this::pump);
+        replies.setOnReadyHandler(this::sendWhileReady);
         replies.setOnCancelHandler(() -> ended = true);
     }
 
-    void pump() {
+    void sendWhileReady() {
         try {
             while (!ended && replies.isReady()) {
                 if (batch.isEmpty()) {
-                    batch.addAll(store.tail(position, BATCH));
+                    batch.addAll(store.tail(position, BATCH_SIZE));
                 }
                 ChunkStore.TailEntry next = batch.poll();
                 if (next == null) {

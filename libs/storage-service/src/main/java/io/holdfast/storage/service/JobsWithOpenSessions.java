@@ -10,8 +10,8 @@ import java.util.UUID;
  * garbage collection for all clients. Thread-safe.
  */
 public interface JobsWithOpenSessions {
-    Set<UUID> jobs();
+    Set<UUID> jobIds();
 
     /** Closes the jobs' sessions and rejects their tickets from now on. Returns the bytes that each has uploaded. */
-    List<Long> end(Collection<UUID> jobs);
+    List<Long> endJobs(Collection<UUID> jobs);
 }

@@ -19,7 +19,7 @@ import java.util.Set;
 /** Checks that a frame to be committed is a PIECE, and for a backup that it matches the ticket. Thread-safe. */
 final class PieceTicketCheck {
     /** The optional catalog fields that an agent may add to the ticket's. */
-    private static final Set<String> ADDED = Set.of("job", "files", "root");
+    private static final Set<String> AGENT_FIELDS = Set.of("job", "files", "root");
 
     /** The allowance in a PIECE frame for the keys and counts that the agent adds. */
     private static final int MAX_ADDED_BYTES = 8192;
@@ -30,33 +30,33 @@ final class PieceTicketCheck {
         this.alarms = alarms;
     }
 
-    PieceHeader requireFitting(ByteString frame, StorageSessionRegistry.Session session) {
+    PieceHeader parseAndValidate(ByteString frame, StorageSessionRegistry.Session session) {
         boolean backup = session.purpose == Purpose.BACKUP;
         if (backup) {
-            requireSmall(frame.size(), session.ticket.getFields());
+            requireSizeLimit(frame.size(), session.ticket.getFields());
         }
         PieceHeader piece = requirePiece(frame.toByteArray());
         if (backup) {
-            requireOrdered(piece, session);
+            requireMatchesTicket(piece, session);
         }
         return piece;
     }
 
     /** Runs before parsing: a valid header is little larger than the ticket's fields. */
-    private static void requireSmall(int bytes, PieceFields ordered) {
-        int most = 2 * ordered.getSerializedSize() + MAX_ADDED_BYTES;
-        if (bytes > most) {
+    private static void requireSizeLimit(int bytes, PieceFields ordered) {
+        int maxBytes = 2 * ordered.getSerializedSize() + MAX_ADDED_BYTES;
+        if (bytes > maxBytes) {
             throw RpcErrors.refused(
                     "The frame to commit has "
                             + bytes
                             + " bytes; a PIECE of this job has at most "
-                            + most,
+                            + maxBytes,
                     "Correct the sender");
         }
     }
 
     /** Prevents a client from committing in another's name. */
-    private void requireOrdered(PieceHeader piece, StorageSessionRegistry.Session session) {
+    private void requireMatchesTicket(PieceHeader piece, StorageSessionRegistry.Session session) {
         TicketBody ticket = session.ticket;
         PieceFields fields = ticket.getFields();
         CatalogRecord record = piece.record();
@@ -74,7 +74,7 @@ final class PieceTicketCheck {
                         && fields.getBackupTimeMicros() == record.backupTimeMicros()
                         && fields.getExpiryMicros() == record.expiryMicros()
                         && fields.getOriginCatalog().equals(record.originCatalog())
-                        && isOrdered(record.optional(), fields.getOptionalMap());
+                        && optionalFieldsMatch(record.optional(), fields.getOptionalMap());
         if (!ordered) {
             String message =
                     "Refused piece "
@@ -98,12 +98,13 @@ final class PieceTicketCheck {
     }
 
     /** The agent may add only fields that it alone knows. It may not set a retention lock, for example. */
-    private static boolean isOrdered(Map<String, String> optional, Map<String, String> ordered) {
+    private static boolean optionalFieldsMatch(
+            Map<String, String> optional, Map<String, String> ordered) {
         return optional.entrySet().containsAll(ordered.entrySet())
                 && optional.keySet().stream()
                         .allMatch(key ->
                                 ordered.containsKey(key)
-                                        || ADDED.contains(key)
+                                        || AGENT_FIELDS.contains(key)
                                         || key.equals(WalSource.COVERS)
                                                 && WalSource.Coverage.parse(
                                                                 optional.getOrDefault(key, ""))

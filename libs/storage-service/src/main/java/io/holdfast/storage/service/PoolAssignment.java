@@ -16,7 +16,7 @@ public interface PoolAssignment {
                 }
 
                 @Override
-                public StorageClient dial(PoolMap.Member member) {
+                public StorageClient clientFor(PoolMap.Member member) {
                     throw new IllegalStateException("This storage is in no pool");
                 }
             };
@@ -25,5 +25,5 @@ public interface PoolAssignment {
     Optional<PoolResource> pool();
 
     /** Returns a client for another member, authenticated as this storage. */
-    StorageClient dial(PoolMap.Member member);
+    StorageClient clientFor(PoolMap.Member member);
 }

@@ -38,33 +38,33 @@ final class PoolCommitCoordinator {
 
     /** Handles a share request on this member, without an RPC. */
     interface Own {
-        ProveShareReply answer(ProveShareRequest request) throws IOException;
+        ProveShareReply handle(ProveShareRequest request) throws IOException;
     }
 
-    private final String self;
-    private final PoolAssignment seat;
+    private final String storageId;
+    private final PoolAssignment poolAssignment;
     private final CommitPieceRequest request;
-    private final Own own;
+    private final Own localHandler;
     private final List<String> members;
-    private final ProveShareRequest question;
-    private final Set<String> silent = new TreeSet<>();
+    private final ProveShareRequest baseRequest;
+    private final Set<String> unresponsive = new TreeSet<>();
 
     PoolCommitCoordinator(
-            String self,
-            PoolAssignment seat,
+            String storageId,
+            PoolAssignment poolAssignment,
             StorageSessionRegistry.Session session,
             CommitPieceRequest request,
-            Own own) {
+            Own localHandler) {
         List<String> all = PoolMap.parse(session.ticket.getPool()).nodes();
-        this.self = self;
-        this.seat = seat;
+        this.storageId = storageId;
+        this.poolAssignment = poolAssignment;
         this.request = request;
-        this.own = own;
+        this.localHandler = localHandler;
         this.members =
                 all.stream()
-                        .filter(node -> node.equals(self) || request.containsMembers(node))
+                        .filter(node -> node.equals(storageId) || request.containsMembers(node))
                         .toList();
-        this.question =
+        this.baseRequest =
                 ProveShareRequest.newBuilder()
                         .setSender(session.peer.uri())
                         .setPool(session.ticket.getPool())
@@ -75,41 +75,41 @@ final class PoolCommitCoordinator {
     }
 
     CommitPieceReply run() throws IOException {
-        List<ChunkId> missing = prove();
+        List<ChunkId> missing = findMissing();
         boolean whole = missing.isEmpty() && !request.getProveOnly();
-        if (whole && silent.isEmpty()) {
+        if (whole && unresponsive.isEmpty()) {
             // Check that all sessions are still open: a sender could stall one member while
             // another's share is swept.
-            var _ = ask(question.toBuilder().setStay(true).build());
+            var _ = callAll(baseRequest.toBuilder().setStay(true).build());
         }
-        if (whole && silent.isEmpty()) {
-            var _ = ask(question.toBuilder().setKeep(true).build());
+        if (whole && unresponsive.isEmpty()) {
+            var _ = callAll(baseRequest.toBuilder().setKeep(true).build());
         }
         return CommitPieceReply.newBuilder()
                 .setMissing(WireCodec.bytes(missing))
-                .addAllSilent(silent)
+                .addAllSilent(unresponsive)
                 .build();
     }
 
-    private List<ChunkId> prove() throws IOException {
-        List<PoolShareVerifier.Answer> answers = answers(question);
+    private List<ChunkId> findMissing() throws IOException {
+        List<PoolShareVerifier.Answer> answers = verifyShares(baseRequest);
         List<ChunkId> missing = PoolShareVerifier.missing(answers);
-        BitSet differing = PoolShareVerifier.differing(answers);
-        if (!silent.isEmpty() || !missing.isEmpty() || differing.isEmpty()) {
+        BitSet differing = PoolShareVerifier.differingBuckets(answers);
+        if (!unresponsive.isEmpty() || !missing.isEmpty() || differing.isEmpty()) {
             return missing;
         }
         answers =
-                answers(
-                        question.toBuilder()
+                verifyShares(
+                        baseRequest.toBuilder()
                                 .setTell(WireCodec.bytes(differing, PoolShareVerifier.BUCKETS))
                                 .build());
         missing = PoolShareVerifier.missing(answers);
-        if (!silent.isEmpty()
+        if (!unresponsive.isEmpty()
                 || !missing.isEmpty()
-                || PoolShareVerifier.differing(answers).isEmpty()) {
+                || PoolShareVerifier.differingBuckets(answers).isEmpty()) {
             return missing;
         }
-        missing = PoolShareVerifier.unshared(answers);
+        missing = PoolShareVerifier.unsharedNodes(answers);
         if (missing.isEmpty()) {
             throw RpcErrors.status(
                     ErrorDetail.Code.UNAVAILABLE,
@@ -120,9 +120,10 @@ final class PoolCommitCoordinator {
         return missing;
     }
 
-    private List<PoolShareVerifier.Answer> answers(ProveShareRequest asked) throws IOException {
+    private List<PoolShareVerifier.Answer> verifyShares(ProveShareRequest shareRequest)
+            throws IOException {
         List<PoolShareVerifier.Answer> answers = new ArrayList<>();
-        for (ProveShareReply reply : ask(asked)) {
+        for (ProveShareReply reply : callAll(shareRequest)) {
             if (reply.getDigestsCount() != PoolShareVerifier.BUCKETS) {
                 throw new IOException(
                         "A member's proof has " + reply.getDigestsCount() + " digests");
@@ -130,31 +131,33 @@ final class PoolCommitCoordinator {
             answers.add(
                     new PoolShareVerifier.Answer(
                             WireCodec.chunkIds(
-                                    reply.getMissing(), PieceCompletenessVerifier.MAX_MISSING),
+                                    reply.getMissing(),
+                                    PieceCompletenessVerifier.MAX_REPORTED_MISSING),
                             reply.getDigestsList(),
                             reply.getNodes(),
-                            WireCodec.chunkIds(reply.getTold(), PoolShareVerifier.MAX_TOLD)));
+                            WireCodec.chunkIds(
+                                    reply.getTold(), PoolShareVerifier.MAX_LISTED_NODES)));
         }
         return answers;
     }
 
     /** Sends the request to the other members while handling it locally, and records those that fail to respond. */
-    private List<ProveShareReply> ask(ProveShareRequest asked) throws IOException {
-        List<String> others = members.stream().filter(node -> !node.equals(self)).toList();
-        FutureTask<PoolResponses<ProveShareReply>> theirs =
+    private List<ProveShareReply> callAll(ProveShareRequest shareRequest) throws IOException {
+        List<String> others = members.stream().filter(node -> !node.equals(storageId)).toList();
+        FutureTask<PoolResponses<ProveShareReply>> peerReplies =
                 new FutureTask<>(
                         Context.current()
                                 .wrap(() ->
                                         PoolResponses.of(
                                                 others,
-                                                PoolResponses.PATIENT,
-                                                node -> ask(node, asked))));
-        Thread.ofVirtual().name("pool-commit").start(theirs);
-        List<ProveShareReply> replies = new ArrayList<>(List.of(own.answer(asked)));
+                                                PoolResponses.UNLIMITED_GRACE,
+                                                node -> callMember(node, shareRequest))));
+        Thread.ofVirtual().name("pool-commit").start(peerReplies);
+        List<ProveShareReply> replies = new ArrayList<>(List.of(localHandler.handle(shareRequest)));
         try {
-            PoolResponses<ProveShareReply> answers = theirs.get();
-            answers.failed().forEach(this::failed);
-            replies.addAll(answers.given().values());
+            PoolResponses<ProveShareReply> answers = peerReplies.get();
+            answers.failed().forEach(this::onMemberFailed);
+            replies.addAll(answers.successes().values());
             return replies;
         } catch (ExecutionException e) {
             throw new IOException("The other members were not asked", e);
@@ -165,27 +168,33 @@ final class PoolCommitCoordinator {
     }
 
     /** Contacts only members in this storage's own cluster state, since the sender's map may be stale or forged. */
-    private ProveShareReply ask(String node, ProveShareRequest asked) throws RemoteException {
+    private ProveShareReply callMember(String node, ProveShareRequest shareRequest)
+            throws RemoteException {
         PoolMap.Member member =
-                seat.pool()
+                poolAssignment
+                        .pool()
                         .flatMap(pool -> pool.member(node))
                         .orElseThrow(() ->
                                 new RemoteException.Unavailable(
                                         "it is not a member of this pool", null));
-        return seat.dial(member)
-                .proveShare(asked.toBuilder().setSession(request.getMembersOrThrow(node)).build());
+        return poolAssignment
+                .clientFor(member)
+                .proveShare(
+                        shareRequest.toBuilder()
+                                .setSession(request.getMembersOrThrow(node))
+                                .build());
     }
 
     /** A member's message may reveal its folders, so the sender gets only the error code. */
-    private void failed(String node, RemoteException why) {
+    private void onMemberFailed(String node, RemoteException why) {
         log.warn("Storage {} has not done its part of a commit: {}", node, why.getMessage());
-        if (why instanceof RemoteException.Refused refused && !PoolSession.isGone(why)) {
+        if (why instanceof RemoteException.Refused refused && !PoolSession.isMemberGone(why)) {
             throw RpcErrors.status(
                     refused.code(),
                     "Storage " + node + " of the pool has refused the backup: " + refused.code(),
-                    "The log of node " + self + " says more",
+                    "The log of node " + storageId + " says more",
                     refused.maxEpoch().orElse(null));
         }
-        silent.add(node);
+        unresponsive.add(node);
     }
 }

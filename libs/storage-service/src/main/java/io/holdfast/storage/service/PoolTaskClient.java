@@ -28,14 +28,14 @@ import org.jspecify.annotations.Nullable;
  * grid does not answer must be asked directly: one outside the grid, one of 0.2, or one outside any pool. Blocking; thread-safe.
  */
 public final class PoolTaskClient {
-    private static final Duration CALL = Duration.ofSeconds(4);
+    private static final Duration CALL_TIMEOUT = Duration.ofSeconds(4);
 
     private final List<PoolMap.Member> members;
     private final Function<Endpoint, Channel> channels;
     private final Supplier<RequestContext> contexts;
-    private PoolTaskRequest asking = PoolTaskRequest.getDefaultInstance();
-    private @Nullable Channel master;
-    private Map<String, JobReport> jobs = Map.of();
+    private PoolTaskRequest pollRequest = PoolTaskRequest.getDefaultInstance();
+    private @Nullable Channel coordinator;
+    private Map<String, JobReport> reportsByNode = Map.of();
 
     /** @param members the pool members according to the cluster state; empty for a standalone store */
     public PoolTaskClient(
@@ -52,9 +52,9 @@ public final class PoolTaskClient {
      *
      * @return this
      */
-    public PoolTaskClient verify(UUID run, List<ChunkId> pieces, boolean heals) {
+    public PoolTaskClient verify(UUID run, List<ChunkId> pieces, boolean repair) {
         VerifyRequest.Builder order =
-                VerifyRequest.newBuilder().setPieces(WireCodec.bytes(pieces)).setHeals(heals);
+                VerifyRequest.newBuilder().setPieces(WireCodec.bytes(pieces)).setHeals(repair);
         return begin(run, PoolTaskRequest.newBuilder().setVerify(order), Map.of());
     }
 
@@ -66,7 +66,7 @@ public final class PoolTaskClient {
      */
     public synchronized PoolTaskClient begin(
             UUID task, PoolTaskRequest.Builder order, Map<Endpoint, UUID> runs) {
-        asking =
+        pollRequest =
                 PoolTaskRequest.newBuilder()
                         .setContext(contexts.get())
                         .setTask(WireCodec.bytes(task))
@@ -74,23 +74,24 @@ public final class PoolTaskClient {
         members.forEach(one ->
                 order.putRuns(
                         one.node(), WireCodec.bytes(runs.getOrDefault(one.endpoint(), task))));
-        PoolTaskRequest request = order.mergeFrom(asking).build();
-        for (int i = 0; i < members.size() && jobs.isEmpty(); i++) {
-            master = channels.apply(members.get(i).endpoint());
-            ask(request);
+        PoolTaskRequest request = order.mergeFrom(pollRequest).build();
+        for (int i = 0; i < members.size() && reportsByNode.isEmpty(); i++) {
+            coordinator = channels.apply(members.get(i).endpoint());
+            send(request);
         }
         return this;
     }
 
-    private void ask(PoolTaskRequest request) {
+    private void send(PoolTaskRequest request) {
         try {
-            jobs =
-                    PoolTasksGrpc.newBlockingStub(master)
-                            .withDeadlineAfter(CALL.toMillis(), TimeUnit.MILLISECONDS)
+            reportsByNode =
+                    PoolTasksGrpc.newBlockingStub(coordinator)
+                            .withDeadlineAfter(CALL_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
                             .run(request)
                             .getJobsMap();
         } catch (StatusRuntimeException e) {
-            jobs = Map.of(); // the caller then asks each store directly and gets its own error
+            reportsByNode =
+                    Map.of(); // the caller then asks each store directly and gets its own error
         }
     }
 
@@ -98,7 +99,7 @@ public final class PoolTaskClient {
         return members.stream()
                 .filter(member -> member.endpoint().equals(store))
                 .findFirst()
-                .map(member -> jobs.get(member.node()));
+                .map(member -> reportsByNode.get(member.node()));
     }
 
     /** Whether the last poll reported a job at this store. */
@@ -107,15 +108,15 @@ public final class PoolTaskClient {
     }
 
     /** Returns empty if the grid has no report for the store. */
-    public Optional<StoreVerifier.Progress> verified(Endpoint store) throws RemoteException {
+    public Optional<StoreVerifier.Progress> verifyProgress(Endpoint store) throws RemoteException {
         Optional<JobReport> report = report(store).filter(JobReport::hasVerify);
         return report.isEmpty()
                 ? Optional.empty()
-                : Optional.of(GcClient.progress(report.get().getVerify()));
+                : Optional.of(GcClient.parseProgress(report.get().getVerify()));
     }
 
     /** Waits for the end of a store's mark or sweep. @return empty if the grid no longer reports the job */
-    public Optional<GcClient.Work> collected(Endpoint store) throws RemoteException {
+    public Optional<GcClient.Work> awaitGcResult(Endpoint store) throws RemoteException {
         while (!Thread.currentThread().isInterrupted()) {
             synchronized (this) {
                 Optional<JobReport> report = report(store);
@@ -123,10 +124,10 @@ public final class PoolTaskClient {
                     return Optional.empty();
                 }
                 if (!report.get().getCollect().getUnderWay()) {
-                    return GcClient.work(report.get().getCollect());
+                    return GcClient.parseResult(report.get().getCollect());
                 }
                 // Poll without the order, so that a restarted member does not run it again.
-                ask(asking);
+                send(pollRequest);
             }
         }
         return Optional.empty();

@@ -24,17 +24,17 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The gRPC service PoolTasks: runs an order of the leader as a task of this member's grid, and tells how far its jobs are. Each
- * member judges the order as if the leader had given it directly ({@link GcService#job}). Thread-safe.
+ * member judges the order as if the leader had given it directly ({@link GcService#runGridJob}). Thread-safe.
  */
 public final class PoolTaskService extends PoolTasksGrpc.PoolTasksImplBase {
     /** The peer roles that may call this service. */
     public static final Set<String> ROLES = GcService.ROLES;
 
     /** How long a call waits for the task to finish. */
-    private static final Duration PATIENCE = Duration.ofSeconds(1);
+    private static final Duration RESULT_TIMEOUT = Duration.ofSeconds(1);
 
     /** A task that is not polled for this long is cancelled. */
-    private static final Duration LEASE = Duration.ofSeconds(15);
+    private static final Duration POLL_TIMEOUT = Duration.ofSeconds(15);
 
     private static final int MAX_TASKS = 16;
 
@@ -43,50 +43,50 @@ public final class PoolTaskService extends PoolTasksGrpc.PoolTasksImplBase {
         GridTask execute(TaskKind kind, byte[] order, Collection<String> members);
     }
 
-    private record Asked(GridTask task, long nanos) {}
+    private record Asked(GridTask task, long lastPolledNanos) {}
 
     private final Grid grid;
-    private final RequestContextCheck check;
-    private final Map<UUID, Asked> tasks = new HashMap<>();
+    private final RequestContextCheck contextCheck;
+    private final Map<UUID, Asked> tasksById = new HashMap<>();
 
-    public PoolTaskService(Grid grid, RequestContextCheck check) {
+    public PoolTaskService(Grid grid, RequestContextCheck contextCheck) {
         this.grid = grid;
-        this.check = check;
+        this.contextCheck = contextCheck;
     }
 
     @Override
     public void run(PoolTaskRequest request, StreamObserver<PoolTaskReply> replies) {
-        StorageService.answer(
+        StorageService.respond(
                 replies,
                 () -> {
-                    var _ = check.acceptStale(request.getContext());
-                    GridTask task = task(request);
-                    task.await(PATIENCE);
+                    var _ = contextCheck.acceptStale(request.getContext());
+                    GridTask task = getOrStartTask(request);
+                    task.await(RESULT_TIMEOUT);
                     PoolTaskReply.Builder reply = PoolTaskReply.newBuilder();
                     for (String member : task.members()) {
                         task.latest(member)
-                                .flatMap(PoolTaskService::report)
+                                .flatMap(PoolTaskService::parseReport)
                                 .ifPresent(report -> reply.putJobs(member, report));
                     }
                     return reply.build();
                 });
     }
 
-    private static Optional<JobReport> report(byte[] said) {
+    private static Optional<JobReport> parseReport(byte[] bytes) {
         try {
-            return Optional.of(JobReport.parseFrom(said));
+            return Optional.of(JobReport.parseFrom(bytes));
         } catch (InvalidProtocolBufferException e) {
             return Optional.empty(); // the leader then asks that member itself
         }
     }
 
-    private synchronized GridTask task(PoolTaskRequest request) {
+    private synchronized GridTask getOrStartTask(PoolTaskRequest request) {
         UUID id = WireCodec.uuid(request.getTask(), "task id");
-        Asked known = tasks.get(id);
+        Asked known = tasksById.get(id);
         GridTask task = known == null ? begin(request) : known.task();
-        tasks.put(id, new Asked(task, System.nanoTime()));
+        tasksById.put(id, new Asked(task, System.nanoTime()));
         if (known == null) {
-            watch(id);
+            scheduleExpiry(id);
         }
         return task;
     }
@@ -97,10 +97,10 @@ public final class PoolTaskService extends PoolTasksGrpc.PoolTasksImplBase {
             throw RpcErrors.refused("This storage runs no such task", "Ask each member itself");
         }
         // Finished tasks stay until they time out, unless their slots are needed.
-        if (tasks.size() >= MAX_TASKS) {
-            tasks.values().removeIf(one -> one.task().hasEnded());
+        if (tasksById.size() >= MAX_TASKS) {
+            tasksById.values().removeIf(one -> one.task().hasEnded());
         }
-        if (tasks.size() >= MAX_TASKS) {
+        if (tasksById.size() >= MAX_TASKS) {
             throw RpcErrors.refused("This storage runs many tasks", "Ask each member itself");
         }
         return grid.execute(kind, request.toByteArray(), request.getRunsMap().keySet());
@@ -115,17 +115,17 @@ public final class PoolTaskService extends PoolTasksGrpc.PoolTasksImplBase {
         };
     }
 
-    private void watch(UUID id) {
-        CompletableFuture.delayedExecutor(LEASE.toMillis() / 3, TimeUnit.MILLISECONDS)
-                .execute(() -> expire(id));
+    private void scheduleExpiry(UUID id) {
+        CompletableFuture.delayedExecutor(POLL_TIMEOUT.toMillis() / 3, TimeUnit.MILLISECONDS)
+                .execute(() -> expireIfIdle(id));
     }
 
-    private synchronized void expire(UUID id) {
-        Asked asked = tasks.get(id);
-        if (asked != null && System.nanoTime() - asked.nanos() < LEASE.toNanos()) {
-            watch(id);
+    private synchronized void expireIfIdle(UUID id) {
+        Asked asked = tasksById.get(id);
+        if (asked != null && System.nanoTime() - asked.lastPolledNanos() < POLL_TIMEOUT.toNanos()) {
+            scheduleExpiry(id);
         } else if (asked != null) {
-            tasks.remove(id);
+            tasksById.remove(id);
             asked.task().cancel();
         }
     }

@@ -19,21 +19,21 @@ import java.util.function.LongConsumer;
  */
 record RequestTimeThrottle(ClientBudgets budgets, SecurityAlarmSink alarms, LongConsumer pause) {
     /** The most that one call is charged: an honest manifest may take an hour to walk, but not repeatedly. */
-    private static final long LONGEST_CALL_NANOS = TimeUnit.SECONDS.toNanos(30);
+    private static final long MAX_CHARGE_NANOS = TimeUnit.SECONDS.toNanos(30);
 
     /** Must stay below an agent's call timeout. */
-    private static final long LONGEST_PAUSE_NANOS = TimeUnit.SECONDS.toNanos(5);
+    private static final long MAX_PAUSE_NANOS = TimeUnit.SECONDS.toNanos(5);
 
     /** The server time credited per uploaded byte, to cover its lookups: one second per 100 MB. */
-    static final long NANOS_PER_BYTE = 10;
+    static final long CREDIT_NANOS_PER_BYTE = 10;
 
-    <B> B charged(PeerIdentity peer, StorageService.Call<B> call) throws IOException {
+    <B> B runCharged(PeerIdentity peer, StorageService.Call<B> call) throws IOException {
         ClientBudget budget = budgets.of(peer);
         if (!budget.isClient()) {
-            return call.answer();
+            return call.run();
         }
         if (budget.tryAcquire(Kind.SERVER_TIME, 0)) {
-            return timed(peer, budget, call, false);
+            return runTimed(peer, budget, call, false);
         }
         return budget.exclusively(
                 Exclusive.THROTTLED_CALL,
@@ -41,33 +41,33 @@ record RequestTimeThrottle(ClientBudgets budgets, SecurityAlarmSink alarms, Long
                     if (Context.current().isCancelled()) {
                         throw Status.CANCELLED.asRuntimeException();
                     }
-                    return timed(peer, budget, call, true);
+                    return runTimed(peer, budget, call, true);
                 });
     }
 
-    private <B> B timed(
+    private <B> B runTimed(
             PeerIdentity peer, ClientBudget budget, StorageService.Call<B> call, boolean throttled)
             throws IOException {
-        long began = budgets.now();
+        long began = budgets.nowNanos();
         long usedBefore = budget.used(Kind.SERVER_TIME);
         try {
-            return call.answer();
+            return call.run();
         } finally {
-            long took = budgets.now() - began;
+            long took = budgets.nowNanos() - began;
             long refilled = Math.max(0, usedBefore - budget.used(Kind.SERVER_TIME));
             // Also charge what refilled during a long call, or such calls would cost nothing.
             budget.charge(
                     Kind.SERVER_TIME,
-                    took <= LONGEST_CALL_NANOS ? took : LONGEST_CALL_NANOS + refilled);
+                    took <= MAX_CHARGE_NANOS ? took : MAX_CHARGE_NANOS + refilled);
             if (!budget.allows(Kind.SERVER_TIME, 0) && budget.isAlarmDue()) {
                 alarms.raise(
                         peer.uri(),
                         SecurityAlarmSink.BUSY,
-                        budget.refusal(Kind.SERVER_TIME)
+                        budget.refusalMessage(Kind.SERVER_TIME)
                                 + ". It is served one call at a time, and after other clients");
             }
             if (throttled && budgets.clientSessions() > budget.used(Kind.SESSIONS)) {
-                pause.accept(Math.min((budgets.limits.clients() - 1) * took, LONGEST_PAUSE_NANOS));
+                pause.accept(Math.min((budgets.limits.clients() - 1) * took, MAX_PAUSE_NANOS));
             }
         }
     }

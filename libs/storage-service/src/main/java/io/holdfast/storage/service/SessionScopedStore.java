@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
 /** A view of a store, restricted to what one session may access. Thread-safe. */
 interface SessionScopedStore {
     /** Makes pieces visible to the session and returns the usable ones; see {@link ClientVisibleFrames#addPieces}. */
-    BitSet know(List<ChunkId> pieces) throws IOException;
+    BitSet declareBasePieces(List<ChunkId> pieces) throws IOException;
 
     /** Returns the frames that are absent or not visible to the session. */
     BitSet missing(List<ChunkId> ids) throws IOException;
@@ -36,25 +36,25 @@ interface SessionScopedStore {
     byte[] read(ChunkId id) throws IOException;
 
     /** Verifies that this pool member has its share of a piece. */
-    PoolShareVerifier.Answer prove(ChunkId root, PoolShareVerifier.Request question)
+    PoolShareVerifier.Answer verifyShare(ChunkId root, PoolShareVerifier.Request request)
             throws IOException;
 
     /** Appends and syncs a PIECE frame after all pool members have verified their shares. */
-    void keep(byte[] pieceFrame) throws IOException;
+    void appendPiece(byte[] pieceFrame) throws IOException;
 
     /** Whether a frame that the session has is one that every member of a pool keeps. */
     boolean isShared(ChunkId id);
 
     /** About how much memory a client's session takes. */
-    default long bytes() {
+    default long heapBytes() {
         return 0;
     }
 
     /** Frees the state of an ended session, which a stream that stays open would otherwise retain. */
-    default void forget(UUID session) {}
+    default void onSessionEnded(UUID session) {}
 
     /** Hints which frames will be read next. */
-    default void ahead(Collection<ChunkId> ids) throws IOException {}
+    default void prefetch(Collection<ChunkId> ids) throws IOException {}
 
     private static boolean isShared(ClientVisibleFrames.Frames frames, ChunkId id) {
         int number = frames.find(id);
@@ -62,10 +62,10 @@ interface SessionScopedStore {
     }
 
     /** Returns a view of the whole store, for nodes. */
-    static SessionScopedStore whole(ChunkStore store, UUID session) {
+    static SessionScopedStore unrestricted(ChunkStore store, UUID session) {
         return new SessionScopedStore() {
             @Override
-            public BitSet know(List<ChunkId> pieces) {
+            public BitSet declareBasePieces(List<ChunkId> pieces) {
                 BitSet all = new BitSet();
                 all.set(0, pieces.size());
                 return all;
@@ -78,7 +78,7 @@ interface SessionScopedStore {
 
             @Override
             public void append(byte[] frame, int offset, int length) throws IOException {
-                if (!PaddingFrame.is(Frame.parse(frame, offset, length))) {
+                if (!PaddingFrame.isPadding(Frame.parse(frame, offset, length))) {
                     var _ = store.append(session, frame, offset, length);
                 }
             }
@@ -94,14 +94,14 @@ interface SessionScopedStore {
             }
 
             @Override
-            public PoolShareVerifier.Answer prove(ChunkId root, PoolShareVerifier.Request question)
-                    throws IOException {
+            public PoolShareVerifier.Answer verifyShare(
+                    ChunkId root, PoolShareVerifier.Request request) throws IOException {
                 store.sync();
-                return PoolShareVerifier.walk(root, store.frames(session), question);
+                return PoolShareVerifier.walk(root, store.frames(session), request);
             }
 
             @Override
-            public void keep(byte[] pieceFrame) throws IOException {
+            public void appendPiece(byte[] pieceFrame) throws IOException {
                 store.frames(session).appendPiece(pieceFrame);
             }
 
@@ -118,20 +118,20 @@ interface SessionScopedStore {
      * @param allowData false to expose only manifests
      * @param budget pays for frames that read repair stores
      */
-    static SessionScopedStore reading(
+    static SessionScopedStore forRestore(
             ChunkStore store,
             UUID session,
             List<ChunkId> pieces,
-            boolean content,
+            boolean allowData,
             FrameRepairer.Budget budget,
-            Optional<Lock> pool) {
+            Optional<Lock> poolLock) {
         return new OfClient(
-                new ErrorRedactor(store.mendedFrames(session, budget)),
+                new ErrorRedactor(store.framesWithRepair(session, budget)),
                 pieces,
                 List.of(),
                 _ -> false,
-                content,
-                pool);
+                allowData,
+                poolLock);
     }
 
     /**
@@ -139,55 +139,56 @@ interface SessionScopedStore {
      *
      * @param pieces from the ticket; agents reported them, so the owner of each is checked
      */
-    static SessionScopedStore writing(
+    static SessionScopedStore forBackup(
             ChunkStore store,
             UUID session,
             UUID client,
             List<ChunkId> pieces,
             FrameRepairer.Budget budget,
-            Optional<Lock> pool) {
+            Optional<Lock> poolLock) {
         return new OfClient(
-                new ErrorRedactor(store.mendedFrames(session, budget)),
+                new ErrorRedactor(store.framesWithRepair(session, budget)),
                 List.of(),
                 pieces,
                 piece ->
-                        piece.record().client().equals(client) && store.pooling().mayBuildOn(piece),
+                        piece.record().client().equals(client)
+                                && store.poolMembership().mayBuildOn(piece),
                 false,
-                pool);
+                poolLock);
     }
 
     /** A client's view. Its pieces are checked on first use. */
     final class OfClient implements SessionScopedStore {
         /** The maximum number of missing frames fetched in one request. */
-        private static final int AHEAD = 32;
+        private static final int PREFETCH_FRAMES = 32;
 
         private final ClientVisibleFrames.Frames frames;
-        private final Optional<Lock> pool;
+        private final Optional<Lock> poolLock;
         private volatile ClientVisibleFrames view;
-        private volatile @Nullable UUID ended;
+        private volatile @Nullable UUID endedSession;
         private final Predicate<PieceHeader> usable;
-        private final boolean content;
-        private List<ChunkId> named;
+        private final boolean allowData;
+        private List<ChunkId> uncheckedPieces;
 
         private OfClient(
                 ClientVisibleFrames.Frames frames,
                 List<ChunkId> pieces,
-                List<ChunkId> named,
+                List<ChunkId> uncheckedPieces,
                 Predicate<PieceHeader> usable,
-                boolean content,
-                Optional<Lock> pool) {
+                boolean allowData,
+                Optional<Lock> poolLock) {
             this.frames = new WhileOpen(frames);
-            this.view = new ClientVisibleFrames(this.frames, pieces, pool);
-            this.pool = pool;
-            this.named = named;
+            this.view = new ClientVisibleFrames(this.frames, pieces, poolLock);
+            this.poolLock = poolLock;
+            this.uncheckedPieces = uncheckedPieces;
             this.usable = usable;
-            this.content = content;
+            this.allowData = allowData;
         }
 
         /** Aborts a walk when its session ends, since further pins would not be charged to any budget. */
         private final class WhileOpen extends ClientVisibleFrames.ForwardingFrames {
-            WhileOpen(ClientVisibleFrames.Frames lent) {
-                super(lent);
+            WhileOpen(ClientVisibleFrames.Frames delegate) {
+                super(delegate);
             }
 
             @Override
@@ -204,36 +205,36 @@ interface SessionScopedStore {
         }
 
         private void requireOpen() {
-            UUID session = ended;
+            UUID session = endedSession;
             if (session != null) {
-                throw StorageSessionRegistry.ended(session);
+                throw StorageSessionRegistry.sessionEndedError(session);
             }
         }
 
         private synchronized ClientVisibleFrames view() throws IOException {
             ClientVisibleFrames now = view;
             requireOpen();
-            if (!named.isEmpty()) {
-                var _ = now.add(named, usable);
-                named = List.of();
+            if (!uncheckedPieces.isEmpty()) {
+                var _ = now.addPieces(uncheckedPieces, usable);
+                uncheckedPieces = List.of();
             }
             return now;
         }
 
         @Override
-        public long bytes() {
-            return view.bytes();
+        public long heapBytes() {
+            return view.heapBytes();
         }
 
         @Override
-        public void forget(UUID session) {
-            ended = session;
-            view = new ClientVisibleFrames(frames, List.of(), pool);
+        public void onSessionEnded(UUID session) {
+            endedSession = session;
+            view = new ClientVisibleFrames(frames, List.of(), poolLock);
         }
 
         @Override
-        public BitSet know(List<ChunkId> pieces) throws IOException {
-            return view().add(pieces, usable);
+        public BitSet declareBasePieces(List<ChunkId> pieces) throws IOException {
+            return view().addPieces(pieces, usable);
         }
 
         @Override
@@ -253,17 +254,17 @@ interface SessionScopedStore {
 
         @Override
         public byte[] read(ChunkId id) throws IOException {
-            return content ? view().read(id) : view().readManifest(id);
+            return allowData ? view().read(id) : view().readManifest(id);
         }
 
         @Override
-        public PoolShareVerifier.Answer prove(ChunkId root, PoolShareVerifier.Request question)
+        public PoolShareVerifier.Answer verifyShare(ChunkId root, PoolShareVerifier.Request request)
                 throws IOException {
-            return view().prove(root, question);
+            return view().verifyShare(root, request);
         }
 
         @Override
-        public void keep(byte[] pieceFrame) throws IOException {
+        public void appendPiece(byte[] pieceFrame) throws IOException {
             frames.appendPiece(pieceFrame);
         }
 
@@ -273,9 +274,9 @@ interface SessionScopedStore {
         }
 
         @Override
-        public void ahead(Collection<ChunkId> ids) throws IOException {
-            if (pool.isPresent() && content) {
-                view().ahead(ids.stream().limit(AHEAD).toList());
+        public void prefetch(Collection<ChunkId> ids) throws IOException {
+            if (poolLock.isPresent() && allowData) {
+                view().prefetch(ids.stream().limit(PREFETCH_FRAMES).toList());
             }
         }
     }

@@ -12,44 +12,44 @@ final class SlidingDailySum {
     private static final long DAY_NANOS = TimeUnit.DAYS.toNanos(1);
 
     /** Today's count, then that of each day before. */
-    private final long[] days = new long[DAYS];
+    private final long[] dailyCounts = new long[DAYS];
 
-    private long todayBegan;
+    private long dayStartNanos;
 
     SlidingDailySum(long now) {
-        this.todayBegan = now;
+        this.dayStartNanos = now;
     }
 
     /** Restores a {@link #snapshot}; extra elements are ignored. */
     SlidingDailySum(long now, long[] saved) {
         this(Math.min(now, saved[0]));
-        System.arraycopy(saved, 1, days, 0, DAYS);
+        System.arraycopy(saved, 1, dailyCounts, 0, DAYS);
     }
 
     /** Returns the start of the current day, followed by the daily counts. */
-    long[] saved() {
-        return Longs.concat(new long[] {todayBegan}, days);
+    long[] snapshot() {
+        return Longs.concat(new long[] {dayStartNanos}, dailyCounts);
     }
 
     /** Adds to today's count. */
     void add(long now, long amount) {
         advance(now);
-        days[0] += amount;
+        dailyCounts[0] += amount;
     }
 
     /** Sums the last {@code dayCount} days, including today. */
-    long sum(long now, int newest) {
+    long sum(long now, int dayCount) {
         advance(now);
-        return Arrays.stream(days, 0, newest).sum();
+        return Arrays.stream(dailyCounts, 0, dayCount).sum();
     }
 
     private void advance(long now) {
-        long passed = (now - todayBegan) / DAY_NANOS;
+        long passed = (now - dayStartNanos) / DAY_NANOS;
         if (passed > 0) {
             int gone = (int) Math.min(passed, DAYS);
-            System.arraycopy(days, 0, days, gone, DAYS - gone);
-            Arrays.fill(days, 0, gone, 0);
-            todayBegan += passed * DAY_NANOS;
+            System.arraycopy(dailyCounts, 0, dailyCounts, gone, DAYS - gone);
+            Arrays.fill(dailyCounts, 0, gone, 0);
+            dayStartNanos += passed * DAY_NANOS;
         }
     }
 }

@@ -45,10 +45,10 @@ public record StorageLimits(
     private static final long BURST_NANOS = TimeUnit.MINUTES.toNanos(5);
 
     /** @param configuredStreams empty to derive the number from the heap and cores */
-    public static StorageLimits of(OptionalInt configured, Duration sessionIdle) {
+    public static StorageLimits of(OptionalInt configuredStreams, Duration sessionIdle) {
         long heap = Runtime.getRuntime().maxMemory();
         int fitting = streamsFor(heap, Runtime.getRuntime().availableProcessors());
-        int streams = configured.orElse(fitting);
+        int streams = configuredStreams.orElse(fitting);
         // Each backup of a pool has a session at every member, and leaves one behind when it is cut
         // off.
         int sessions = 2 * PoolMap.MAX_MEMBERS * Math.max(streams, fitting);

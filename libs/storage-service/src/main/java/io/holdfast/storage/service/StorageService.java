@@ -101,15 +101,16 @@ public final class StorageService implements BindableService, JobsWithOpenSessio
                     PeerIdentity.STORAGE,
                     PeerIdentity.OPERATOR);
 
-    private static final Set<String> AGENTS = Set.of(PeerIdentity.AGENT);
-    private static final Set<String> STORAGES = Set.of(PeerIdentity.NODE, PeerIdentity.STORAGE);
-    private static final Set<String> LISTERS =
+    private static final Set<String> AGENT_ROLES = Set.of(PeerIdentity.AGENT);
+    private static final Set<String> REPLICATION_ROLES =
+            Set.of(PeerIdentity.NODE, PeerIdentity.STORAGE);
+    private static final Set<String> INVENTORY_ROLES =
             Set.of(PeerIdentity.NODE, PeerIdentity.STORAGE, PeerIdentity.OPERATOR);
-    private static final Set<Purpose> BACKUPS = Set.of(Purpose.BACKUP);
-    static final Set<Purpose> WRITING = Set.of(Purpose.BACKUP, Purpose.REPLICATE);
+    private static final Set<Purpose> BACKUP_PURPOSES = Set.of(Purpose.BACKUP);
+    static final Set<Purpose> WRITE_PURPOSES = Set.of(Purpose.BACKUP, Purpose.REPLICATE);
 
     /** Further calls wait, because a refusal would make a backup exclude this member from its pool session. */
-    private static final int MAX_ANSWERING = 256;
+    private static final int MAX_CONCURRENT_CALLS = 256;
 
     private final ChunkStore store;
     private final Supplier<Set<String>> deviceIps;
@@ -117,18 +118,18 @@ public final class StorageService implements BindableService, JobsWithOpenSessio
     private final TlsMaterial tls;
 
     private final EpochNamespace namespace;
-    private final RequestContextCheck check;
+    private final RequestContextCheck contextCheck;
     private final JobTickets tickets;
     private final SecurityAlarmSink alarms;
     final StorageSessionRegistry sessions;
-    private final PieceCommitter commits;
+    private final PieceCommitter committer;
     private final ClientBudgets budgets;
-    private final RequestTimeThrottle time;
+    private final RequestTimeThrottle throttle;
     final UploadGrants grants;
-    private final Semaphore answering = new Semaphore(MAX_ANSWERING, true);
+    private final Semaphore callPermits = new Semaphore(MAX_CONCURRENT_CALLS, true);
     final BufferPool buffers;
-    private final ScheduledExecutorService sweeper;
-    private volatile Runnable save = () -> {};
+    private final ScheduledExecutorService scheduler;
+    private volatile Runnable budgetSaver = () -> {};
 
     /**
      * The caller closes {@code store}.
@@ -195,80 +196,82 @@ public final class StorageService implements BindableService, JobsWithOpenSessio
         this.tls = tls;
         this.namespace = namespace;
 
-        this.check = new RequestContextCheck(tls.identity().cluster(), guard, alarms, namespace);
-        this.tickets = new JobTickets(tls, check, namespace, alarms, tls.clock());
+        this.contextCheck =
+                new RequestContextCheck(tls.identity().cluster(), guard, alarms, namespace);
+        this.tickets = new JobTickets(tls, contextCheck, namespace, alarms, tls.clock());
         this.budgets =
                 new ClientBudgets(
                         limits,
                         resource -> FreeSpace.of(store.usage(), resource),
                         nanoClock,
                         tls.clock().instant());
-        this.time = new RequestTimeThrottle(budgets, alarms, LockSupport::parkNanos);
+        this.throttle = new RequestTimeThrottle(budgets, alarms, LockSupport::parkNanos);
         this.sessions =
                 new StorageSessionRegistry(
                         budgets,
                         limits.sessionIdle().toNanos(),
                         nanoClock,
-                        this::begin,
+                        this::openScopedStore,
                         store::release,
                         alarms);
-        this.commits = new PieceCommitter(tls.identity().id(), check, sessions, alarms, nanoClock);
+        this.committer =
+                new PieceCommitter(tls.identity().id(), contextCheck, sessions, alarms, nanoClock);
         this.grants = new UploadGrants(limits.grantBytes());
         this.buffers = new BufferPool(limits.putStreams());
-        this.sweeper =
+        this.scheduler =
                 Executors.newSingleThreadScheduledExecutor(
                         Thread.ofPlatform().daemon().name("storage-sessions").factory());
         long periodMillis = Math.max(1_000, limits.sessionIdle().toMillis() / 4);
         var _ =
-                sweeper.scheduleWithFixedDelay(
+                scheduler.scheduleWithFixedDelay(
                         sessions::expire, periodMillis, periodMillis, TimeUnit.MILLISECONDS);
-        var _ = sweeper.scheduleWithFixedDelay(this::count, 1, 1, TimeUnit.MINUTES);
-        var _ = sweeper.scheduleWithFixedDelay(buffers::clear, 1, 1, TimeUnit.MINUTES);
+        var _ = scheduler.scheduleWithFixedDelay(this::saveBudgets, 1, 1, TimeUnit.MINUTES);
+        var _ = scheduler.scheduleWithFixedDelay(buffers::clear, 1, 1, TimeUnit.MINUTES);
     }
 
     /** Persists clients' and jobs' upload totals in a file, and loads them from it. Call before serving. */
-    public void remembersIn(Path file) {
-        ClientBudgetFile sent = new ClientBudgetFile(file, sessions);
-        sent.load();
-        budgets.recount();
-        save = sent::save;
+    public void persistBudgetsTo(Path file) {
+        ClientBudgetFile budgetFile = new ClientBudgetFile(file, sessions);
+        budgetFile.load();
+        budgets.invalidateTopSenders();
+        budgetSaver = budgetFile::save;
     }
 
     /** Refreshes and saves the upload totals. Runs every minute. */
-    void count() {
-        budgets.recount();
-        save.run();
+    void saveBudgets() {
+        budgets.invalidateTopSenders();
+        budgetSaver.run();
     }
 
     /** Ends all sessions. The store stays open. */
     @Override
     public void close() {
-        sweeper.shutdownNow();
+        scheduler.shutdownNow();
         sessions.closeAll();
-        save.run();
+        budgetSaver.run();
     }
 
     @Override
-    public Set<UUID> jobs() {
-        return sessions.jobs();
+    public Set<UUID> jobIds() {
+        return sessions.jobIds();
     }
 
     @Override
-    public List<Long> end(Collection<UUID> jobs) {
+    public List<Long> endJobs(Collection<UUID> jobs) {
         return sessions.endJobs(jobs);
     }
 
     /** Call before serving. */
-    public void joins(PoolAssignment seat) {
-        commits.joins(seat);
+    public void setPoolAssignment(PoolAssignment poolAssignment) {
+        committer.setPoolAssignment(poolAssignment);
     }
 
     /** Counts the sessions that may still commit here. A member cannot leave its pool while it has any. */
-    public int writers() {
-        if (commits.isLeaving()) {
+    public int writerCount() {
+        if (committer.isLeavingPool()) {
             sessions.endAbandonedReplications();
         }
-        return sessions.count(session -> PieceCommitter.writes(session.purpose, session.ticket));
+        return sessions.count(session -> PieceCommitter.isWriter(session.purpose, session.ticket));
     }
 
     /** Returns the per-client budgets, which also cover frames fetched on a client's behalf. */
@@ -276,7 +279,7 @@ public final class StorageService implements BindableService, JobsWithOpenSessio
         return budgets;
     }
 
-    public int openSessions() {
+    public int openSessionCount() {
         return sessions.size();
     }
 
@@ -307,7 +310,7 @@ public final class StorageService implements BindableService, JobsWithOpenSessio
     private StreamObserver<ParsedPutRequest> put(StreamObserver<PutReply> replies) {
         return new FrameUploadHandler(
                 store,
-                check,
+                contextCheck,
                 sessions,
                 grants,
                 alarms,
@@ -316,33 +319,33 @@ public final class StorageService implements BindableService, JobsWithOpenSessio
     }
 
     interface Call<B> {
-        B answer() throws IOException;
+        B run() throws IOException;
     }
 
     /** Like {@link #respond}, within the peer's and the service's call limits. */
-    private <B> void bounded(StreamObserver<B> replies, Call<B> call) {
-        answer(
+    private <B> void respondWithLimits(StreamObserver<B> replies, Call<B> call) {
+        respond(
                 replies,
                 () -> {
                     PeerIdentity peer = PeerIdentity.current();
                     ClientBudget budget = budgets.of(peer);
                     budget.acquire(Kind.CALLS, 1);
-                    answering.acquireUninterruptibly();
+                    callPermits.acquireUninterruptibly();
                     try {
-                        return time.charged(peer, call);
+                        return throttle.runCharged(peer, call);
                     } finally {
-                        answering.release();
+                        callPermits.release();
                         budget.release(Kind.CALLS, 1);
                     }
                 });
     }
 
-    static <B> void answer(StreamObserver<B> replies, Call<B> call) {
+    static <B> void respond(StreamObserver<B> replies, Call<B> call) {
         B reply;
         try {
-            reply = call.answer();
+            reply = call.run();
         } catch (IOException | RuntimeException e) {
-            replies.onError(ErrorRedactor.status(PeerIdentity.current(), e));
+            replies.onError(ErrorRedactor.toStatus(PeerIdentity.current(), e));
             return;
         }
         replies.onNext(reply);
@@ -353,24 +356,27 @@ public final class StorageService implements BindableService, JobsWithOpenSessio
         @Override
         public void openSession(
                 OpenSessionRequest request, StreamObserver<OpenSessionReply> replies) {
-            bounded(replies, () -> open(request));
+            respondWithLimits(replies, () -> open(request));
         }
 
         @Override
         public void know(KnowRequest request, StreamObserver<KnowReply> replies) {
-            bounded(
+            respondWithLimits(
                     replies,
                     () -> {
-                        check.acceptStale(request.getContext());
+                        contextCheck.acceptStale(request.getContext());
                         try (StorageSessionRegistry.Use use =
                                 sessions.use(
-                                        request.getSession(), PeerIdentity.current(), BACKUPS)) {
+                                        request.getSession(),
+                                        PeerIdentity.current(),
+                                        BACKUP_PURPOSES)) {
                             List<ChunkId> pieces =
                                     WireCodec.chunkIds(request.getPieces(), JobTickets.MAX_PIECES);
                             StorageSessionRegistry.Session session = use.session();
                             BitSet known =
-                                    session.walk(() ->
-                                            commits.know(session, pieces, request.getAbsentList()));
+                                    session.runWalk(() ->
+                                            committer.declareBasePieces(
+                                                    session, pieces, request.getAbsentList()));
                             return KnowReply.newBuilder()
                                     .setKnown(WireCodec.bytes(known, pieces.size()))
                                     .build();
@@ -380,18 +386,20 @@ public final class StorageService implements BindableService, JobsWithOpenSessio
 
         @Override
         public void have(HaveRequest request, StreamObserver<HaveReply> replies) {
-            bounded(
+            respondWithLimits(
                     replies,
                     () -> {
-                        check.acceptStale(request.getContext());
+                        contextCheck.acceptStale(request.getContext());
                         try (StorageSessionRegistry.Use use =
                                 sessions.use(
-                                        request.getSession(), PeerIdentity.current(), WRITING)) {
+                                        request.getSession(),
+                                        PeerIdentity.current(),
+                                        WRITE_PURPOSES)) {
                             List<ChunkId> ids =
                                     WireCodec.chunkIds(
                                             request.getIds(), StorageClient.MAX_HAVE_IDS);
                             return use.session()
-                                    .walk(() -> StorageService.have(use.session(), ids));
+                                    .runWalk(() -> StorageService.have(use.session(), ids));
                         }
                     });
         }
@@ -399,21 +407,21 @@ public final class StorageService implements BindableService, JobsWithOpenSessio
         @Override
         public void commitPiece(
                 CommitPieceRequest request, StreamObserver<CommitPieceReply> replies) {
-            bounded(replies, () -> commits.commit(request));
+            respondWithLimits(replies, () -> committer.commit(request));
         }
 
         /** Exempt from the call limits: the coordinator already holds a slot, so two members could deadlock. */
         @Override
         public void proveShare(ProveShareRequest request, StreamObserver<ProveShareReply> replies) {
-            answer(replies, () -> commits.proveShare(request));
+            respond(replies, () -> committer.proveShare(request));
         }
 
         @Override
         public StreamObserver<ReadRequest> read(StreamObserver<ReadReply> replies) {
             return new FrameReadHandler(
-                    check,
+                    contextCheck,
                     sessions,
-                    time,
+                    throttle,
                     PeerIdentity.current(),
                     (ServerCallStreamObserver<ReadReply>) replies);
         }
@@ -421,10 +429,10 @@ public final class StorageService implements BindableService, JobsWithOpenSessio
         @Override
         public void closeSession(
                 CloseSessionRequest request, StreamObserver<CloseSessionReply> replies) {
-            answer(
+            respond(
                     replies,
                     () -> {
-                        check.acceptStale(request.getContext());
+                        contextCheck.acceptStale(request.getContext());
                         sessions.close(
                                 WireCodec.uuid(request.getSession(), "session id"),
                                 PeerIdentity.current());
@@ -435,8 +443,8 @@ public final class StorageService implements BindableService, JobsWithOpenSessio
         @Override
         public void inventory(InventoryRequest request, StreamObserver<InventoryEntry> replies) {
             try {
-                check.acceptStale(request.getContext());
-                PeerIdentity.currentIn(LISTERS, "the inventory");
+                contextCheck.acceptStale(request.getContext());
+                PeerIdentity.requireCallerRole(INVENTORY_ROLES, "the inventory");
                 if (request.getFromPack() < 0 || request.getFromOffset() < 0) {
                     throw RpcErrors.refused("An inventory begins at a position from 0:0 on", "");
                 }
@@ -448,22 +456,22 @@ public final class StorageService implements BindableService, JobsWithOpenSessio
                             store,
                             new LogPosition(request.getFromPack(), request.getFromOffset()),
                             (ServerCallStreamObserver<InventoryEntry>) replies)
-                    .pump();
+                    .sendWhileReady();
         }
 
         @Override
         public void piece(PieceRequest request, StreamObserver<PieceReply> replies) {
-            answer(replies, () -> StorageService.this.piece(request));
+            respond(replies, () -> StorageService.this.piece(request));
         }
 
         @Override
         public void storeStatus(
                 StoreStatusRequest request, StreamObserver<StoreStatusReply> replies) {
-            answer(
+            respond(
                     replies,
                     () -> {
-                        check.acceptStale(request.getContext());
-                        PeerIdentity.currentIn(LISTERS, "the state of a store");
+                        contextCheck.acceptStale(request.getContext());
+                        PeerIdentity.requireCallerRole(INVENTORY_ROLES, "the state of a store");
                         ChunkStore.Usage usage = store.usage();
                         LogPosition end = store.durableEnd();
                         return StoreStatusReply.newBuilder()
@@ -474,7 +482,7 @@ public final class StorageService implements BindableService, JobsWithOpenSessio
                                 .setPacks(usage.packs())
                                 .setFreeBytes(usage.freeBytes())
                                 .setDiskBytes(usage.diskBytes())
-                                .setRoomBytes(usage.roomBytes())
+                                .setRoomBytes(usage.freeForReplication())
                                 .setStreams(budgets.limits.streams())
                                 .setFailed(store.failure().isPresent())
                                 .setEndPack(end.pack())
@@ -500,16 +508,16 @@ public final class StorageService implements BindableService, JobsWithOpenSessio
         return reply.build();
     }
 
-    private SessionScopedStore begin(UUID session, Purpose purpose, TicketBody ticket) {
+    private SessionScopedStore openScopedStore(UUID session, Purpose purpose, TicketBody ticket) {
         store.begin(session);
         List<ChunkId> pieces = WireCodec.chunkIds(ticket.getPieces(), JobTickets.MAX_PIECES);
         // Also without a pool map: this member then fetches the other members' chunks for a
         // restore.
-        boolean pooled = !ticket.getPool().isEmpty() || store.pooling().isPooled();
+        boolean pooled = !ticket.getPool().isEmpty() || store.poolMembership().isPooled();
         if (purpose == Purpose.REPLICATE) {
             return pieces.isEmpty()
-                    ? SessionScopedStore.whole(store, session)
-                    : SessionScopedStore.reading(
+                    ? SessionScopedStore.unrestricted(store, session)
+                    : SessionScopedStore.forRestore(
                             store,
                             session,
                             pieces,
@@ -521,9 +529,9 @@ public final class StorageService implements BindableService, JobsWithOpenSessio
         Optional<Lock> pool =
                 pooled ? Optional.of(budget.lock(Exclusive.POOL_READ)) : Optional.empty();
         return purpose == Purpose.RESTORE
-                ? SessionScopedStore.reading(
+                ? SessionScopedStore.forRestore(
                         store, session, pieces, !ticket.getNamesOnly(), budget, pool)
-                : SessionScopedStore.writing(
+                : SessionScopedStore.forBackup(
                         store,
                         session,
                         WireCodec.uuid(ticket.getClient(), "client id"),
@@ -538,9 +546,9 @@ public final class StorageService implements BindableService, JobsWithOpenSessio
         TicketBody ticket =
                 switch (purpose) {
                     case BACKUP, RESTORE -> {
-                        RequestContextCheck.requireFitting(
+                        RequestContextCheck.requireCompatible(
                                 request.getContext(), tls.identity().cluster(), namespace);
-                        PeerIdentity.currentIn(AGENTS, "a session to " + purpose);
+                        PeerIdentity.requireCallerRole(AGENT_ROLES, "a session to " + purpose);
                         // Each member of a pool serves its device; the ticket must name the same
                         // map.
                         requireDevice(request, request.getPool().isEmpty());
@@ -553,7 +561,7 @@ public final class StorageService implements BindableService, JobsWithOpenSessio
                                 purpose);
                     }
                     case REPLICATE -> {
-                        PeerIdentity.currentIn(STORAGES, "a session to REPLICATE");
+                        PeerIdentity.requireCallerRole(REPLICATION_ROLES, "a session to REPLICATE");
                         yield JobTickets.limitOf(request.getTicket());
                     }
                     case PURPOSE_UNSPECIFIED, UNRECOGNIZED ->
@@ -561,25 +569,25 @@ public final class StorageService implements BindableService, JobsWithOpenSessio
                                     "OpenSession has no known purpose",
                                     "Say BACKUP, RESTORE or REPLICATE");
                 };
-        RequestContextCheck.Accepted accepted = check.accept(request.getContext());
+        RequestContextCheck.Accepted accepted = contextCheck.accept(request.getContext());
         StorageSessionRegistry.Session session =
                 sessions.open(
                         peer,
                         purpose,
                         accepted.operation(),
-                        commits.routed(ticket, purpose, request.getPool()),
+                        committer.withPoolMap(ticket, purpose, request.getPool()),
                         request.getCanAsk());
-        commits.admit(session, ticket);
+        committer.admit(session, ticket);
         return OpenSessionReply.newBuilder()
                 .setSession(WireCodec.bytes(session.id))
-                .setAskFirst(session.asksFirst)
+                .setAskFirst(session.needsGrants)
                 .setIdleSeconds((int) budgets.limits.sessionIdle().toSeconds())
                 .setStoreIncarnation(WireCodec.bytes(store.incarnation()))
                 .build();
     }
 
     /** Refuses an identifier of another method, or one whose {@code IP:} is no device here. */
-    private void requireDevice(OpenSessionRequest request, boolean alone) {
+    private void requireDevice(OpenSessionRequest request, boolean standalone) {
         Identifier identifier = Identifier.parse(request.getIdentifier());
         String method = request.getPurpose() == Purpose.BACKUP ? "WRITE" : "READ";
         if (!identifier.method().equals(method)) {
@@ -596,7 +604,7 @@ public final class StorageService implements BindableService, JobsWithOpenSessio
         }
         identifier
                 .param("IP")
-                .filter(_ -> alone)
+                .filter(_ -> standalone)
                 .ifPresent(ip -> {
                     Set<String> owned = deviceIps.get();
                     if (owned.stream().noneMatch(own -> sameHost(own, ip))) {
@@ -625,8 +633,8 @@ public final class StorageService implements BindableService, JobsWithOpenSessio
     }
 
     private PieceReply piece(PieceRequest request) throws IOException {
-        check.acceptStale(request.getContext());
-        PeerIdentity.currentIn(
+        contextCheck.acceptStale(request.getContext());
+        PeerIdentity.requireCallerRole(
                 Set.of(PeerIdentity.NODE, PeerIdentity.STORAGE), "a backup by its id");
         ChunkId id = WireCodec.chunkId(request.getHeader());
         if (!store.holdsPiece(id)) {

@@ -47,39 +47,39 @@ final class StorageSessionRegistry {
         /** The store, as far as this session may use it. */
         final SessionScopedStore store;
 
-        final boolean asksFirst;
+        final boolean needsGrants;
 
-        private final Spent spent;
+        private final Spent jobUsage;
         final ClientBudget budget;
         private final AtomicInteger uses = new AtomicInteger();
-        private final long since;
-        private volatile long lastUse;
+        private final long createdNanos;
+        private volatile long lastUseNanos;
         private volatile boolean ended;
 
         /** The memory that its budget is charged with. */
-        private final AtomicLong charged = new AtomicLong();
+        private final AtomicLong chargedBytes = new AtomicLong();
 
         private Session(
                 PeerIdentity peer,
                 Purpose purpose,
                 UUID operation,
                 TicketBody ticket,
-                boolean asksFirst,
-                Spent spent,
+                boolean needsGrants,
+                Spent jobUsage,
                 ClientBudget budget,
-                Opening opening,
+                Opening storeOpener,
                 long now) {
             this.peer = peer;
             this.purpose = purpose;
             this.operation = operation;
             this.ticket = ticket;
-            this.asksFirst = asksFirst;
-            this.spent = spent;
+            this.needsGrants = needsGrants;
+            this.jobUsage = jobUsage;
             this.budget = budget;
 
-            this.store = opening.open(id, purpose, ticket);
-            this.since = now;
-            this.lastUse = now;
+            this.store = storeOpener.open(id, purpose, ticket);
+            this.createdNanos = now;
+            this.lastUseNanos = now;
         }
 
         /**
@@ -89,11 +89,11 @@ final class StorageSessionRegistry {
          * @param frameBytes the actual size of the frames
          * @throws io.grpc.StatusRuntimeException REFUSED if the quota is exceeded
          */
-        void send(long bytes, long frameBytes) {
+        void chargeUpload(long bytes, long frameBytes) {
             if (purpose != Purpose.BACKUP) {
                 return;
             }
-            if (spent.bytes.addAndGet(bytes) > ticket.getMaxBytes()) {
+            if (jobUsage.bytes.addAndGet(bytes) > ticket.getMaxBytes()) {
                 throw RpcErrors.refused(
                         "This backup would send more than the "
                                 + ticket.getMaxBytes()
@@ -102,7 +102,7 @@ final class StorageSessionRegistry {
                                 + ticket.getFields().getClientName()
                                 + ". Raise its --quota, or back up less");
             }
-            spent.frameBytes.addAndGet(frameBytes);
+            jobUsage.frameBytes.addAndGet(frameBytes);
         }
 
         /**
@@ -110,26 +110,26 @@ final class StorageSessionRegistry {
          *
          * @throws io.grpc.StatusRuntimeException REFUSED if the rate is exceeded
          */
-        void commit(long now) {
-            long each =
+        void chargeCommit(long now) {
+            long intervalNanos =
                     WalSource.isType(ticket.getFields().getType())
-                            ? CHECKPOINT_NANOS
-                            : COMMIT_NANOS;
-            long may = FEW_COMMITS + (now - spent.since) / each;
-            if (purpose == Purpose.BACKUP && spent.commits.incrementAndGet() > may) {
+                            ? CHECKPOINT_INTERVAL_NANOS
+                            : COMMIT_INTERVAL_NANOS;
+            long allowed = COMMIT_BURST + (now - jobUsage.createdNanos) / intervalNanos;
+            if (purpose == Purpose.BACKUP && jobUsage.commits.incrementAndGet() > allowed) {
                 throw RpcErrors.refused(
-                        "Job " + spent.job + " has asked for more than " + may + " commits",
+                        "Job " + jobUsage.job + " has asked for more than " + allowed + " commits",
                         "Let it run on: it may ask for another one every few minutes");
             }
         }
 
         /** Runs a call that may read millions of nodes, one at a time per client. */
-        <B> B walk(StorageService.Call<B> question) throws IOException {
-            return budget.exclusively(Exclusive.WALK, question);
+        <B> B runWalk(StorageService.Call<B> call) throws IOException {
+            return budget.exclusively(Exclusive.WALK, call);
         }
 
         /** True after it was closed or expired: nothing may be appended for it. */
-        boolean ended() {
+        boolean hasEnded() {
             return ended;
         }
     }
@@ -137,20 +137,20 @@ final class StorageSessionRegistry {
     /** The combined usage of a job's sessions, since one ticket can open many. */
     private static final class Spent {
         final UUID job;
-        final long since;
-        int opened;
+        final long createdNanos;
+        int sessionsOpened;
         final AtomicLong bytes = new AtomicLong();
         final AtomicLong frameBytes = new AtomicLong();
         final AtomicInteger commits = new AtomicInteger();
-        volatile long lastUse;
-        volatile boolean over;
+        volatile long lastUseNanos;
+        volatile boolean finished;
 
         /** Unlike an ended job, a banned one can be kept open by its agent, so its usage is still remembered. */
-        volatile boolean barred;
+        volatile boolean banned;
 
         Spent(UUID job, long now) {
             this.job = job;
-            this.since = now;
+            this.createdNanos = now;
         }
     }
 
@@ -172,10 +172,10 @@ final class StorageSessionRegistry {
         public synchronized void close() {
             if (!closed) {
                 closed = true;
-                session.lastUse = nanoClock.getAsLong();
-                weigh(session);
+                session.lastUseNanos = nanoClock.getAsLong();
+                chargeMemory(session);
                 if (session.uses.decrementAndGet() == 0 && session.ended) {
-                    release.accept(session.id); // this call may have pinned since the end
+                    releasePins.accept(session.id); // this call may have pinned since the end
                 }
             }
         }
@@ -190,52 +190,52 @@ final class StorageSessionRegistry {
      * The commits allowed on top of the rate. An agent commits at the end and every ten minutes, and starts over after a
      * restart.
      */
-    static final int FEW_COMMITS = 20;
+    static final int COMMIT_BURST = 20;
 
-    private static final long CHECKPOINT_NANOS = TimeUnit.SECONDS.toNanos(3);
-    private static final long COMMIT_NANOS = TimeUnit.MINUTES.toNanos(5);
+    private static final long CHECKPOINT_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(3);
+    private static final long COMMIT_INTERVAL_NANOS = TimeUnit.MINUTES.toNanos(5);
 
     /** Backups that send without grants, which saves a round trip for each request. The other write streams are for replication and older agents. */
-    static final int UNASKED_BACKUPS = 12;
+    static final int MAX_GRANTLESS_BACKUPS = 12;
 
     /** An agent normally opens one per job, and another after each lost connection. */
-    static final int MAX_OPENED = 1_000;
+    static final int MAX_SESSIONS_PER_JOB = 1_000;
 
     /**
      * Garbage collection waits for open sessions, and no job ends a replication session. The other site opens a new one every
      * few minutes.
      */
-    private static final long REPLICATES_NANOS = TimeUnit.HOURS.toNanos(1);
+    private static final long REPLICATION_TTL_NANOS = TimeUnit.HOURS.toNanos(1);
 
-    private static final long ABANDONED_NANOS = TimeUnit.SECONDS.toNanos(10);
+    private static final long ABANDON_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(10);
 
     /** A job's usage is remembered until its ticket has expired. */
-    private static final long REMEMBERED_NANOS = JobTickets.LIFE.plusHours(1).toNanos();
+    private static final long JOB_TTL_NANOS = JobTickets.TICKET_TTL.plusHours(1).toNanos();
 
     /** For unfinished jobs that have uploaded data: an agent can keep a job open and get new tickets. */
-    private static final long OPEN_REMEMBERED_NANOS = TimeUnit.DAYS.toNanos(400);
+    private static final long OPEN_JOB_TTL_NANOS = TimeUnit.DAYS.toNanos(400);
 
     /** A client keeps this many sessions regardless of their memory: one backup and one restore. */
-    private static final int ALWAYS_KEPT = 2;
+    private static final int MIN_KEPT_SESSIONS = 2;
 
     /** A session below this fraction of its client's memory budget is neither charged nor evicted. */
-    private static final int LIGHT = 256;
+    private static final int MEMORY_STEP_DIVISOR = 256;
 
     private static final Logger log = LoggerFactory.getLogger(StorageService.class);
-    private static final int RELEASES = 2;
+    private static final int RELEASE_ROUNDS = 2;
     private static final UUID NO_OPERATION = new UUID(0, 0);
 
-    private final Map<UUID, Session> open = new ConcurrentHashMap<>();
-    private final Map<UUID, Spent> jobs = new ConcurrentHashMap<>();
-    private final long idleNanos;
+    private final Map<UUID, Session> openSessions = new ConcurrentHashMap<>();
+    private final Map<UUID, Spent> usageByJob = new ConcurrentHashMap<>();
+    private final long idleTimeoutNanos;
     private final LongSupplier nanoClock;
-    private final Opening opening;
-    private final Consumer<UUID> release;
+    private final Opening storeOpener;
+    private final Consumer<UUID> releasePins;
     private final SecurityAlarmSink alarms;
 
     final ClientBudgets budgets;
 
-    private final Map<UUID, Ended> ended = new ConcurrentHashMap<>();
+    private final Map<UUID, Ended> recentlyEnded = new ConcurrentHashMap<>();
 
     /**
      * An ended session whose pins may need releasing again.
@@ -247,7 +247,7 @@ final class StorageSessionRegistry {
         /** Returns the state after one expiry round, or null when done. */
         @Nullable Ended next() {
             if (uses.get() > 0) {
-                return new Ended(uses, RELEASES);
+                return new Ended(uses, RELEASE_ROUNDS);
             }
             return rounds > 1 ? new Ended(uses, rounds - 1) : null;
         }
@@ -255,24 +255,28 @@ final class StorageSessionRegistry {
 
     StorageSessionRegistry(
             ClientBudgets budgets,
-            long idleNanos,
+            long idleTimeoutNanos,
             LongSupplier nanoClock,
-            Opening opening,
-            Consumer<UUID> release,
+            Opening storeOpener,
+            Consumer<UUID> releasePins,
             SecurityAlarmSink alarms) {
         this.alarms = alarms;
         this.budgets = budgets;
-        this.idleNanos = idleNanos;
+        this.idleTimeoutNanos = idleTimeoutNanos;
         this.nanoClock = nanoClock;
-        this.opening = opening;
-        this.release = release;
+        this.storeOpener = storeOpener;
+        this.releasePins = releasePins;
     }
 
     /** Opens a session. A retry of the same operation by the same peer returns the existing one. */
     synchronized Session open(
-            PeerIdentity peer, Purpose purpose, UUID operation, TicketBody ticket, boolean canAsk) {
+            PeerIdentity peer,
+            Purpose purpose,
+            UUID operation,
+            TicketBody ticket,
+            boolean supportsGrants) {
         if (!operation.equals(NO_OPERATION)) {
-            for (Session session : open.values()) {
+            for (Session session : openSessions.values()) {
                 if (session.operation.equals(operation)
                         && session.peer.equals(peer)
                         && session.purpose == purpose) {
@@ -280,29 +284,29 @@ final class StorageSessionRegistry {
                 }
             }
         }
-        Spent spent =
+        Spent jobUsage =
                 purpose == Purpose.REPLICATE
                         ? new Spent(NO_OPERATION, nanoClock.getAsLong())
-                        : spent(WireCodec.uuid(ticket.getJob(), "job id"));
-        if (spent.over) {
+                        : usageOf(WireCodec.uuid(ticket.getJob(), "job id"));
+        if (jobUsage.finished) {
             throw RpcErrors.refused(
-                    "Job " + spent.job + " has ended, and its ticket has expired",
+                    "Job " + jobUsage.job + " has ended, and its ticket has expired",
                     "Run the job again");
         }
-        if (spent.barred) {
+        if (jobUsage.banned) {
             throw RpcErrors.refused(
-                    "Job " + spent.job + " has sent invalid data, and is no longer served",
+                    "Job " + jobUsage.job + " has sent invalid data, and is no longer served",
                     "Check the client's machine, then run the job again");
         }
-        if (spent.opened >= MAX_OPENED) {
+        if (jobUsage.sessionsOpened >= MAX_SESSIONS_PER_JOB) {
             throw RpcErrors.refused(
-                    "Job " + spent.job + " has opened " + MAX_OPENED + " sessions",
+                    "Job " + jobUsage.job + " has opened " + MAX_SESSIONS_PER_JOB + " sessions",
                     "Run the job again");
         }
         ClientBudget budget = budgets.of(peer);
-        if (!budget.allows(Kind.SESSIONS, 1) || open.size() >= budgets.limits.sessions()) {
+        if (!budget.allows(Kind.SESSIONS, 1) || openSessions.size() >= budgets.limits.sessions()) {
             expire();
-            tellOfHoarding(peer, spent);
+            alarmIfHoarding(peer, jobUsage);
         }
         budget.acquire(Kind.SESSIONS, 1);
         Session session;
@@ -313,27 +317,28 @@ final class StorageSessionRegistry {
                             purpose,
                             operation,
                             ticket,
-                            canAsk
+                            supportsGrants
                                     && purpose == Purpose.BACKUP
                                     && count(other ->
-                                            other.purpose == Purpose.BACKUP && !other.asksFirst)
-                                            >= UNASKED_BACKUPS,
-                            spent,
+                                            other.purpose == Purpose.BACKUP && !other.needsGrants)
+                                            >= MAX_GRANTLESS_BACKUPS,
+                            jobUsage,
                             budget,
-                            opening,
+                            storeOpener,
                             nanoClock.getAsLong());
         } catch (RuntimeException e) {
             budget.release(Kind.SESSIONS, 1);
             throw e;
         }
-        open.put(session.id, session);
-        spent.opened++;
+        openSessions.put(session.id, session);
+        jobUsage.sessionsOpened++;
         return session;
     }
 
     /** A correct agent has one session per job, and leaves one behind per lost connection. */
-    private void tellOfHoarding(PeerIdentity peer, Spent job) {
-        long held = open.values().stream().filter(session -> session.spent == job).count();
+    private void alarmIfHoarding(PeerIdentity peer, Spent job) {
+        long held =
+                openSessions.values().stream().filter(session -> session.jobUsage == job).count();
         if (held >= budgets.limits.perClient(Kind.SESSIONS)) {
             alarms.raise(
                     peer.uri(),
@@ -342,16 +347,17 @@ final class StorageSessionRegistry {
         }
     }
 
-    private Spent spent(UUID id) {
-        Spent spent = jobs.computeIfAbsent(id, job -> new Spent(job, nanoClock.getAsLong()));
-        spent.lastUse = nanoClock.getAsLong();
-        return spent;
+    private Spent usageOf(UUID id) {
+        Spent jobUsage =
+                usageByJob.computeIfAbsent(id, job -> new Spent(job, nanoClock.getAsLong()));
+        jobUsage.lastUseNanos = nanoClock.getAsLong();
+        return jobUsage;
     }
 
     /** Returns the usage of the jobs that have uploaded data, ended or been banned. */
-    Map<UUID, long[]> saved() {
-        return jobs.values().stream()
-                .filter(job -> job.over || job.barred || job.bytes.get() > 0)
+    Map<UUID, long[]> snapshot() {
+        return usageByJob.values().stream()
+                .filter(job -> job.finished || job.banned || job.bytes.get() > 0)
                 .collect(
                         Collectors.toMap(
                                 job -> job.job,
@@ -359,25 +365,25 @@ final class StorageSessionRegistry {
                                         new long[] {
                                             job.bytes.get(),
                                             job.frameBytes.get(),
-                                            job.over ? 1 : 0,
-                                            job.barred ? 1 : 0
+                                            job.finished ? 1 : 0,
+                                            job.banned ? 1 : 0
                                         }));
     }
 
     /** Loads one entry of a {@link #snapshot}. Call before the first session opens. */
     void restore(UUID job, long[] saved) {
-        Spent spent = spent(job);
-        spent.bytes.set(saved[0]);
-        spent.frameBytes.set(saved[1]);
-        spent.over = saved[2] != 0;
-        spent.barred = saved[3] != 0;
+        Spent jobUsage = usageOf(job);
+        jobUsage.bytes.set(saved[0]);
+        jobUsage.frameBytes.set(saved[1]);
+        jobUsage.finished = saved[2] != 0;
+        jobUsage.banned = saved[3] != 0;
     }
 
     /** Returns the jobs with an open backup or restore session. */
-    Set<UUID> jobs() {
-        return open.values().stream()
+    Set<UUID> jobIds() {
+        return openSessions.values().stream()
                 .filter(session -> session.purpose != Purpose.REPLICATE)
-                .map(session -> session.spent.job)
+                .map(session -> session.jobUsage.job)
                 .collect(Collectors.toSet());
     }
 
@@ -386,12 +392,15 @@ final class StorageSessionRegistry {
      *
      * @return the bytes that each has uploaded
      */
-    synchronized List<Long> endJobs(Collection<UUID> over) {
-        for (UUID job : over) {
-            spent(job).over = true;
+    synchronized List<Long> endJobs(Collection<UUID> jobIds) {
+        for (UUID job : jobIds) {
+            usageOf(job).finished = true;
         }
-        open.values().stream().filter(session -> session.spent.over).toList().forEach(this::end);
-        return over.stream().map(job -> spent(job).frameBytes.get()).toList();
+        openSessions.values().stream()
+                .filter(session -> session.jobUsage.finished)
+                .toList()
+                .forEach(this::end);
+        return jobIds.stream().map(job -> usageOf(job).frameBytes.get()).toList();
     }
 
     /**
@@ -399,10 +408,13 @@ final class StorageSessionRegistry {
      *
      * @return the job's id
      */
-    synchronized UUID bar(Session session) {
-        session.spent.barred = true;
-        open.values().stream().filter(other -> other.spent.barred).toList().forEach(this::end);
-        return session.spent.job;
+    synchronized UUID banJob(Session session) {
+        session.jobUsage.banned = true;
+        openSessions.values().stream()
+                .filter(other -> other.jobUsage.banned)
+                .toList()
+                .forEach(this::end);
+        return session.jobUsage.job;
     }
 
     /**
@@ -418,9 +430,9 @@ final class StorageSessionRegistry {
         } catch (IllegalArgumentException e) {
             throw RpcErrors.fromHandler(e);
         }
-        Session session = open.get(uuid);
+        Session session = openSessions.get(uuid);
         if (session == null) {
-            throw ended(uuid);
+            throw sessionEndedError(uuid);
         }
         if (!session.peer.equals(peer)) {
             throw RpcErrors.status(
@@ -442,7 +454,7 @@ final class StorageSessionRegistry {
         Use use = new Use(session);
         if (session.ended) {
             use.close();
-            throw ended(uuid);
+            throw sessionEndedError(uuid);
         }
         return use;
     }
@@ -451,40 +463,47 @@ final class StorageSessionRegistry {
      * Charges a session's memory growth. A client controls its pieces and how many sessions walk them, so over budget its
      * charged sessions are evicted: idle ones first, then the youngest.
      */
-    void weigh(Session grown) {
+    void chargeMemory(Session grown) {
         ClientBudget budget = grown.budget;
-        long light = budget.limit(Kind.MEMORY) / LIGHT;
-        long charged = grown.charged.get();
-        long bytes = grown.store.bytes();
-        if (bytes - charged < light || !grown.charged.compareAndSet(charged, bytes)) {
+        long light = budget.limit(Kind.MEMORY) / MEMORY_STEP_DIVISOR;
+        long chargedBytes = grown.chargedBytes.get();
+        long bytes = grown.store.heapBytes();
+        if (bytes - chargedBytes < light
+                || !grown.chargedBytes.compareAndSet(chargedBytes, bytes)) {
             return;
         }
-        budget.charge(Kind.MEMORY, bytes - charged);
+        budget.charge(Kind.MEMORY, bytes - chargedBytes);
         if (grown.ended) {
             releaseMemory(grown); // it may have ended before this charge
         }
         record Heavy(Session session, boolean used, long rank) {}
         List<Heavy> heavy = new ArrayList<>();
-        for (Session session : open.values()) {
-            if (session.peer.equals(grown.peer) && session.charged.get() > 0) {
+        for (Session session : openSessions.values()) {
+            if (session.peer.equals(grown.peer) && session.chargedBytes.get() > 0) {
                 boolean used = session.uses.get() > 0;
-                heavy.add(new Heavy(session, used, used ? -session.since : session.lastUse));
+                heavy.add(
+                        new Heavy(
+                                session,
+                                used,
+                                used ? -session.createdNanos : session.lastUseNanos));
             }
         }
         heavy.sort(Comparator.comparing(Heavy::used).thenComparingLong(Heavy::rank));
-        for (int i = 0; i < heavy.size() - ALWAYS_KEPT && !budget.allows(Kind.MEMORY, 0); i++) {
+        for (int i = 0;
+                i < heavy.size() - MIN_KEPT_SESSIONS && !budget.allows(Kind.MEMORY, 0);
+                i++) {
             Session session = heavy.get(i).session();
             log.warn(
                     "A session of job {} of {} is ended. {}",
-                    session.spent.job,
+                    session.jobUsage.job,
                     session.peer,
-                    budget.refusal(Kind.MEMORY));
+                    budget.refusalMessage(Kind.MEMORY));
             budgets.countRefusal(Kind.MEMORY);
             end(session);
         }
     }
 
-    static io.grpc.StatusRuntimeException ended(UUID id) {
+    static io.grpc.StatusRuntimeException sessionEndedError(UUID id) {
         return RpcErrors.status(
                 ErrorDetail.Code.NOT_FOUND,
                 "Session " + id + " is not open: it was closed, expired, or the storage restarted",
@@ -494,7 +513,7 @@ final class StorageSessionRegistry {
 
     /** Does nothing unless the session is open and belongs to the peer. */
     void close(UUID id, PeerIdentity peer) {
-        Session session = open.get(id);
+        Session session = openSessions.get(id);
         if (session != null && session.peer.equals(peer)) {
             end(session);
         }
@@ -505,42 +524,44 @@ final class StorageSessionRegistry {
      * still running may have added some.
      */
     void expire() {
-        for (UUID id : List.copyOf(ended.keySet())) {
-            release.accept(id);
-            ended.computeIfPresent(id, (_, over) -> over.next());
+        for (UUID id : List.copyOf(recentlyEnded.keySet())) {
+            releasePins.accept(id);
+            recentlyEnded.computeIfPresent(id, (_, over) -> over.next());
         }
         long now = nanoClock.getAsLong();
         List<Session> over = new ArrayList<>();
-        for (Session session : open.values()) {
-            boolean idle = session.uses.get() == 0 && now - session.lastUse > idleNanos;
+        for (Session session : openSessions.values()) {
+            boolean idle = session.uses.get() == 0 && now - session.lastUseNanos > idleTimeoutNanos;
             boolean old =
-                    session.purpose == Purpose.REPLICATE && now - session.since > REPLICATES_NANOS;
+                    session.purpose == Purpose.REPLICATE
+                            && now - session.createdNanos > REPLICATION_TTL_NANOS;
             if (idle || old) {
                 over.add(session);
             }
         }
         over.forEach(this::end);
-        Set<UUID> used = jobs();
-        jobs.values()
+        Set<UUID> used = jobIds();
+        usageByJob
+                .values()
                 .removeIf(job ->
                         !used.contains(job.job)
-                                && now - job.lastUse
-                                        > (job.over || job.bytes.get() == 0
-                                                ? REMEMBERED_NANOS
-                                                : OPEN_REMEMBERED_NANOS));
+                                && now - job.lastUseNanos
+                                        > (job.finished || job.bytes.get() == 0
+                                                ? JOB_TTL_NANOS
+                                                : OPEN_JOB_TTL_NANOS));
     }
 
     void closeAll() {
-        List.copyOf(open.values()).forEach(this::end);
+        List.copyOf(openSessions.values()).forEach(this::end);
     }
 
     /** A stopped or disconnected replicator leaves its session behind; a live one just opens another. */
     void endAbandonedReplications() {
-        for (Session session : open.values()) {
+        for (Session session : openSessions.values()) {
             if (session.purpose == Purpose.REPLICATE
-                    && PieceCommitter.writes(session.purpose, session.ticket)
+                    && PieceCommitter.isWriter(session.purpose, session.ticket)
                     && session.uses.get() == 0
-                    && nanoClock.getAsLong() - session.lastUse > ABANDONED_NANOS) {
+                    && nanoClock.getAsLong() - session.lastUseNanos > ABANDON_TIMEOUT_NANOS) {
                 log.info(
                         "Ends the unused session of {}, so that this storage can leave its pool",
                         session.peer.id());
@@ -549,26 +570,26 @@ final class StorageSessionRegistry {
         }
     }
 
-    int count(Predicate<Session> which) {
-        return (int) open.values().stream().filter(which).count();
+    int count(Predicate<Session> filter) {
+        return (int) openSessions.values().stream().filter(filter).count();
     }
 
     int size() {
-        return open.size();
+        return openSessions.size();
     }
 
     private static void releaseMemory(Session session) {
-        session.budget.release(Kind.MEMORY, session.charged.getAndSet(0));
+        session.budget.release(Kind.MEMORY, session.chargedBytes.getAndSet(0));
     }
 
     private void end(Session session) {
         session.ended = true;
-        if (open.remove(session.id, session)) {
+        if (openSessions.remove(session.id, session)) {
             session.budget.release(Kind.SESSIONS, 1);
             releaseMemory(session);
-            session.store.forget(session.id);
-            ended.put(session.id, new Ended(session.uses, RELEASES));
-            release.accept(session.id);
+            session.store.onSessionEnded(session.id);
+            recentlyEnded.put(session.id, new Ended(session.uses, RELEASE_ROUNDS));
+            releasePins.accept(session.id);
         }
     }
 }

@@ -9,29 +9,29 @@ import java.util.concurrent.Semaphore;
  * given in the order of asking. A client has one at a time, so one that never uses its grant holds up nobody else. Thread-safe.
  */
 final class UploadGrants {
-    private final Semaphore bytes;
-    private final Map<ClientBudget, Semaphore> clients = new ConcurrentHashMap<>();
+    private final Semaphore freeBytes;
+    private final Map<ClientBudget, Semaphore> permitsByClient = new ConcurrentHashMap<>();
 
     UploadGrants(int totalBytes) {
-        this.bytes = new Semaphore(totalBytes, true);
+        this.freeBytes = new Semaphore(totalBytes, true);
     }
 
     /** Blocks until so many bytes are free. */
     void acquire(ClientBudget client, int amount) {
-        turnOf(client).acquireUninterruptibly();
-        bytes.acquireUninterruptibly(amount);
+        clientPermit(client).acquireUninterruptibly();
+        freeBytes.acquireUninterruptibly(amount);
     }
 
     void release(ClientBudget client, int amount) {
-        bytes.release(amount);
-        turnOf(client).release();
+        freeBytes.release(amount);
+        clientPermit(client).release();
     }
 
-    int waiting() {
-        return bytes.getQueueLength();
+    int waitingCount() {
+        return freeBytes.getQueueLength();
     }
 
-    private Semaphore turnOf(ClientBudget client) {
-        return clients.computeIfAbsent(client, _ -> new Semaphore(1, true));
+    private Semaphore clientPermit(ClientBudget client) {
+        return permitsByClient.computeIfAbsent(client, _ -> new Semaphore(1, true));
     }
 }

@@ -127,7 +127,7 @@ class ClientBudgetTest {
 
     private void work(PeerIdentity peer, int calls, Duration each) throws IOException {
         for (int i = 0; i < calls; i++) {
-            var _ = time.charged(peer, () -> nanos += each.toNanos());
+            var _ = time.runCharged(peer, () -> nanos += each.toNanos());
         }
     }
 
@@ -175,7 +175,7 @@ class ClientBudgetTest {
         pass(Duration.ofDays(3));
         send(budgets.of("flood"), 100_000, 1_000);
 
-        assertThat(budgets.most())
+        assertThat(budgets.topSenders())
                 .hasSize(3)
                 .startsWith(new ClientBudgets.Sender("flood", 100_000, 100_000));
     }

@@ -99,7 +99,7 @@ class CompromisedAgentTest extends StorageContract {
             putAll(evil, his.getLast(), frames);
         }
 
-        assertThat(service.openSessions()).isEqualTo(1 + 3);
+        assertThat(service.openSessionCount()).isEqualTo(1 + 3);
         assertThatThrownBy(() -> evil.missing(his.getFirst(), some))
                 .hasMessageContaining("is not open");
         assertThat(evil.missing(his.getLast(), some).isEmpty()).isTrue();
@@ -276,7 +276,7 @@ class CompromisedAgentTest extends StorageContract {
         evil.closeSession(session);
         assertThatThrownBy(() -> putAll(evil, session, List.of(TestFrames.data(1, 3 << 20))))
                 .isInstanceOf(RemoteException.Refused.class);
-        assertThat(service.buffers.bytes()).isZero();
+        assertThat(service.buffers.idleBytes()).isZero();
     }
 
     private StorageClient evil() {
@@ -350,7 +350,7 @@ class CompromisedAgentTest extends StorageContract {
         }
         assertAlarm(SecurityAlarmSink.TICKET);
         refused(() -> open(backupTicket(1, "evil").setEndMicros(1)), ErrorDetail.Code.REFUSED);
-        assertThat(service.openSessions()).isZero();
+        assertThat(service.openSessionCount()).isZero();
     }
 
     @Test
@@ -432,7 +432,7 @@ class CompromisedAgentTest extends StorageContract {
                                 ErrorDetail.Code.REFUSED))
                 .hasMessageContaining(
                         "would send more than the 150000 bytes that are left of its client's quota");
-        assertThat(service.end(List.of(new UUID(8, 1)))).containsExactly((long) frame.length);
+        assertThat(service.endJobs(List.of(new UUID(8, 1)))).containsExactly((long) frame.length);
     }
 
     /** Each is a round trip to the other site, for which everybody waits. */
@@ -441,7 +441,7 @@ class CompromisedAgentTest extends StorageContract {
         StorageSession session = open(backupTicket(1, "evil"));
         StorageClient evil = evil();
         byte[] another = TestFrames.piece(2, 1, 100).header();
-        for (int i = 0; i < StorageSessionRegistry.FEW_COMMITS; i++) {
+        for (int i = 0; i < StorageSessionRegistry.COMMIT_BURST; i++) {
             assertThat(refused(() -> evil.commitPiece(session, another), ErrorDetail.Code.REFUSED))
                     .hasMessageNotContaining("commits");
         }
@@ -496,12 +496,12 @@ class CompromisedAgentTest extends StorageContract {
     void itsSessionsEndWithItsJob() throws Exception {
         StorageSession session = open(backupTicket(1, "evil"));
         UUID job = WireCodec.uuid(backupTicket(1, "evil").getJob(), "job");
-        assertThat(service.jobs()).containsExactly(job);
-        service.end(List.of(new UUID(0, 1)));
+        assertThat(service.jobIds()).containsExactly(job);
+        service.endJobs(List.of(new UUID(0, 1)));
         List<ChunkId> any = List.of(TestFrames.id(TestFrames.data(1, 1)));
         assertThat(evil().missing(session, any).cardinality()).isOne();
-        service.end(List.of(job));
-        assertThat(service.openSessions()).isZero();
+        service.endJobs(List.of(job));
+        assertThat(service.openSessionCount()).isZero();
         refused(() -> evil().missing(session, any), ErrorDetail.Code.NOT_FOUND);
         assertThat(refused(() -> open(backupTicket(1, "evil")), ErrorDetail.Code.REFUSED))
                 .hasMessageContaining("has ended");
@@ -509,7 +509,7 @@ class CompromisedAgentTest extends StorageContract {
 
     @Test
     void aTicketThatWasKeptEndsWithItsJob() {
-        service.end(List.of(WireCodec.uuid(backupTicket(1, "evil").getJob(), "job")));
+        service.endJobs(List.of(WireCodec.uuid(backupTicket(1, "evil").getJob(), "job")));
         assertThat(refused(() -> open(backupTicket(1, "evil")), ErrorDetail.Code.REFUSED))
                 .hasMessageContaining("has ended");
     }
@@ -548,7 +548,7 @@ class CompromisedAgentTest extends StorageContract {
                         .build();
         read.onNext(ask);
         assertThat(heard.poll(20, TimeUnit.SECONDS)).isEqualTo(ByteString.copyFrom(frame));
-        service.end(service.jobs());
+        service.endJobs(service.jobIds());
         for (int round = 1; round < 6; round++) {
             int before = store.released.get();
             service.expireSessions();
@@ -571,12 +571,12 @@ class CompromisedAgentTest extends StorageContract {
     void itOpensNoMoreSessionsThanAJobNeeds() throws Exception {
         StorageClient evil = evil();
         Ticket ticket = sign(backupTicket(1, "evil"));
-        for (int i = 0; i < StorageSessionRegistry.MAX_OPENED; i++) {
+        for (int i = 0; i < StorageSessionRegistry.MAX_SESSIONS_PER_JOB; i++) {
             evil.closeSession(evil.openSession(new UUID(8, 1), OUTPUT, Purpose.BACKUP, ticket));
         }
         assertThat(refused(() -> open(ticket), ErrorDetail.Code.REFUSED))
                 .hasMessageContaining(
-                        "has opened " + StorageSessionRegistry.MAX_OPENED + " sessions");
+                        "has opened " + StorageSessionRegistry.MAX_SESSIONS_PER_JOB + " sessions");
         open(backupTicket(2, "evil"), new UUID(8, 2));
     }
 
@@ -604,7 +604,7 @@ class CompromisedAgentTest extends StorageContract {
                 .hasMessageContaining("No space left for this client")
                 .hasMessageNotContaining("50");
         StorageClient node = client(PeerIdentity.NODE, "d1");
-        putAll(node, node.replicate(new UUID(8, 9)), frames);
+        putAll(node, node.openReplicationSession(new UUID(8, 9)), frames);
         store.freeBytes = 70_000;
         putAll(evil, session, frames);
     }
@@ -648,7 +648,7 @@ class CompromisedAgentTest extends StorageContract {
 
     private void aDayPasses() {
         nanos.addAndGet(Duration.ofDays(1).toNanos());
-        service.count();
+        service.saveBudgets();
     }
 
     /** He floods for two days before somebody revokes him; then it is nine days until his flood can be deleted. */
@@ -671,28 +671,28 @@ class CompromisedAgentTest extends StorageContract {
     @Test
     void whileItsJobIsOpenTheStoreNamesItAndARestartForgetsNothing() throws Exception {
         Path sent = folder.resolve("sent");
-        service.remembersIn(sent);
+        service.persistBudgetsTo(sent);
         StorageSession session = open(backupTicket(1, "evil").setMaxBytes(150_000));
         byte[] frame = TestFrames.data(1, 100_000);
         putAll(evil(), session, List.of(frame));
-        service.end(List.of(new UUID(8, 2)));
-        assertThat(service.budgets().refuses(store.freeBytes, 1_000_000)).isFalse();
+        service.endJobs(List.of(new UUID(8, 2)));
+        assertThat(service.budgets().isRefusingBackups(store.freeBytes, 1_000_000)).isFalse();
         store.freeBytes = 52_000;
         refused(
                 () -> putAll(evil(), session, List.of(TestFrames.data(2, 1))),
                 ErrorDetail.Code.FULL);
-        assertThat(service.budgets().refuses(store.freeBytes, 1_000_000)).isTrue();
-        List<ClientBudgets.Sender> most = service.budgets().most();
+        assertThat(service.budgets().isRefusingBackups(store.freeBytes, 1_000_000)).isTrue();
+        List<ClientBudgets.Sender> most = service.budgets().topSenders();
         assertThat(most).extracting(ClientBudgets.Sender::client).containsExactly("evil");
-        assertThat(service.budgets().refuses(200_000, 1_000_000)).isFalse();
+        assertThat(service.budgets().isRefusingBackups(200_000, 1_000_000)).isFalse();
 
         stop();
         open.clear();
         Files.delete(guard.file());
         start();
-        service.remembersIn(sent);
+        service.persistBudgetsTo(sent);
 
-        assertThat(service.budgets().most()).isEqualTo(most);
+        assertThat(service.budgets().topSenders()).isEqualTo(most);
         StorageSession again = open(backupTicket(1, "evil").setMaxBytes(150_000));
         refused(() -> putAll(evil(), again, List.of(frame)), ErrorDetail.Code.REFUSED);
         assertThat(
@@ -700,13 +700,13 @@ class CompromisedAgentTest extends StorageContract {
                                 () -> open(backupTicket(2, "evil"), new UUID(8, 2)),
                                 ErrorDetail.Code.REFUSED))
                 .hasMessageContaining("has ended");
-        assertThat(service.end(List.of(new UUID(8, 1))).getFirst()).isGreaterThan(100_000);
+        assertThat(service.endJobs(List.of(new UUID(8, 1))).getFirst()).isGreaterThan(100_000);
     }
 
     @Test
     void whatItHasTakenOfTheLastTenthCountsAfterARestart() throws Exception {
         Path sent = folder.resolve("sent");
-        service.remembersIn(sent);
+        service.persistBudgetsTo(sent);
         store.freeBytes = 150_000;
         assertThat(sends(evil(), "evil", 20)).isFalse();
         long free = store.freeBytes;
@@ -714,7 +714,7 @@ class CompromisedAgentTest extends StorageContract {
         open.clear();
         Files.delete(guard.file());
         start();
-        service.remembersIn(sent);
+        service.persistBudgetsTo(sent);
         store.freeBytes = free;
         assertThat(sends(evil(), "evil", 1)).isFalse();
     }
@@ -725,9 +725,9 @@ class CompromisedAgentTest extends StorageContract {
         long today = TimeUnit.MILLISECONDS.toNanos(System.currentTimeMillis());
         String client = "client evil " + today + " 700 20 3" + " 0".repeat(12 + 15 + 1);
         String job = "job " + new UUID(8, 1) + " 9000 8000 0 0";
-        service.remembersIn(Files.write(folder.resolve("sent"), List.of(client, job)));
+        service.persistBudgetsTo(Files.write(folder.resolve("sent"), List.of(client, job)));
 
-        assertThat(service.budgets().most())
+        assertThat(service.budgets().topSenders())
                 .containsExactly(new ClientBudgets.Sender("evil", 723, 720));
         StorageSession session = open(backupTicket(1, "evil").setMaxBytes(10_000));
         refused(
@@ -738,7 +738,7 @@ class CompromisedAgentTest extends StorageContract {
     @Test
     void aDamagedCountStopsNoBackup() throws Exception {
         for (String damage : List.of("client evil 1 2", "job 7 1", "client evil x", "\u0000")) {
-            service.remembersIn(Files.writeString(folder.resolve("sent"), damage));
+            service.persistBudgetsTo(Files.writeString(folder.resolve("sent"), damage));
         }
         putAll(evil(), open(backupTicket(1, "evil")), List.of(TestFrames.data(1, 1_000)));
     }
@@ -747,7 +747,7 @@ class CompromisedAgentTest extends StorageContract {
     @Test
     void theOtherSiteLeavesItsNodeSomeRoom() throws Exception {
         StorageClient node = client(PeerIdentity.NODE, "d1");
-        StorageSession session = node.replicate(new UUID(8, 9));
+        StorageSession session = node.openReplicationSession(new UUID(8, 9));
         List<byte[]> frames = List.of(TestFrames.data(1, 1_000));
         store.freeBytes = 25_000;
         refused(() -> putAll(node, session, frames), ErrorDetail.Code.FULL);
@@ -809,7 +809,10 @@ class CompromisedAgentTest extends StorageContract {
         StorageSession session = besideAVictim(victims);
         StorageClient evil = evil();
         assertThat(evil.missing(session, victims.belowIds()).cardinality()).isEqualTo(3);
-        assertThat(evil.know(session, List.of(TestFrames.id(victims.header()))).isEmpty()).isTrue();
+        assertThat(
+                        evil.declareBasePieces(session, List.of(TestFrames.id(victims.header())))
+                                .isEmpty())
+                .isTrue();
         // Having the bytes is no crime, and teaches nothing.
         putAll(evil, session, victims.chunks().subList(0, 1));
         assertThat(evil.missing(session, victims.belowIds()).cardinality()).isEqualTo(2);
@@ -839,7 +842,7 @@ class CompromisedAgentTest extends StorageContract {
                 .hasMessageContaining(id.toString())
                 .hasMessageNotContaining("pack");
         StorageClient other = other();
-        StorageSession whole = other.replicate(new UUID(8, 9));
+        StorageSession whole = other.openReplicationSession(new UUID(8, 9));
         assertThatThrownBy(() -> other.read(whole, id)).hasMessageContaining("pack 1");
 
         String place = "s3://backups/l1";
@@ -1026,6 +1029,7 @@ class CompromisedAgentTest extends StorageContract {
         var evil = PKI.member(PeerIdentity.AGENT, "evil");
         var padded = new ArrayList<>(evil.chain());
         padded.addAll(Collections.nCopies(40, evil.root()));
-        assertThatThrownBy(() -> evil.judge(padded)).hasMessageContaining("a chain has at most");
+        assertThatThrownBy(() -> evil.verifyPeer(padded))
+                .hasMessageContaining("a chain has at most");
     }
 }

@@ -161,7 +161,10 @@ class FolderStorageTest extends StorageContract {
     void fillerFromTheOtherSiteIsAcknowledgedAndDropped() throws Exception {
         StorageClient node = client(PeerIdentity.STORAGE, "d1");
         byte[] chunk = TestFrames.data(1, 100);
-        putAll(node, node.replicate(new UUID(8, 9)), List.of(TestFrames.filler(), chunk));
+        putAll(
+                node,
+                node.openReplicationSession(new UUID(8, 9)),
+                List.of(TestFrames.filler(), chunk));
         assertThat(store.inventory())
                 .extracting(ChunkStore.TailEntry::id)
                 .containsExactly(TestFrames.id(chunk));

@@ -35,7 +35,7 @@ class GcClientTest {
     private static final CertificateAuthority AUTHORITY =
             CertificateAuthority.createRoot(
                             CLUSTER, Duration.ofDays(9), InstantSource.system(), new SecureRandom())
-                    .createIssuing("local", Duration.ofDays(9));
+                    .createMemberIssuer("local", Duration.ofDays(9));
 
     private static TlsMaterial member(String role, String id) throws Exception {
         return TlsMaterial.of(

@@ -195,11 +195,11 @@ class GcServiceTest {
             try {
                 task.result("s1")
                         .complete(
-                                collector.job(
+                                collector.runGridJob(
                                         "s1",
                                         order,
                                         soFar -> {
-                                            task.reported("s1", soFar);
+                                            task.recordProgress("s1", soFar);
                                             return true;
                                         }));
             } catch (IOException | RuntimeException e) {
@@ -243,8 +243,8 @@ class GcServiceTest {
                     return task.runsAt(HERE);
                 });
         assertThat(task.runsAt(AWAY)).isFalse();
-        assertThat(task.collected(AWAY)).isEmpty();
-        GcClient.Work done = task.collected(HERE).orElseThrow();
+        assertThat(task.awaitGcResult(AWAY)).isEmpty();
+        GcClient.Work done = task.awaitGcResult(HERE).orElseThrow();
         assertThat(done.run()).isEqualTo(run);
         return done;
     }
@@ -278,15 +278,15 @@ class GcServiceTest {
                                 () -> {
                                     PoolTaskClient asked =
                                             task(PeerIdentity.NODE).verify(run, List.of(), false);
-                                    return asked.verified(HERE)
+                                    return asked.verifyProgress(HERE)
                                             .filter(StoreVerifier.Progress::ended)
                                             .map(_ -> asked);
                                 },
                                 Optional::isPresent)
                         .orElseThrow();
-        assertThat(task.verified(HERE).orElseThrow().pieces()).containsExactly(expired);
-        assertThat(task.verified(AWAY)).isEmpty();
-        assertThat(collector.running()).isEmpty();
+        assertThat(task.verifyProgress(HERE).orElseThrow().pieces()).containsExactly(expired);
+        assertThat(task.verifyProgress(AWAY)).isEmpty();
+        assertThat(collector.runningTasks()).isEmpty();
     }
 
     @Test
@@ -302,19 +302,19 @@ class GcServiceTest {
         PoolTaskRequest.Builder job = markTask(piece).putRuns("s1", WireCodec.bytes(run));
         byte[] ofNewEpoch =
                 job.setContext(WireCodec.context(PKI.cluster, TWO)).build().toByteArray();
-        assertThatThrownBy(() -> collector.job("s1", ofNewEpoch, _ -> true))
+        assertThatThrownBy(() -> collector.runGridJob("s1", ofNewEpoch, _ -> true))
                 .hasMessageContaining("is obeyed here");
         assertThat(leader.status(List.of()).hasLast()).isFalse();
 
         var _ = leader.mark(run, order(), Set.of(), EndedJobPieces.NONE).orElseThrow();
         var _ = mark(Set.of());
         byte[] late = job.setContext(context()).build().toByteArray();
-        assertThatThrownBy(() -> collector.job("s1", late, _ -> true))
+        assertThatThrownBy(() -> collector.runGridJob("s1", late, _ -> true))
                 .hasMessageContaining("has ended");
 
         epoch.set(TWO);
         var _ = leader.status(List.of());
-        assertThatThrownBy(() -> collector.job("s1", late, _ -> true))
+        assertThatThrownBy(() -> collector.runGridJob("s1", late, _ -> true))
                 .hasMessageContaining("is obeyed here");
     }
 
@@ -337,7 +337,7 @@ class GcServiceTest {
                         .setOrder(order())
                         .setStanding(CALM)
                         .setUnknown(FateGroup.newBuilder().setStays(true).setReason("unknown"))
-                        .addAllEnded(GcClient.proto(ended)),
+                        .addAllEnded(GcClient.toEndedJobs(ended)),
                 lines::add);
         assertThat(lines.stream().filter(ExplainReply::hasPiece).map(l -> l.getPiece().getStays()))
                 .containsExactlyInAnyOrder(true, false);
@@ -371,10 +371,10 @@ class GcServiceTest {
                 ExplainRequest.newBuilder()
                         .setOrder(order())
                         .setStanding(CALM)
-                        .addAllRevoked(GcClient.revoked(ended)),
+                        .addAllRevoked(GcClient.toRevokedClients(ended)),
                 lines::add);
         assertThat(lines.stream().filter(ExplainReply::hasPiece).map(l -> l.getPiece().getReason()))
-                .containsExactly(GcPlan.Fate.NOBODYS.reason());
+                .containsExactly(GcPlan.Fate.ORPHANED.reason());
     }
 
     @Test
@@ -392,7 +392,7 @@ class GcServiceTest {
                                 .frames())
                 .isZero();
         CollectorStatusReply status = leader.status(List.of(gone, stays));
-        assertThat(GcClient.last(status).map(GcClient.Work::run)).contains(run);
+        assertThat(GcClient.lastResult(status).map(GcClient.Work::run)).contains(run);
         assertThat(WireCodec.bits(status.getHeld()).cardinality()).isEqualTo(2);
         assertThat(status.getRunsList()).singleElement().matches(r -> r.getConfirmedBy() > 0);
         GcClient.Work swept = sweep(CALM);
@@ -494,7 +494,7 @@ class GcServiceTest {
                         channel(PeerIdentity.STORAGE),
                         this::context,
                         StorageClient.Options.DEFAULT);
-        StorageSession session = reader.replicate(UUID.randomUUID());
+        StorageSession session = reader.openReplicationSession(UUID.randomUUID());
         mark(Set.of(gone));
         mark(Set.of(gone));
         assertThat(sweep(CALM).reasons()).singleElement().asString().contains("sessions");

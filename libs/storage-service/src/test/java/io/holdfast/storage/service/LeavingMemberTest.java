@@ -29,7 +29,7 @@ class LeavingMemberTest implements PoolAssignment {
     }
 
     @Override
-    public StorageClient dial(PoolMap.Member member) {
+    public StorageClient clientFor(PoolMap.Member member) {
         throw new UnsupportedOperationException();
     }
 
@@ -46,10 +46,12 @@ class LeavingMemberTest implements PoolAssignment {
         storage.folder = folder;
         storage.start();
         try {
-            storage.service.joins(this);
-            var _ = new PoolClient(pool.map(), _ -> storage.other()).replicate(UUID.randomUUID());
+            storage.service.setPoolAssignment(this);
+            var _ =
+                    new PoolClient(pool.map(), _ -> storage.other())
+                            .openReplicationSession(UUID.randomUUID());
             storage.nanos.addAndGet(TimeUnit.MINUTES.toNanos(1));
-            assertThat(storage.service.writers()).as("while it stays").isOne();
+            assertThat(storage.service.writerCount()).as("while it stays").isOne();
 
             pool =
                     pool.wish(
@@ -58,7 +60,7 @@ class LeavingMemberTest implements PoolAssignment {
                                                     "s2", Endpoint.parse("127.0.0.1:2"))),
                                     PoolMap.RENDEZVOUS)
                             .switched();
-            assertThat(storage.service.writers()).isZero();
+            assertThat(storage.service.writerCount()).isZero();
         } finally {
             storage.stop();
         }

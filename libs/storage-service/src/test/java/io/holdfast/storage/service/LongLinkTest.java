@@ -103,7 +103,7 @@ class LongLinkTest {
                         ClientInterceptors.intercept(channel, new SlowCalls()),
                         WireCodec.contexts(StorageContract.PKI.cluster, () -> ONE),
                         StorageClient.Options.DEFAULT);
-        session = client.replicate(UUID.randomUUID());
+        session = client.openReplicationSession(UUID.randomUUID());
         assertThat(client.missing(session, ids).cardinality()).isEqualTo(ids.size());
     }
 

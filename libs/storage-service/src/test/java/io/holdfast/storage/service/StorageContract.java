@@ -203,7 +203,7 @@ abstract class StorageContract {
                 .setStorage("s1")
                 .setPurpose(purpose)
                 .setDomain(WireCodec.bytes(TestFrames.DOMAIN))
-                .setEndMicros(JobTickets.endMicros(InstantSource.system()));
+                .setEndMicros(JobTickets.expiryMicros(InstantSource.system()));
     }
 
     static Ticket sign(TicketBody.Builder body) {
@@ -331,12 +331,12 @@ abstract class StorageContract {
         assertThat(client.read(restore, TestFrames.id(piece.header()))).isEqualTo(piece.header());
 
         StorageClient node = client(PeerIdentity.NODE, "l1");
-        StoredPiece stored = node.piece(TestFrames.id(piece.header())).orElseThrow();
+        StoredPiece stored = node.findPiece(TestFrames.id(piece.header())).orElseThrow();
         assertThat(stored.header().frame()).isEqualTo(piece.header());
         assertThat(stored.store()).isEqualTo(store.incarnation());
         assertThat(stored.position()).isEqualTo(store.durableEnd());
-        assertThat(node.piece(TestFrames.id(piece.node()))).isEmpty();
-        assertThat(node.piece(TestFrames.id(TestFrames.data(-1, 10)))).isEmpty();
+        assertThat(node.findPiece(TestFrames.id(piece.node()))).isEmpty();
+        assertThat(node.findPiece(TestFrames.id(TestFrames.data(-1, 10)))).isEmpty();
 
         StoreStatus status = node.status();
         assertThat(status.incarnation()).isEqualTo(store.incarnation());
@@ -365,7 +365,7 @@ abstract class StorageContract {
         assertThat(client.missing(session, ids).stream()).containsExactly(6_000);
         AtomicLong read = new AtomicLong();
         other().read(
-                        other().replicate(UUID.randomUUID()),
+                        other().openReplicationSession(UUID.randomUUID()),
                         ids.subList(0, 6_000),
                         (id, frame) -> read.incrementAndGet());
         assertThat(read.get()).isEqualTo(6_000);
@@ -404,7 +404,10 @@ abstract class StorageContract {
         StorageClient client = agent();
         StorageSession session = backup(client);
         putAll(client, session, List.of(frame));
-        assertThat(other().read(other().replicate(UUID.randomUUID()), TestFrames.id(frame)))
+        assertThat(
+                        other().read(
+                                        other().openReplicationSession(UUID.randomUUID()),
+                                        TestFrames.id(frame)))
                 .isEqualTo(frame);
     }
 
@@ -460,12 +463,14 @@ abstract class StorageContract {
     void rolesAreChecked() {
         StorageClient agent = agent();
         StorageClient node = client(PeerIdentity.NODE, "l1");
-        refused(() -> agent.replicate(UUID.randomUUID()), ErrorDetail.Code.UNAUTHORIZED);
+        refused(
+                () -> agent.openReplicationSession(UUID.randomUUID()),
+                ErrorDetail.Code.UNAUTHORIZED);
         refused(() -> backup(node), ErrorDetail.Code.UNAUTHORIZED);
         refused(agent::status, ErrorDetail.Code.UNAUTHORIZED);
         for (String other : List.of(PeerIdentity.AGENT, "operator")) {
             refused(
-                    () -> client(other, "x").piece(TestFrames.id(TestFrames.data(1, 9))),
+                    () -> client(other, "x").findPiece(TestFrames.id(TestFrames.data(1, 9))),
                     ErrorDetail.Code.UNAUTHORIZED);
         }
         refused(() -> agent.inventory(LogPosition.START, t -> {}), ErrorDetail.Code.UNAUTHORIZED);
@@ -613,7 +618,7 @@ abstract class StorageContract {
     @Test
     void missingAndDamagedFramesAreNamed() throws Exception {
         StorageClient client = other();
-        StorageSession session = client.replicate(UUID.randomUUID());
+        StorageSession session = client.openReplicationSession(UUID.randomUUID());
         byte[] frame = TestFrames.data(1, 100);
         putAll(client, session, List.of(frame));
         ChunkId absent = TestFrames.id(TestFrames.data(2, 100));
@@ -681,7 +686,7 @@ abstract class StorageContract {
                 .hasMessageContaining("belongs to another peer");
         nanos.addAndGet(Duration.ofMinutes(6).toNanos());
         service.expireSessions();
-        assertThat(service.openSessions()).isZero();
+        assertThat(service.openSessionCount()).isZero();
         assertThat(store.released.get()).isEqualTo(4);
         assertThat(
                         refused(
@@ -701,7 +706,7 @@ abstract class StorageContract {
             nanos.addAndGet(Duration.ofMinutes(4).toNanos());
             client.keepAlive(session);
             service.expireSessions();
-            assertThat(service.openSessions()).isEqualTo(1);
+            assertThat(service.openSessionCount()).isEqualTo(1);
         }
         client.closeSession(session);
         refused(() -> client.keepAlive(session), ErrorDetail.Code.NOT_FOUND);
@@ -731,7 +736,7 @@ abstract class StorageContract {
     @Test
     void aSessionToReplicateEndsAlsoWhileItIsUsed() throws Exception {
         StorageClient peer = client(PeerIdentity.STORAGE, "d1");
-        StorageSession session = peer.replicate(UUID.randomUUID());
+        StorageSession session = peer.openReplicationSession(UUID.randomUUID());
         StorageSession backup = backup(agent());
         List<ChunkId> asked = List.of(TestFrames.id(TestFrames.data(1, 9)));
         for (int i = 0; i < 15; i++) {
@@ -739,7 +744,7 @@ abstract class StorageContract {
             peer.missing(session, asked);
             agent().missing(backup, asked);
             service.expireSessions();
-            assertThat(service.openSessions()).isEqualTo(2);
+            assertThat(service.openSessionCount()).isEqualTo(2);
         }
         nanos.addAndGet(Duration.ofMinutes(4).toNanos());
         service.expireSessions();
@@ -756,7 +761,7 @@ abstract class StorageContract {
                         () -> WireCodec.context(PKI.cluster, ONE, operation),
                         StorageClient.Options.DEFAULT);
         assertThat(backup(client)).isEqualTo(backup(client));
-        assertThat(service.openSessions()).isEqualTo(1);
+        assertThat(service.openSessionCount()).isEqualTo(1);
     }
 
     // ---------------------------------------------------------------- malformed requests
@@ -938,7 +943,7 @@ abstract class StorageContract {
                         ErrorDetail.Code.CORRUPT,
                         ErrorDetail.Code.CORRUPT,
                         ErrorDetail.Code.REFUSED);
-        assertThat(service.openSessions()).isEqualTo(1);
+        assertThat(service.openSessionCount()).isEqualTo(1);
 
         assertThat(reading(r -> r.setContext(context).setSession(session).setIds(frame)))
                 .isEqualTo(ErrorDetail.Code.REFUSED);
@@ -969,7 +974,7 @@ abstract class StorageContract {
     @Test
     void framesTravelTogetherOnlyForWhoAsks() throws Exception {
         StorageClient client = other();
-        StorageSession session = client.replicate(UUID.randomUUID());
+        StorageSession session = client.openReplicationSession(UUID.randomUUID());
         List<byte[]> frames = List.of(TestFrames.data(1, 50), TestFrames.data(2, 50));
         putAll(client, session, frames);
         for (boolean together : new boolean[] {false, true}) {

@@ -56,8 +56,8 @@ class UploadGrantsTest {
         storage.folder = folder;
         storage.start();
         StorageClient first = storage.agent();
-        for (int i = 0; i < StorageSessionRegistry.UNASKED_BACKUPS; i++) {
-            assertThat(open(first, "c1").asksFirst()).isFalse();
+        for (int i = 0; i < StorageSessionRegistry.MAX_GRANTLESS_BACKUPS; i++) {
+            assertThat(open(first, "c1").needsGrants()).isFalse();
         }
     }
 
@@ -111,7 +111,7 @@ class UploadGrantsTest {
                 }
                 Waits.await()
                         .until(() ->
-                                arrived.get() + storage.service.grants.waiting() >= 12
+                                arrived.get() + storage.service.grants.waitingCount() >= 12
                                         && arrived.get() >= 5);
                 assertThat(arrived).as("requests of 3 MB in 16 MiB").hasValue(5);
             } finally {

@@ -59,9 +59,9 @@ import org.bouncycastle.operator.jcajce.JcaContentSignerBuilder;
  */
 public final class CertificateAuthority {
     /** Certificates are backdated by this much, to tolerate clock skew. */
-    public static final Duration EARLY = Duration.ofMinutes(5);
+    public static final Duration BACKDATE = Duration.ofMinutes(5);
 
-    private static final String SEALED = "key.sealed";
+    private static final String SEALED_KEY_FILE = "key.sealed";
     private static final Pattern IPV4 = Pattern.compile("\\d{1,3}(\\.\\d{1,3}){3}");
 
     private final UUID cluster;
@@ -88,7 +88,9 @@ public final class CertificateAuthority {
                 key,
                 clock,
                 random,
-                chain.isEmpty() ? Rights.ADMINISTRATOR : CertifiedRights.orNone(chain.getFirst()));
+                chain.isEmpty()
+                        ? Rights.ADMINISTRATOR
+                        : CertifiedRights.ofOrNone(chain.getFirst()));
     }
 
     private CertificateAuthority(
@@ -116,11 +118,11 @@ public final class CertificateAuthority {
         Instant now = clock.instant();
         X509Certificate certificate =
                 sign(
-                        authority(
+                        caCertificateBuilder(
                                 name,
                                 name,
                                 pair.getPublic(),
-                                now.minus(EARLY),
+                                now.minus(BACKDATE),
                                 now.plus(validity),
                                 random,
                                 2,
@@ -137,12 +139,13 @@ public final class CertificateAuthority {
      *
      * @throws IllegalStateException if this is not a root
      */
-    public CertificateAuthority createIssuing(String id, Duration validity) {
+    public CertificateAuthority createMemberIssuer(String id, Duration validity) {
         if (!chain.isEmpty()) {
             throw new IllegalStateException(
                     "Only a root makes issuers of members; this is " + name());
         }
-        return below(IssuerIdentity.Scope.MEMBERS, id, clock.instant().minus(EARLY), validity);
+        return createSubordinate(
+                IssuerIdentity.Scope.MEMBERS, id, clock.instant().minus(BACKDATE), validity);
     }
 
     /**
@@ -151,17 +154,17 @@ public final class CertificateAuthority {
      * @throws IllegalStateException if this CA may not create sub-CAs
      */
     public CertificateAuthority createAgentIssuer(String node, Duration validity) {
-        return createAgentIssuer(node, clock.instant().minus(EARLY), validity);
+        return createAgentIssuer(node, clock.instant().minus(BACKDATE), validity);
     }
 
     /** Creates a node's agent CA with an explicit start time, such as just after its predecessor's revocation. */
     public CertificateAuthority createAgentIssuer(
             String node, Instant notBefore, Duration validity) {
-        if (issuer().getBasicConstraints() < 1) {
+        if (certificate().getBasicConstraints() < 1) {
             throw new IllegalStateException(
                     "An issuer of agents makes no other; this is " + name());
         }
-        return below(IssuerIdentity.Scope.AGENTS, node, notBefore, validity);
+        return createSubordinate(IssuerIdentity.Scope.AGENTS, node, notBefore, validity);
     }
 
     /**
@@ -176,15 +179,15 @@ public final class CertificateAuthority {
         if (chain.size() != 1 || !new IssuerIdentity(cluster, scope, id).isDeputy()) {
             throw new IllegalStateException(name() + " makes no deputy of scope " + scope.word());
         }
-        return below(scope, id, notBefore, validity);
+        return createSubordinate(scope, id, notBefore, validity);
     }
 
     /**
      * Returns a copy that grants these rights to operators and their deputies, instead of all its own. Peers reject a
      * certificate with more rights than its deputy has.
      */
-    public CertificateAuthority giving(Rights given) {
-        return new CertificateAuthority(cluster, root, chain, key, clock, random, given);
+    public CertificateAuthority withRights(Rights granted) {
+        return new CertificateAuthority(cluster, root, chain, key, clock, random, granted);
     }
 
     /** Returns this CA's certificates and unencrypted private key. */
@@ -194,47 +197,52 @@ public final class CertificateAuthority {
 
     /** Recreates a non-root CA from its {@link #credentials}. */
     public static CertificateAuthority of(
-            MemberCredentials own, InstantSource clock, SecureRandom random) {
+            MemberCredentials credentials, InstantSource clock, SecureRandom random) {
         return new CertificateAuthority(
-                clusterOf(own.root()), own.root(), own.chain(), own.key(), clock, random);
+                clusterOf(credentials.root()),
+                credentials.root(),
+                credentials.chain(),
+                credentials.key(),
+                clock,
+                random);
     }
 
-    private CertificateAuthority below(
+    private CertificateAuthority createSubordinate(
             IssuerIdentity.Scope scope, String id, Instant notBefore, Duration validity) {
         KeyPair pair = generateKeyPair(random);
         X509Certificate certificate =
-                issuer(
+                signIssuerCertificate(
                         new IssuerIdentity(cluster, scope, id),
                         pair.getPublic(),
                         notBefore,
-                        notBefore.plus(EARLY).plus(validity));
+                        notBefore.plus(BACKDATE).plus(validity));
         return new CertificateAuthority(
-                cluster, root, with(certificate), pair.getPrivate(), clock, random);
+                cluster, root, prependToChain(certificate), pair.getPrivate(), clock, random);
     }
 
-    private List<X509Certificate> with(X509Certificate first) {
+    private List<X509Certificate> prependToChain(X509Certificate first) {
         List<X509Certificate> all = new ArrayList<>(List.of(first));
         all.addAll(chain);
         return List.copyOf(all);
     }
 
-    private X509Certificate issuer(
+    private X509Certificate signIssuerCertificate(
             IssuerIdentity identity, PublicKey subject, Instant notBefore, Instant notAfter) {
         return sign(
-                authority(
-                        issuer().getSubjectX500Principal(),
+                caCertificateBuilder(
+                        certificate().getSubjectX500Principal(),
                         identity.isDeputy()
-                                ? issuer().getSubjectX500Principal()
+                                ? certificate().getSubjectX500Principal()
                                 : new X500Principal(
                                         "CN=issuer of "
                                                 + identity.scope().word()
                                                 + " "
-                                                + plain(identity.id())
+                                                + sanitizeName(identity.id())
                                                 + ", O=holdfast "
                                                 + cluster),
                         subject,
                         notBefore,
-                        end(notAfter),
+                        clampToOwnExpiry(notAfter),
                         random,
                         switch (identity.scope()) {
                             case MEMBERS, NODE -> 1;
@@ -242,20 +250,20 @@ public final class CertificateAuthority {
                         },
                         uris(identity.uri(), identity.scope() == IssuerIdentity.Scope.OPERATOR)),
                 subject,
-                issuer().getPublicKey(),
+                certificate().getPublicKey(),
                 key);
     }
 
-    private List<GeneralName> uris(String identity, boolean ofOperator) {
+    private List<GeneralName> uris(String identity, boolean includeRights) {
         return Stream.concat(
                         Stream.of(identity),
-                        CertifiedRights.uri(rights).filter(_ -> ofOperator).stream())
+                        CertifiedRights.uri(rights).filter(_ -> includeRights).stream())
                 .map(uri -> new GeneralName(GeneralName.uniformResourceIdentifier, uri))
                 .toList();
     }
 
-    private Instant end(Instant wanted) {
-        Instant own = issuer().getNotAfter().toInstant();
+    private Instant clampToOwnExpiry(Instant wanted) {
+        Instant own = certificate().getNotAfter().toInstant();
         return wanted.isAfter(own) ? own : wanted;
     }
 
@@ -276,7 +284,8 @@ public final class CertificateAuthority {
             if (identity.scope() != IssuerIdentity.Scope.AGENTS) {
                 throw new CertificateException("Only the root renews " + identity);
             }
-            return with(issuer(identity, old.getPublicKey(), begins, ends));
+            return prependToChain(
+                    signIssuerCertificate(identity, old.getPublicKey(), begins, ends));
         }
         PeerIdentity identity = PeerIdentity.from(old);
         List<String> hosts = new ArrayList<>();
@@ -286,7 +295,7 @@ public final class CertificateAuthority {
                 hosts.add(String.valueOf(name.get(1)));
             }
         }
-        return giving(CertifiedRights.of(old))
+        return withRights(CertifiedRights.of(old))
                 .issue(identity.role(), identity.id(), old.getPublicKey(), begins, ends, hosts);
     }
 
@@ -296,31 +305,31 @@ public final class CertificateAuthority {
      * @param presented the certificate, then its issuers'
      * @throws CertificateException unless this CA, or the node's deputy, issued it to a node
      */
-    public List<X509Certificate> renewForNode(List<X509Certificate> shown, Duration validity)
+    public List<X509Certificate> renewForNode(List<X509Certificate> presented, Duration validity)
             throws CertificateException {
-        return renewForNode(shown, validity, issuer());
+        return renewForNode(presented, validity, certificate());
     }
 
     /** Like {@link #renewForNode}, for a certificate from another member CA under this root. The caller checks for revocation. */
-    public List<X509Certificate> takeOverForNode(List<X509Certificate> shown, Duration validity)
+    public List<X509Certificate> takeOverForNode(List<X509Certificate> presented, Duration validity)
             throws CertificateException {
-        if (!isSigned(shown.getLast(), root)) {
+        if (!isSignedBy(presented.getLast(), root)) {
             throw new CertificateException("its issuer is not of this cluster");
         }
-        return renewForNode(shown, validity, shown.getLast());
+        return renewForNode(presented, validity, presented.getLast());
     }
 
     private List<X509Certificate> renewForNode(
-            List<X509Certificate> shown, Duration validity, X509Certificate members)
+            List<X509Certificate> presented, Duration validity, X509Certificate memberIssuer)
             throws CertificateException {
-        X509Certificate old = shown.getFirst();
+        X509Certificate old = presented.getFirst();
         String subject =
                 old.getBasicConstraints() >= 0
                         ? IssuerIdentity.from(old).subject()
                         : PeerIdentity.from(old).subject();
-        boolean ours = isSigned(old, members);
-        if (!ours && shown.size() > 1 && isSigned(shown.get(1), members)) {
-            X509Certificate above = shown.get(1);
+        boolean ours = isSignedBy(old, memberIssuer);
+        if (!ours && presented.size() > 1 && isSignedBy(presented.get(1), memberIssuer)) {
+            X509Certificate above = presented.get(1);
             IssuerIdentity deputy = IssuerIdentity.from(above);
             ours =
                     deputy.scope() == IssuerIdentity.Scope.NODE
@@ -328,7 +337,7 @@ public final class CertificateAuthority {
                             && old.getNotBefore()
                                     .toInstant()
                                     .equals(above.getNotBefore().toInstant())
-                            && isSigned(old, above);
+                            && isSignedBy(old, above);
         }
         if (!ours || !subject.matches("(node|storage|rehearsal|issuer)/.*")) {
             throw new CertificateException(
@@ -337,9 +346,9 @@ public final class CertificateAuthority {
         return renew(old, validity);
     }
 
-    private static boolean isSigned(X509Certificate certificate, X509Certificate by) {
+    private static boolean isSignedBy(X509Certificate certificate, X509Certificate signer) {
         try {
-            certificate.verify(by.getPublicKey());
+            certificate.verify(signer.getPublicKey());
             return true;
         } catch (GeneralSecurityException e) {
             return false;
@@ -365,7 +374,10 @@ public final class CertificateAuthority {
             Path folder, char[] passphrase, InstantSource clock, SecureRandom random)
             throws IOException, WrongPassphrase {
         return load(
-                folder, EncryptedKeyFile.read(folder.resolve(SEALED), passphrase), clock, random);
+                folder,
+                EncryptedKeyFile.read(folder.resolve(SEALED_KEY_FILE), passphrase),
+                clock,
+                random);
     }
 
     private static CertificateAuthority load(
@@ -393,7 +405,7 @@ public final class CertificateAuthority {
     public void seal(Path folder, char[] passphrase) throws IOException {
         Pem.writeCertificates(folder.resolve("ca.pem"), List.of(root));
         Pem.writeCertificates(folder.resolve("cert.pem"), chain.isEmpty() ? List.of(root) : chain);
-        EncryptedKeyFile.write(folder.resolve(SEALED), key, passphrase, random);
+        EncryptedKeyFile.write(folder.resolve(SEALED_KEY_FILE), key, passphrase, random);
     }
 
     /**
@@ -402,8 +414,9 @@ public final class CertificateAuthority {
      * @param renewed the new chain, this CA's certificate first
      * @throws CertificateException if it certifies a different key
      */
-    public CertificateAuthority renewed(List<X509Certificate> renewed) throws CertificateException {
-        if (!renewed.get(0).getPublicKey().equals(issuer().getPublicKey())) {
+    public CertificateAuthority withRenewedChain(List<X509Certificate> renewed)
+            throws CertificateException {
+        if (!renewed.get(0).getPublicKey().equals(certificate().getPublicKey())) {
             throw new CertificateException(
                     "Refused a renewed certificate for " + name() + ": its key stays");
         }
@@ -435,7 +448,7 @@ public final class CertificateAuthority {
     public List<X509Certificate> issue(
             String role, String id, PublicKey publicKey, Duration validity, List<String> hosts) {
         Instant now = clock.instant();
-        return issue(role, id, publicKey, now.minus(EARLY), now.plus(validity), hosts);
+        return issue(role, id, publicKey, now.minus(BACKDATE), now.plus(validity), hosts);
     }
 
     /** Certifies a key for an explicit validity period. */
@@ -449,12 +462,17 @@ public final class CertificateAuthority {
         PeerIdentity identity = new PeerIdentity(cluster, role, id);
         JcaX509v3CertificateBuilder builder =
                 new JcaX509v3CertificateBuilder(
-                        issuer().getSubjectX500Principal(),
+                        certificate().getSubjectX500Principal(),
                         serial(random),
                         Date.from(notBefore),
-                        Date.from(end(notAfter)),
+                        Date.from(clampToOwnExpiry(notAfter)),
                         new X500Principal(
-                                "CN=" + plain(role) + " " + plain(id) + ", O=holdfast " + cluster),
+                                "CN="
+                                        + sanitizeName(role)
+                                        + " "
+                                        + sanitizeName(id)
+                                        + ", O=holdfast "
+                                        + cluster),
                         publicKey);
         List<GeneralName> names =
                 new ArrayList<>(uris(identity.uri(), role.equals(PeerIdentity.OPERATOR)));
@@ -481,7 +499,7 @@ public final class CertificateAuthority {
                     "Cannot certify " + identity + " with hosts " + hosts, e);
         }
         List<X509Certificate> issued = new ArrayList<>();
-        issued.add(sign(builder, publicKey, issuer().getPublicKey(), key));
+        issued.add(sign(builder, publicKey, certificate().getPublicKey(), key));
         issued.addAll(chain);
         return List.copyOf(issued);
     }
@@ -497,7 +515,7 @@ public final class CertificateAuthority {
     public MemberCredentials enrol(
             String role, String id, Instant notBefore, Duration validity, List<String> hosts) {
         KeyPair pair = generateKeyPair(random);
-        Instant notAfter = notBefore.plus(EARLY).plus(validity);
+        Instant notAfter = notBefore.plus(BACKDATE).plus(validity);
         return new MemberCredentials(
                 root,
                 issue(role, id, pair.getPublic(), notBefore, notAfter, hosts),
@@ -524,22 +542,22 @@ public final class CertificateAuthority {
         return EcKeys.generate(random);
     }
 
-    private X509Certificate issuer() {
+    private X509Certificate certificate() {
         return chain.isEmpty() ? root : chain.get(0);
     }
 
     private String name() {
-        return issuer().getSubjectX500Principal().getName();
+        return certificate().getSubjectX500Principal().getName();
     }
 
-    private static JcaX509v3CertificateBuilder authority(
+    private static JcaX509v3CertificateBuilder caCertificateBuilder(
             X500Principal issuer,
             X500Principal name,
             PublicKey publicKey,
             Instant notBefore,
             Instant notAfter,
             SecureRandom random,
-            int authoritiesBelow,
+            int maxPathLength,
             List<GeneralName> names) {
         JcaX509v3CertificateBuilder builder =
                 new JcaX509v3CertificateBuilder(
@@ -551,7 +569,7 @@ public final class CertificateAuthority {
                         publicKey);
         try {
             builder.addExtension(
-                    Extension.basicConstraints, true, new BasicConstraints(authoritiesBelow));
+                    Extension.basicConstraints, true, new BasicConstraints(maxPathLength));
             builder.addExtension(
                     Extension.keyUsage,
                     true,
@@ -596,7 +614,7 @@ public final class CertificateAuthority {
     }
 
     /** Replaces characters that could be special in a distinguished name, which is built by concatenation. */
-    private static String plain(String value) {
+    private static String sanitizeName(String value) {
         return value.replaceAll("[^A-Za-z0-9._@-]", "_");
     }
 }

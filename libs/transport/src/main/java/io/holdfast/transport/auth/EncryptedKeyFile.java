@@ -43,15 +43,20 @@ import javax.crypto.spec.SecretKeySpec;
  * <p>Needs Bouncy Castle at run time.
  */
 public final class EncryptedKeyFile {
-    private static final String KEYRING = "HOLDFAST KEYRING";
+    private static final String KEYRING_LABEL = "HOLDFAST KEYRING";
     private static final Pattern KEYRING_BLOCK =
-            Pattern.compile("-----BEGIN " + KEYRING + "-----([^-]*)-----END " + KEYRING + "-----");
+            Pattern.compile(
+                    "-----BEGIN "
+                            + KEYRING_LABEL
+                            + "-----([^-]*)-----END "
+                            + KEYRING_LABEL
+                            + "-----");
     static final String LABEL = "HOLDFAST SEALED KEY";
 
     private static final int MAGIC = 0x4846534b;
     private static final int SALT_BYTES = 16;
     private static final int NONCE_BYTES = 12;
-    private static final int HEAD_BYTES = 4 + SALT_BYTES + 12 + NONCE_BYTES;
+    private static final int HEADER_BYTES = 4 + SALT_BYTES + 12 + NONCE_BYTES;
     private static final int TAG_BITS = 128;
 
     private EncryptedKeyFile() {}
@@ -78,12 +83,12 @@ public final class EncryptedKeyFile {
     }
 
     /** Returns a key file's text with its keyring replaced by a newer revision. */
-    public static String revised(Path file, Keyring keyring) throws IOException {
+    public static String withKeyring(Path file, Keyring keyring) throws IOException {
         return text(Pem.readBlock(file, LABEL), keyring);
     }
 
     private static String text(byte[] sealed, Keyring keyring) {
-        return Pem.block(LABEL, sealed) + Pem.block(KEYRING, keyring.bytes());
+        return Pem.block(LABEL, sealed) + Pem.block(KEYRING_LABEL, keyring.bytes());
     }
 
     /**
@@ -120,7 +125,7 @@ public final class EncryptedKeyFile {
         random.nextBytes(nonce);
 
         byte[] head =
-                ByteBuffer.allocate(HEAD_BYTES)
+                ByteBuffer.allocate(HEADER_BYTES)
                         .putInt(MAGIC)
                         .put(salt)
                         .putInt(cost.memoryKib())
@@ -163,15 +168,15 @@ public final class EncryptedKeyFile {
 
     private static PrivateKey open(byte[] all, Path file, char[] passphrase)
             throws IOException, WrongPassphrase {
-        if (all.length <= HEAD_BYTES || ByteBuffer.wrap(all).getInt() != MAGIC) {
+        if (all.length <= HEADER_BYTES || ByteBuffer.wrap(all).getInt() != MAGIC) {
             throw new IOException("Key file " + file + " is damaged: it does not begin with HFSK");
         }
-        byte[] head = Arrays.copyOf(all, HEAD_BYTES);
+        byte[] head = Arrays.copyOf(all, HEADER_BYTES);
         byte[] plain = new byte[0];
         try {
             plain =
                     cipher(Cipher.DECRYPT_MODE, head, passphrase)
-                            .doFinal(all, HEAD_BYTES, all.length - HEAD_BYTES);
+                            .doFinal(all, HEADER_BYTES, all.length - HEADER_BYTES);
             return Pem.key(plain, file);
         } catch (AEADBadTagException e) {
             throw new WrongPassphrase(
@@ -197,7 +202,7 @@ public final class EncryptedKeyFile {
             cipher.init(
                     mode,
                     new SecretKeySpec(derived, "AES"),
-                    new GCMParameterSpec(TAG_BITS, head, HEAD_BYTES - NONCE_BYTES, NONCE_BYTES));
+                    new GCMParameterSpec(TAG_BITS, head, HEADER_BYTES - NONCE_BYTES, NONCE_BYTES));
             cipher.updateAAD(head);
             return cipher;
         } finally {

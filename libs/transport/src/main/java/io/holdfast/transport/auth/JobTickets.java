@@ -29,15 +29,15 @@ import java.util.UUID;
  */
 public final class JobTickets {
     /** How long a ticket can open sessions, and thus how long a job may stay queued. */
-    public static final Duration LIFE = Duration.ofHours(24);
+    public static final Duration TICKET_TTL = Duration.ofHours(24);
 
     /** The maximum number of pieces that one ticket names. */
     public static final int MAX_PIECES = 1000;
 
-    private static final String PURPOSE = "holdfast ticket 2";
+    private static final String SIGNATURE_PURPOSE = "holdfast ticket 2";
 
-    private final TlsMaterial own;
-    private final RequestContextCheck check;
+    private final TlsMaterial tls;
+    private final RequestContextCheck contextCheck;
     private final EpochNamespace namespace;
     private final SecurityAlarmSink alarms;
     private final InstantSource clock;
@@ -50,13 +50,13 @@ public final class JobTickets {
      * @param namespace production, or a rehearsal's sandbox
      */
     public JobTickets(
-            TlsMaterial own,
-            RequestContextCheck check,
+            TlsMaterial tls,
+            RequestContextCheck contextCheck,
             EpochNamespace namespace,
             SecurityAlarmSink alarms,
             InstantSource clock) {
-        this.own = own;
-        this.check = check;
+        this.tls = tls;
+        this.contextCheck = contextCheck;
         this.namespace = namespace;
         this.alarms = alarms;
         this.clock = clock;
@@ -69,7 +69,7 @@ public final class JobTickets {
      */
     public static Ticket sign(TicketBody body, TlsMaterial signer) {
         ByteString bytes = body.toByteString();
-        SignedBytes signed = SignedBytes.sign(PURPOSE, bytes, signer);
+        SignedBytes signed = SignedBytes.sign(SIGNATURE_PURPOSE, bytes, signer);
         return Ticket.newBuilder()
                 .setBody(bytes)
                 .setSignature(signed.signature())
@@ -78,8 +78,8 @@ public final class JobTickets {
     }
 
     /** Returns the expiry of a ticket issued now. */
-    public static long endMicros(InstantSource clock) {
-        return ChronoUnit.MICROS.between(Instant.EPOCH, clock.instant().plus(LIFE));
+    public static long expiryMicros(InstantSource clock) {
+        return ChronoUnit.MICROS.between(Instant.EPOCH, clock.instant().plus(TICKET_TTL));
     }
 
     /**
@@ -87,7 +87,7 @@ public final class JobTickets {
      *
      * @throws io.grpc.StatusRuntimeException REFUSED if the ticket is missing or malformed
      */
-    public static TicketBody read(Ticket ticket) {
+    public static TicketBody parseUnverified(Ticket ticket) {
         try {
             TicketBody body = TicketBody.parseFrom(ticket.getBody());
             if (!body.getStorage().isEmpty()) {
@@ -130,7 +130,7 @@ public final class JobTickets {
         try {
             signer = verify(ticket);
             body = TicketBody.parseFrom(ticket.getBody());
-            requireFitting(body, agent, job, purpose);
+            requireMatchesSession(body, agent, job, purpose);
         } catch (GeneralSecurityException | InvalidProtocolBufferException | FormatException e) {
             String message =
                     "Refused "
@@ -149,16 +149,16 @@ public final class JobTickets {
                     null);
         }
         Epoch epoch = Epoch.decode(body.getEpoch());
-        if (!check.obey(epoch, signer)) {
+        if (!contextCheck.adoptEpoch(epoch, signer)) {
             throw RpcErrors.status(
                     ErrorDetail.Code.STALE_EPOCH,
                     "Refused a ticket of epoch "
                             + epoch
                             + ": epoch "
-                            + check.maxEpoch()
+                            + contextCheck.maxEpoch()
                             + " has been obeyed here",
                     "The active site has changed; run the job again",
-                    check.maxEpoch());
+                    contextCheck.maxEpoch());
         }
         Instant end = Instant.EPOCH.plus(body.getEndMicros(), ChronoUnit.MICROS);
         if (clock.instant().isAfter(end)) {
@@ -171,36 +171,38 @@ public final class JobTickets {
     private PeerIdentity verify(Ticket ticket) throws GeneralSecurityException {
         PeerIdentity signer =
                 new SignedBytes(ticket.getSignature(), ticket.getChainList())
-                        .verify(PURPOSE, ticket.getBody(), own);
-        String speaker = RequestContextCheck.speaker(namespace);
-        if (!signer.role().equals(speaker)) {
-            throw new CertificateException(signer + " has signed it, but does not have the role " + speaker);
+                        .verify(SIGNATURE_PURPOSE, ticket.getBody(), tls);
+        String requiredRole = RequestContextCheck.epochAuthorityRole(namespace);
+        if (!signer.role().equals(requiredRole)) {
+            throw new CertificateException(
+                    signer + " has signed it, but does not have the role " + requiredRole);
         }
         return signer;
     }
 
-    private void requireFitting(TicketBody body, PeerIdentity agent, UUID job, Purpose purpose) {
-        require(
+    private void requireMatchesSession(
+            TicketBody body, PeerIdentity agent, UUID job, Purpose purpose) {
+        requireEqual(
                 "cluster",
-                own.identity().cluster(),
+                tls.identity().cluster(),
                 WireCodec.uuid(body.getCluster(), "cluster id"));
-        require("namespace", namespace, body.getNamespace());
-        require("agent", agent.id(), body.getAgent());
+        requireEqual("namespace", namespace, body.getNamespace());
+        requireEqual("agent", agent.id(), body.getAgent());
         if (body.getPool().isEmpty()
-                || !PoolMap.parse(body.getPool()).nodes().contains(own.identity().id())) {
-            require("storage", own.identity().id(), body.getStorage());
+                || !PoolMap.parse(body.getPool()).nodes().contains(tls.identity().id())) {
+            requireEqual("storage", tls.identity().id(), body.getStorage());
         }
-        require("job", job, WireCodec.uuid(body.getJob(), "job id"));
-        require("purpose", purpose, body.getPurpose());
+        requireEqual("job", job, WireCodec.uuid(body.getJob(), "job id"));
+        requireEqual("purpose", purpose, body.getPurpose());
         var _ = WireCodec.uuid(body.getClient(), "client id");
         var _ = WireCodec.chunkIds(body.getPieces(), MAX_PIECES);
         var _ = Epoch.decode(body.getEpoch());
     }
 
-    private static void require(String what, Object here, Object given) {
-        if (!here.equals(given)) {
+    private static void requireEqual(String field, Object expected, Object actual) {
+        if (!expected.equals(actual)) {
             throw new FormatException(
-                    what + " of the ticket", given.toString(), 0, here.toString());
+                    field + " of the ticket", actual.toString(), 0, expected.toString());
         }
     }
 }

@@ -30,23 +30,27 @@ import java.util.UUID;
  * </table>
  */
 public final class RequestContextCheck {
-    private static final Set<String> FOLLOWERS = Set.of(PeerIdentity.AGENT, PeerIdentity.PORTAL);
+    private static final Set<String> EPOCH_FOLLOWER_ROLES =
+            Set.of(PeerIdentity.AGENT, PeerIdentity.PORTAL);
 
     private final UUID cluster;
-    private final EpochGuard guard;
+    private final EpochGuard epochGuard;
     private final SecurityAlarmSink alarms;
     private final EpochNamespace namespace;
 
     /** Checks requests of the production namespace. */
-    public RequestContextCheck(UUID cluster, EpochGuard guard, SecurityAlarmSink alarms) {
-        this(cluster, guard, alarms, EpochNamespace.PRODUCTION);
+    public RequestContextCheck(UUID cluster, EpochGuard epochGuard, SecurityAlarmSink alarms) {
+        this(cluster, epochGuard, alarms, EpochNamespace.PRODUCTION);
     }
 
     /** Checks requests of the given namespace, to which the guard must belong. */
     public RequestContextCheck(
-            UUID cluster, EpochGuard guard, SecurityAlarmSink alarms, EpochNamespace namespace) {
+            UUID cluster,
+            EpochGuard epochGuard,
+            SecurityAlarmSink alarms,
+            EpochNamespace namespace) {
         this.cluster = cluster;
-        this.guard = guard;
+        this.epochGuard = epochGuard;
         this.alarms = alarms;
         this.namespace = namespace;
     }
@@ -69,44 +73,45 @@ public final class RequestContextCheck {
     public Accepted accept(RequestContext context) {
         Accepted accepted = acceptStale(context);
         if (accepted.stale()) {
-            throw RpcErrors.fromHandler(new StaleEpochException(accepted.epoch(), guard.max()));
+            throw RpcErrors.fromHandler(
+                    new StaleEpochException(accepted.epoch(), epochGuard.max()));
         }
         return accepted;
     }
 
     /** Like {@link #accept}, but allows a stale epoch. For requests that are safe in any epoch: describe, read, put chunks. */
     public Accepted acceptStale(RequestContext context) {
-        requireFitting(context, cluster, namespace);
+        requireCompatible(context, cluster, namespace);
         try {
             UUID operation =
                     context.getOperation().isEmpty()
                             ? new UUID(0, 0)
                             : WireCodec.uuid(context.getOperation(), "operation id");
             Epoch epoch = Epoch.decode(context.getEpoch());
-            if (epoch.compareTo(guard.max()) > 0) {
-                return new Accepted(epoch, higher(epoch), operation);
+            if (epoch.compareTo(epochGuard.max()) > 0) {
+                return new Accepted(epoch, handleHigherEpoch(epoch), operation);
             }
-            return new Accepted(epoch, epoch.compareTo(guard.max()) < 0, operation);
+            return new Accepted(epoch, epoch.compareTo(epochGuard.max()) < 0, operation);
         } catch (FormatException e) {
             throw RpcErrors.fromHandler(e);
         }
     }
 
     /** Handles an epoch above the highest accepted. Returns true if an even higher one was accepted concurrently. */
-    private boolean higher(Epoch epoch) {
+    private boolean handleHigherEpoch(Epoch epoch) {
         PeerIdentity peer = PeerIdentity.current();
-        if (peer.role().equals(speaker(namespace))) {
-            return !obey(epoch, peer);
+        if (peer.role().equals(epochAuthorityRole(namespace))) {
+            return !adoptEpoch(epoch, peer);
         }
         requirePossible(epoch, peer);
-        if (FOLLOWERS.contains(peer.role())) {
+        if (EPOCH_FOLLOWER_ROLES.contains(peer.role())) {
             String message =
                     "Refused epoch "
                             + epoch
                             + " from "
                             + peer
                             + ": "
-                            + guard.max()
+                            + epochGuard.max()
                             + " is obeyed here, and epochs come from nodes alone";
             alarms.raise(peer.uri(), SecurityAlarmSink.FOREIGN_EPOCH, message);
             throw RpcErrors.refused(message, "Take the epoch of the order that a node gave");
@@ -115,13 +120,13 @@ public final class RequestContextCheck {
     }
 
     /** Returns the role that may announce new epochs in a namespace. */
-    static String speaker(EpochNamespace namespace) {
+    static String epochAuthorityRole(EpochNamespace namespace) {
         return namespace == EpochNamespace.DRILL ? PeerIdentity.REHEARSAL : PeerIdentity.NODE;
     }
 
     private void requirePossible(Epoch epoch, PeerIdentity from) {
         try {
-            guard.requirePossible(epoch);
+            epochGuard.requirePossible(epoch);
         } catch (ImpossibleEpochException e) {
             alarms.raise(
                     from.uri(), SecurityAlarmSink.IMPOSSIBLE_EPOCH, String.valueOf(e.getMessage()));
@@ -135,10 +140,10 @@ public final class RequestContextCheck {
      * @return false if a higher epoch was already accepted
      * @throws StatusRuntimeException REFUSED (impossible), UNAVAILABLE (could not be made durable)
      */
-    boolean obey(Epoch epoch, PeerIdentity from) {
+    boolean adoptEpoch(Epoch epoch, PeerIdentity from) {
         requirePossible(epoch, from);
         try {
-            guard.observe(epoch);
+            epochGuard.observe(epoch);
             return true;
         } catch (StaleEpochException e) {
             return false;
@@ -156,15 +161,15 @@ public final class RequestContextCheck {
      *
      * @throws StatusRuntimeException WRONG_VERSION, REHEARSAL, UNAUTHORIZED (foreign cluster), REFUSED (malformed)
      */
-    public static void requireFitting(
+    public static void requireCompatible(
             RequestContext context, UUID cluster, EpochNamespace namespace) {
-        if (context.getProtocol() != WireCodec.PROTOCOL) {
+        if (context.getProtocol() != WireCodec.PROTOCOL_VERSION) {
             throw RpcErrors.status(
                     ErrorDetail.Code.WRONG_VERSION,
                     "Refused protocol version "
                             + context.getProtocol()
                             + ": this program speaks version "
-                            + WireCodec.PROTOCOL,
+                            + WireCodec.PROTOCOL_VERSION,
                     "Bring both programs to the same version",
                     null);
         }
@@ -196,6 +201,6 @@ public final class RequestContextCheck {
 
     /** The highest epoch accepted. */
     public Epoch maxEpoch() {
-        return guard.max();
+        return epochGuard.max();
     }
 }

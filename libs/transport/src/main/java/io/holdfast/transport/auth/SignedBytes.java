@@ -24,7 +24,7 @@ import java.util.function.Predicate;
  */
 public record SignedBytes(ByteString signature, List<ByteString> chain) {
     private static final String ALGORITHM = "SHA256withECDSA";
-    private static final int MAX_CHAIN = 4;
+    private static final int MAX_CHAIN_LENGTH = 4;
 
     /** @param purpose a domain separator, so that the signature is not valid for another kind of message */
     public static SignedBytes sign(String purpose, ByteString bytes, TlsMaterial signer) {
@@ -51,28 +51,31 @@ public record SignedBytes(ByteString signature, List<ByteString> chain) {
      *
      * @throws GeneralSecurityException if the signature does not match, or the signer is not a trusted member of the cluster
      */
-    public PeerIdentity verify(String purpose, ByteString bytes, TlsMaterial judge)
+    public PeerIdentity verify(String purpose, ByteString bytes, TlsMaterial verifier)
             throws GeneralSecurityException {
         return verify(
-                message(purpose, bytes), judge, rights -> rights.maySomewhere(Permission.RESTORE));
+                message(purpose, bytes),
+                verifier,
+                rights -> rights.maySomewhere(Permission.RESTORE));
     }
 
     /** Verifies the text of a signed REST request, whose signer must be a data owner or an operator who may restore. */
-    public void requireRestorer(ByteString text, TlsMaterial judge)
+    public void requireRestorer(ByteString text, TlsMaterial verifier)
             throws GeneralSecurityException {
         PeerIdentity signer =
                 verify(
                         text,
-                        judge,
+                        verifier,
                         rights -> rights.isOwner() || rights.maySomewhere(Permission.RESTORE));
         if (!signer.role().equals(PeerIdentity.OPERATOR)) {
             throw new CertificateException(signer + " has signed it, who is not a person");
         }
     }
 
-    private PeerIdentity verify(ByteString message, TlsMaterial judge, Predicate<Rights> suffice)
+    private PeerIdentity verify(
+            ByteString message, TlsMaterial verifier, Predicate<Rights> hasRequiredRights)
             throws GeneralSecurityException {
-        if (chain.isEmpty() || chain.size() > MAX_CHAIN) {
+        if (chain.isEmpty() || chain.size() > MAX_CHAIN_LENGTH) {
             throw new CertificateException("it shows " + chain.size() + " certificates");
         }
         TlsMaterial.requireSmallChain(chain.stream().mapToLong(ByteString::size).sum());
@@ -84,11 +87,11 @@ public record SignedBytes(ByteString signature, List<ByteString> chain) {
                             factory.generateCertificate(
                                     new ByteArrayInputStream(certificate.toByteArray())));
         }
-        PeerIdentity signer = judge.judge(certificates);
+        PeerIdentity signer = verifier.verifyPeer(certificates);
         // Grants need restore permission for some client or group; for statements, the caller
         // checks more.
         if (signer.role().equals(PeerIdentity.OPERATOR)
-                && !suffice.test(CertifiedRights.of(certificates.getFirst()))) {
+                && !hasRequiredRights.test(CertifiedRights.of(certificates.getFirst()))) {
             throw new CertificateException(signer + " has signed it, without restore permission");
         }
         Signature check = Signature.getInstance(ALGORITHM);
@@ -101,18 +104,18 @@ public record SignedBytes(ByteString signature, List<ByteString> chain) {
     }
 
     /** As {@link #verify}, where only an operator may sign. */
-    public void requireOperator(String purpose, ByteString bytes, TlsMaterial judge)
+    public void requireOperator(String purpose, ByteString bytes, TlsMaterial verifier)
             throws GeneralSecurityException {
-        PeerIdentity signer = verify(purpose, bytes, judge);
+        PeerIdentity signer = verify(purpose, bytes, verifier);
         if (!signer.role().equals(PeerIdentity.OPERATOR)) {
             throw new CertificateException(signer + " has signed it, who is not an operator");
         }
     }
 
     /** As {@link #verify}, where only an administrator may sign. */
-    public void requireAdministrator(String purpose, ByteString bytes, TlsMaterial judge)
+    public void requireAdministrator(String purpose, ByteString bytes, TlsMaterial verifier)
             throws GeneralSecurityException {
-        PeerIdentity signer = verify(purpose, bytes, judge);
+        PeerIdentity signer = verify(purpose, bytes, verifier);
         X509Certificate certificate =
                 (X509Certificate)
                         CertificateFactory.getInstance("X.509")

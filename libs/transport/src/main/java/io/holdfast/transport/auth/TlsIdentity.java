@@ -13,13 +13,13 @@ import java.util.UUID;
 
 /** The {@link Identity} of a node or operator, backed by its TLS credentials. */
 public record TlsIdentity(TlsMaterial tls) implements Identity {
-    private static final Duration CONNECT = Duration.ofSeconds(3);
+    private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(3);
 
     /** A pool of connections with this identity, to be shared by the clients of many nodes. */
-    public static HttpClient pool(TlsMaterial tls) {
+    public static HttpClient newHttpClient(TlsMaterial tls) {
         return HttpClient.newBuilder()
                 .sslContext(tls.sslContext(Set.of(PeerIdentity.NODE)))
-                .connectTimeout(CONNECT)
+                .connectTimeout(CONNECT_TIMEOUT)
                 .version(HttpClient.Version.HTTP_1_1)
                 .build();
     }

@@ -34,26 +34,29 @@ import org.slf4j.LoggerFactory;
 public final class AgentDialer implements AutoCloseable {
     private static final Logger log = LoggerFactory.getLogger(AgentDialer.class);
 
-    private static final Duration FIRST_PAUSE = Duration.ofSeconds(1);
-    private static final Duration LONGEST_PAUSE = Duration.ofSeconds(30);
-    private static final int MOST_SERVERS = 32;
+    private static final Duration INITIAL_BACKOFF = Duration.ofSeconds(1);
+    private static final Duration MAX_BACKOFF = Duration.ofSeconds(30);
+    private static final int MAX_SERVERS = 32;
 
     private final TlsMaterial tls;
-    private final InetSocketAddress own;
-    private final Consumer<List<Endpoint>> learned;
-    private final Map<Endpoint, Thread> dialling = new HashMap<>();
-    private final Set<Thread> connected = ConcurrentHashMap.newKeySet();
-    private List<Endpoint> wanted = List.of();
+    private final InetSocketAddress agentAddress;
+    private final Consumer<List<Endpoint>> onServerList;
+    private final Map<Endpoint, Thread> threadsByServer = new HashMap<>();
+    private final Set<Thread> connectedThreads = ConcurrentHashMap.newKeySet();
+    private List<Endpoint> desiredServers = List.of();
     private boolean closed;
 
     /**
      * @param agentAddress the agent's loopback address
      * @param onServerList receives each node list that a node sends, and should pass it to {@link #dial}
      */
-    public AgentDialer(TlsMaterial tls, InetSocketAddress own, Consumer<List<Endpoint>> learned) {
+    public AgentDialer(
+            TlsMaterial tls,
+            InetSocketAddress agentAddress,
+            Consumer<List<Endpoint>> onServerList) {
         this.tls = tls;
-        this.own = own;
-        this.learned = learned;
+        this.agentAddress = agentAddress;
+        this.onServerList = onServerList;
     }
 
     /**
@@ -61,60 +64,64 @@ public final class AgentDialer implements AutoCloseable {
      * moved first announces its old address and then corrects it over the same connection.
      */
     public synchronized void dial(List<Endpoint> servers) {
-        wanted = List.copyOf(servers);
-        for (Endpoint old : List.copyOf(dialling.keySet())) {
-            if (!servers.contains(old) && !connected.contains(dialling.get(old))) {
-                Objects.requireNonNull(dialling.remove(old)).interrupt();
+        desiredServers = List.copyOf(servers);
+        for (Endpoint old : List.copyOf(threadsByServer.keySet())) {
+            if (!servers.contains(old) && !connectedThreads.contains(threadsByServer.get(old))) {
+                Objects.requireNonNull(threadsByServer.remove(old)).interrupt();
             }
         }
         for (Endpoint server : closed ? List.<Endpoint>of() : servers) {
-            dialling.computeIfAbsent(
+            threadsByServer.computeIfAbsent(
                     server,
-                    _ -> Thread.ofVirtual().name("dial-" + server).start(() -> keep(server)));
+                    _ ->
+                            Thread.ofVirtual()
+                                    .name("dial-" + server)
+                                    .start(() -> maintainConnection(server)));
         }
     }
 
     /** Drops all connections and dials at once: after a sleep or a change of address, the old ones are dead. */
     public synchronized void redial() {
-        List<Endpoint> servers = List.copyOf(dialling.keySet());
+        List<Endpoint> servers = List.copyOf(threadsByServer.keySet());
         dropAll();
         dial(servers);
     }
 
     private void dropAll() {
-        dialling.values().forEach(Thread::interrupt);
-        dialling.clear();
+        threadsByServer.values().forEach(Thread::interrupt);
+        threadsByServer.clear();
     }
 
     /** Interrupts this thread if its node is no longer wanted. */
-    private synchronized void disconnected() {
-        connected.remove(Thread.currentThread());
-        dial(wanted);
+    private synchronized void onDisconnected() {
+        connectedThreads.remove(Thread.currentThread());
+        dial(desiredServers);
     }
 
-    private void keep(Endpoint server) {
-        Duration pause = FIRST_PAUSE;
-        String told = "";
+    private void maintainConnection(Endpoint server) {
+        Duration backoff = INITIAL_BACKOFF;
+        String lastLogged = "";
         try {
             while (true) {
                 long began = System.nanoTime();
-                String why = attach(server);
+                String reason = attach(server);
                 if (Thread.currentThread().isInterrupted()) {
                     return;
                 }
-                if (System.nanoTime() - began > LONGEST_PAUSE.toNanos()) {
-                    pause = FIRST_PAUSE;
-                    told = "";
+                if (System.nanoTime() - began > MAX_BACKOFF.toNanos()) {
+                    backoff = INITIAL_BACKOFF;
+                    lastLogged = "";
                 }
-                if (!why.equals(told)) {
-                    log.info("not connected to {}, and trying again: {}", server, why);
-                    told = why;
+                if (!reason.equals(lastLogged)) {
+                    log.info("not connected to {}, and trying again: {}", server, reason);
+                    lastLogged = reason;
                 }
                 // Add jitter, because all agents lose a node at the same moment.
                 Thread.sleep(
                         ThreadLocalRandom.current()
-                                .nextLong(pause.toMillis() / 2, pause.toMillis()));
-                pause = Duration.ofMillis(Math.min(2 * pause.toMillis(), LONGEST_PAUSE.toMillis()));
+                                .nextLong(backoff.toMillis() / 2, backoff.toMillis()));
+                backoff =
+                        Duration.ofMillis(Math.min(2 * backoff.toMillis(), MAX_BACKOFF.toMillis()));
             }
         } catch (InterruptedException e) {
             // This node is no longer wanted.
@@ -130,21 +137,21 @@ public final class AgentDialer implements AutoCloseable {
             for (boolean first = true; events.hasNext(); first = false) {
                 AttachEvent event = events.next();
                 if (first) {
-                    connected.add(Thread.currentThread());
+                    connectedThreads.add(Thread.currentThread());
                     log.info("connected to {}", server);
                 }
                 if (event.getServersCount() > 0) {
                     List<Endpoint> servers =
                             event.getServersList().stream()
-                                    .limit(MOST_SERVERS)
+                                    .limit(MAX_SERVERS)
                                     .map(Endpoint::parse)
                                     .toList();
-                    learned.accept(servers);
+                    onServerList.accept(servers);
                 }
                 if (!event.getTunnel().isEmpty()) {
                     Thread.ofVirtual()
                             .name("tunnel")
-                            .start(() -> tunnel(channel, event.getTunnel()));
+                            .start(() -> serveTunnel(channel, event.getTunnel()));
                 }
             }
             return "it has closed the connection";
@@ -154,12 +161,12 @@ public final class AgentDialer implements AutoCloseable {
             return String.valueOf(e.getMessage());
         } finally {
             channel.shutdownNow();
-            disconnected();
+            onDisconnected();
         }
     }
 
-    private void tunnel(ManagedChannel channel, ByteString id) {
-        try (Socket socket = new Socket(own.getAddress(), own.getPort())) {
+    private void serveTunnel(ManagedChannel channel, ByteString id) {
+        try (Socket socket = new Socket(agentAddress.getAddress(), agentAddress.getPort())) {
             TunnelBridge bridge = new TunnelBridge(socket);
             ClientCallStreamObserver<TunnelData> call =
                     (ClientCallStreamObserver<TunnelData>)
@@ -167,7 +174,7 @@ public final class AgentDialer implements AutoCloseable {
             call.onNext(TunnelData.newBuilder().setTunnel(id).build());
             bridge.pump(call);
         } catch (IOException e) {
-            log.warn("cannot reach this agent's own port {}: {}", own, e.getMessage());
+            log.warn("cannot reach this agent's own port {}: {}", agentAddress, e.getMessage());
         }
     }
 

@@ -43,18 +43,18 @@ public final class DialInService implements BindableService, DialInGrpc.AsyncSer
     public static final Set<String> ROLES = Set.of(PeerIdentity.AGENT);
 
     /** Shorter than the caller's ten-second proxy timeout. */
-    private static final Duration TUNNEL_WAIT = Duration.ofSeconds(8);
+    private static final Duration TUNNEL_OPEN_TIMEOUT = Duration.ofSeconds(8);
 
     private static final Context.Key<SSLSession> SESSION = Context.key("holdfast-tls-session");
 
-    private final BiFunction<String, PublicKey, Optional<String>> refusal;
-    private final Map<String, Attachment> attached = new ConcurrentHashMap<>();
-    private final Map<ByteString, Wanted> wanted = new ConcurrentHashMap<>();
+    private final BiFunction<String, PublicKey, Optional<String>> admissionCheck;
+    private final Map<String, Attachment> attachmentsByClient = new ConcurrentHashMap<>();
+    private final Map<ByteString, Wanted> pendingTunnels = new ConcurrentHashMap<>();
     private volatile List<Endpoint> servers = List.of();
 
     /** @param admissionCheck maps a client id and key to the reason for refusing the agent; empty to admit it */
-    public DialInService(BiFunction<String, PublicKey, Optional<String>> refusal) {
-        this.refusal = refusal;
+    public DialInService(BiFunction<String, PublicKey, Optional<String>> admissionCheck) {
+        this.admissionCheck = admissionCheck;
     }
 
     /** A tunnel that has been requested from an agent. */
@@ -74,7 +74,7 @@ public final class DialInService implements BindableService, DialInGrpc.AsyncSer
             }
         }
 
-        synchronized void end() {
+        synchronized void closeAsReplaced() {
             try {
                 call.onError(
                         RpcErrors.refused(
@@ -103,11 +103,11 @@ public final class DialInService implements BindableService, DialInGrpc.AsyncSer
     }
 
     /** Sets the nodes that agents should attach to, and notifies the agents if the list changed. */
-    public void announce(List<Endpoint> newest) {
+    public void announceServers(List<Endpoint> newest) {
         if (!newest.equals(servers)) {
             servers = List.copyOf(newest);
             AttachEvent event = serversEvent();
-            attached.values().forEach(agent -> agent.send(event));
+            attachmentsByClient.values().forEach(agent -> agent.send(event));
         }
     }
 
@@ -119,7 +119,7 @@ public final class DialInService implements BindableService, DialInGrpc.AsyncSer
 
     /** Whether the client's agent is attached. May stay true for up to a minute after a connection dies silently. */
     public boolean isAttached(UUID client) {
-        return attached.containsKey(client.toString());
+        return attachmentsByClient.containsKey(client.toString());
     }
 
     @Override
@@ -127,7 +127,9 @@ public final class DialInService implements BindableService, DialInGrpc.AsyncSer
         String client = PeerIdentity.current().id();
         Optional<String> why;
         try {
-            why = refusal.apply(client, SESSION.get().getPeerCertificates()[0].getPublicKey());
+            why =
+                    admissionCheck.apply(
+                            client, SESSION.get().getPeerCertificates()[0].getPublicKey());
         } catch (SSLPeerUnverifiedException e) {
             why = Optional.of("It has no certificate");
         }
@@ -136,11 +138,11 @@ public final class DialInService implements BindableService, DialInGrpc.AsyncSer
             return;
         }
         Attachment agent = new Attachment((ServerCallStreamObserver<AttachEvent>) events);
-        agent.call().setOnCancelHandler(() -> attached.remove(client, agent));
-        agent.call().setOnCloseHandler(() -> attached.remove(client, agent));
-        Attachment earlier = attached.put(client, agent);
+        agent.call().setOnCancelHandler(() -> attachmentsByClient.remove(client, agent));
+        agent.call().setOnCloseHandler(() -> attachmentsByClient.remove(client, agent));
+        Attachment earlier = attachmentsByClient.put(client, agent);
         if (earlier != null) {
-            earlier.end();
+            earlier.closeAsReplaced();
         }
         var _ = agent.send(serversEvent());
     }
@@ -153,10 +155,10 @@ public final class DialInService implements BindableService, DialInGrpc.AsyncSer
 
     /** Asks a client's agent for a tunnel to a socket, and waits. Empty if it is not attached, or does not answer. */
     Optional<Tunnel> open(String client, Socket socket) {
-        Attachment agent = attached.get(client);
+        Attachment agent = attachmentsByClient.get(client);
         ByteString id = WireCodec.bytes(UUID.randomUUID());
         Wanted tunnel = new Wanted(client, new TunnelBridge(socket), new CompletableFuture<>());
-        wanted.put(id, tunnel);
+        pendingTunnels.put(id, tunnel);
         try {
             if (agent == null || !agent.send(AttachEvent.newBuilder().setTunnel(id).build())) {
                 return Optional.empty();
@@ -164,11 +166,13 @@ public final class DialInService implements BindableService, DialInGrpc.AsyncSer
             return Optional.ofNullable(
                             tunnel.opened()
                                     .completeOnTimeout(
-                                            null, TUNNEL_WAIT.toMillis(), TimeUnit.MILLISECONDS)
+                                            null,
+                                            TUNNEL_OPEN_TIMEOUT.toMillis(),
+                                            TimeUnit.MILLISECONDS)
                                     .join())
                     .map(call -> () -> tunnel.bridge().pump(call));
         } finally {
-            wanted.remove(id);
+            pendingTunnels.remove(id);
         }
     }
 
@@ -183,7 +187,7 @@ public final class DialInService implements BindableService, DialInGrpc.AsyncSer
         private final String client;
         private final ServerCallStreamObserver<TunnelData> call;
         private Optional<TunnelBridge> bridge = Optional.empty();
-        private boolean named;
+        private boolean idReceived;
 
         TunnelCall(String client, ServerCallStreamObserver<TunnelData> call) {
             this.client = client;
@@ -194,12 +198,12 @@ public final class DialInService implements BindableService, DialInGrpc.AsyncSer
 
         @Override
         public void onNext(TunnelData message) {
-            if (named) {
+            if (idReceived) {
                 bridge.ifPresent(open -> open.onNext(message));
                 return;
             }
-            named = true;
-            Wanted tunnel = wanted.get(message.getTunnel());
+            idReceived = true;
+            Wanted tunnel = pendingTunnels.get(message.getTunnel());
             if (tunnel != null
                     && tunnel.client().equals(client)
                     && tunnel.opened().complete(call)) {

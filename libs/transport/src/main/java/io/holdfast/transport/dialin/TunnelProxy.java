@@ -22,11 +22,11 @@ import java.util.regex.Pattern;
  * more to local users than an agent's open port would, since the agent requires a client certificate.
  */
 public final class TunnelProxy implements AutoCloseable {
-    private static final Pattern CONNECT = Pattern.compile("CONNECT ([0-9a-f-]{36}):");
-    private static final int MOST_REQUEST_BYTES = 1024;
-    private static final int REQUEST_MILLIS = 5_000;
+    private static final Pattern CONNECT_PATTERN = Pattern.compile("CONNECT ([0-9a-f-]{36}):");
+    private static final int MAX_REQUEST_BYTES = 1024;
+    private static final int REQUEST_TIMEOUT_MILLIS = 5_000;
 
-    private final DialInService agents;
+    private final DialInService dialInService;
     private final Predicate<String> isRefused;
     private final ServerSocket listener;
 
@@ -35,15 +35,16 @@ public final class TunnelProxy implements AutoCloseable {
      *
      * @param isRefused whether the agent with a client id is barred from attaching
      */
-    public TunnelProxy(DialInService agents, Predicate<String> isRefused) throws IOException {
+    public TunnelProxy(DialInService dialInService, Predicate<String> isRefused)
+            throws IOException {
         this.isRefused = isRefused;
-        this.agents = agents;
+        this.dialInService = dialInService;
         this.listener = new ServerSocket(0, 1024, InetAddress.getLoopbackAddress());
         Thread.ofVirtual().name("tunnel-proxy").start(this::accept);
     }
 
     /** The address by which gRPC reaches a client's agent. */
-    public ProxiedSocketAddress to(UUID client) {
+    public ProxiedSocketAddress addressOf(UUID client) {
         return HttpConnectProxiedSocketAddress.newBuilder()
                 .setProxyAddress(listener.getLocalSocketAddress())
                 .setTargetAddress(InetSocketAddress.createUnresolved(client.toString(), 1))
@@ -64,16 +65,18 @@ public final class TunnelProxy implements AutoCloseable {
 
     private void serve(Socket caller) {
         try (caller) {
-            caller.setSoTimeout(REQUEST_MILLIS);
-            Matcher request = CONNECT.matcher(head(caller.getInputStream()));
+            caller.setSoTimeout(REQUEST_TIMEOUT_MILLIS);
+            Matcher request = CONNECT_PATTERN.matcher(readRequestHead(caller.getInputStream()));
             caller.setSoTimeout(0);
             String client = request.lookingAt() ? request.group(1) : "";
-            Optional<DialInService.Tunnel> tunnel = agents.open(client, caller);
+            Optional<DialInService.Tunnel> tunnel = dialInService.open(client, caller);
             try {
                 caller.getOutputStream()
                         .write(
                                 ("HTTP/1.1 "
-                                                + (tunnel.isPresent() ? "200 OK" : failure(client))
+                                                + (tunnel.isPresent()
+                                                        ? "200 OK"
+                                                        : failureStatus(client))
                                                 + "\r\n\r\n")
                                         .getBytes(StandardCharsets.US_ASCII));
             } finally {
@@ -84,15 +87,17 @@ public final class TunnelProxy implements AutoCloseable {
         }
     }
 
-    private String failure(String client) {
-        return isRefused.test(client) ? "403 " + RpcErrors.NOT_ADMITTED : "503 " + RpcErrors.AWAY;
+    private String failureStatus(String client) {
+        return isRefused.test(client)
+                ? "403 " + RpcErrors.ROAMING_REFUSED
+                : "503 " + RpcErrors.ROAMING_DISCONNECTED;
     }
 
-    private static String head(InputStream in) throws IOException {
+    private static String readRequestHead(InputStream in) throws IOException {
         StringBuilder head = new StringBuilder();
         while (head.indexOf("\r\n\r\n", head.length() - 4) < 0) {
             int next = in.read();
-            if (next < 0 || head.length() == MOST_REQUEST_BYTES) {
+            if (next < 0 || head.length() == MAX_REQUEST_BYTES) {
                 throw new IOException("Not a CONNECT request");
             }
             head.append((char) next);

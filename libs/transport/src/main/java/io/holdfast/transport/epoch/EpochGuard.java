@@ -30,12 +30,12 @@ import java.util.zip.CRC32C;
  * the file.
  */
 public final class EpochGuard {
-    private static final Pattern FORM =
+    private static final Pattern FILE_PATTERN =
             Pattern.compile("holdfast-epoch 1\nmax ([^\n]{1,40})\ncrc32c ([0-9a-f]{8})\n");
     private static final int MAX_BYTES = 128;
 
     private final Path file;
-    private final Object writing = new Object();
+    private final Object writeLock = new Object();
     private volatile Epoch max;
 
     private EpochGuard(Path file, Epoch max) {
@@ -98,7 +98,7 @@ public final class EpochGuard {
             throw new StaleEpochException(epoch, now);
         }
         requirePossible(epoch);
-        synchronized (writing) {
+        synchronized (writeLock) {
             int order = epoch.compareTo(max);
             if (order < 0) {
                 throw new StaleEpochException(epoch, max);
@@ -135,16 +135,16 @@ public final class EpochGuard {
         byte[] bytes;
         try {
             if (Files.size(file) > MAX_BYTES) {
-                throw unadmitted(file, "is longer than " + MAX_BYTES + " bytes");
+                throw unusableFile(file, "is longer than " + MAX_BYTES + " bytes");
             }
             bytes = Files.readAllBytes(file);
         } catch (NoSuchFileException e) {
-            throw unadmitted(file, "is missing");
+            throw unusableFile(file, "is missing");
         }
         String text = new String(bytes, StandardCharsets.ISO_8859_1);
-        Matcher matcher = FORM.matcher(text);
+        Matcher matcher = FILE_PATTERN.matcher(text);
         if (!matcher.matches()) {
-            throw unadmitted(
+            throw unusableFile(
                     file,
                     text.startsWith("holdfast-epoch ") && !text.startsWith("holdfast-epoch 1\n")
                             ? "has a version that this program does not know"
@@ -152,21 +152,21 @@ public final class EpochGuard {
         }
         String body = text.substring(0, text.indexOf("crc32c "));
         if (!checksum(body).equals(matcher.group(2))) {
-            throw unadmitted(file, "is damaged: its checksum does not match");
+            throw unusableFile(file, "is damaged: its checksum does not match");
         }
         try {
             return Epoch.parse(matcher.group(1));
         } catch (FormatException e) {
-            throw unadmitted(file, "holds no epoch: " + e.getMessage());
+            throw unusableFile(file, "holds no epoch: " + e.getMessage());
         }
     }
 
-    private static MissingEpochException unadmitted(Path file, String what) {
+    private static MissingEpochException unusableFile(Path file, String problem) {
         return new MissingEpochException(
                 "Epoch file "
                         + file
                         + " "
-                        + what
+                        + problem
                         + ". This process cannot serve, because it does not know which failovers"
                         + " it has seen. Admit it again: a node with holdfast readmit --config"
                         + " node.yml, a media agent by moving the file away while a server of"

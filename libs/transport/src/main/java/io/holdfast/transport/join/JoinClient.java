@@ -39,22 +39,22 @@ import javax.net.ssl.SSLContext;
  * responds. The key is written to disk first, so an interrupted join can be retried on this machine and no other. Not thread-safe.
  */
 public final class JoinClient {
-    private static final int CONNECT_MILLIS = 4_000;
-    private static final int ANSWER_MILLIS = 40_000;
-    private static final int MAX_ANSWER = 1 << 20;
-    private static final int MAX_SAID = 500;
+    private static final int CONNECT_TIMEOUT_MILLIS = 4_000;
+    private static final int READ_TIMEOUT_MILLIS = 40_000;
+    private static final int MAX_RESPONSE_BYTES = 1 << 20;
+    private static final int MAX_MESSAGE_CHARS = 500;
 
     /** Enough rounds, with their delays, to outlast a leader election. */
-    private static final int ROUNDS = 6;
+    private static final int MAX_ROUNDS = 6;
 
-    private static final Duration PAUSE = Duration.ofSeconds(3);
+    private static final Duration RETRY_DELAY = Duration.ofSeconds(3);
 
     private final JoinToken token;
-    private final Path pending;
-    private final KeyPair pair;
+    private final Path pendingKeyFile;
+    private final KeyPair keyPair;
     private final Consumer<String> notes;
     private final SSLContext tls;
-    private final List<Endpoint> doors;
+    private final List<Endpoint> endpoints;
 
     /**
      * Generates a key pair, or reuses the one from an interrupted attempt.
@@ -65,29 +65,29 @@ public final class JoinClient {
     public JoinClient(JoinToken token, Path folder, Consumer<String> notes) throws IOException {
         this.token = token;
         this.notes = notes;
-        this.doors = new ArrayList<>(token.doors());
-        this.tls = TlsMaterial.ofNewcomer(token::isRoot, InstantSource.system());
+        this.endpoints = new ArrayList<>(token.endpoints());
+        this.tls = TlsMaterial.joinSslContext(token::isRoot, InstantSource.system());
         if (!Files.isDirectory(folder)) {
             Files.createDirectories(folder);
         }
-        this.pending =
+        this.pendingKeyFile =
                 folder.resolve(".joining-" + JoinToken.digest(token.proof()).substring(0, 16));
-        if (Files.notExists(pending)) {
-            KeyPair made = EcKeys.generate(new SecureRandom());
+        if (Files.notExists(pendingKeyFile)) {
+            KeyPair generated = EcKeys.generate(new SecureRandom());
             DurableFile.writePrivate(
-                    pending,
+                    pendingKeyFile,
                     Json.object()
-                            .put("public", EcKeys.print(made.getPublic()))
-                            .put("private", EcKeys.print(made.getPrivate()))
+                            .put("public", EcKeys.toBase64(generated.getPublic()))
+                            .put("private", EcKeys.toBase64(generated.getPrivate()))
                             .build()
                             .print()
                             .getBytes(StandardCharsets.US_ASCII));
         }
-        JsonView kept = Json.parse(Files.readString(pending)).view();
-        this.pair =
+        JsonView stored = Json.parse(Files.readString(pendingKeyFile)).view();
+        this.keyPair =
                 new KeyPair(
-                        EcKeys.publicKey(kept.string("public")),
-                        EcKeys.privateKey(kept.string("private")));
+                        EcKeys.publicKey(stored.string("public")),
+                        EcKeys.privateKey(stored.string("private")));
     }
 
     /**
@@ -96,10 +96,10 @@ public final class JoinClient {
      * @param payload the operator's data, which no server can read or alter
      * @param answer the node's own response
      */
-    public record Response(JsonView parcel, JsonView answer) {
+    public record Response(JsonView payload, JsonView answer) {
         /** The cluster's root certificate. */
         public X509Certificate root() {
-            return Pem.certificates(parcel.string("root")).getFirst();
+            return Pem.certificates(payload.string("root")).getFirst();
         }
 
         /** Omits all secrets. */
@@ -111,12 +111,12 @@ public final class JoinClient {
 
     /** The private key generated for this join. */
     public PrivateKey key() {
-        return pair.getPrivate();
+        return keyPair.getPrivate();
     }
 
     /** The join endpoint that responded last. */
-    public Endpoint door() {
-        return doors.getFirst();
+    public Endpoint lastEndpoint() {
+        return endpoints.getFirst();
     }
 
     /**
@@ -126,97 +126,101 @@ public final class JoinClient {
      */
     public Response claim() throws IOException {
         try {
-            JsonView answer = ask(JoinRequest.CLAIM);
+            JsonView answer = postToLeader(JoinRequest.CLAIM_PATH);
             return new Response(token.open(answer.string("parcel")), answer);
         } catch (JoinException e) {
             if (e.exitCode() == JoinException.REFUSED) {
-                Files.deleteIfExists(pending);
+                Files.deleteIfExists(pendingKeyFile);
             }
             throw e;
         }
     }
 
     /** Closes the invitation once everything is on disk. Returns any problem that the cluster found with the new member. */
-    public Optional<String> done() throws IOException {
+    public Optional<String> confirm() throws IOException {
         try {
-            return ask(JoinRequest.DONE)
+            return postToLeader(JoinRequest.DONE_PATH)
                     .optional("problem")
-                    .map(p -> LogSanitizer.of(p.string(), MAX_SAID));
+                    .map(p -> LogSanitizer.of(p.string(), MAX_MESSAGE_CHARS));
         } catch (JoinException e) {
             notes.accept(
                     "The cluster has not confirmed the join. Nobody can use the token again; its invitation may stay listed: holdfast invitation list");
             return Optional.empty();
         } finally {
-            Files.deleteIfExists(pending);
+            Files.deleteIfExists(pendingKeyFile);
         }
     }
 
-    private JsonView ask(String path) throws JoinException {
-        Map<Endpoint, String> said = new LinkedHashMap<>();
-        boolean unknown = false;
+    private JsonView postToLeader(String path) throws JoinException {
+        Map<Endpoint, String> errors = new LinkedHashMap<>();
+        boolean outcomeUnknown = false;
         for (int round = 1; ; round++) {
             boolean reached = false;
-            for (Endpoint door : List.copyOf(doors)) {
+            for (Endpoint endpoint : List.copyOf(endpoints)) {
                 boolean sent = false;
                 try {
-                    HttpsURLConnection call = connect(door, path);
+                    HttpsURLConnection call = connect(endpoint, path);
                     sent = true;
                     reached = true;
                     JsonView answer = exchange(call);
                     int status = call.getResponseCode();
                     if (status == HttpsURLConnection.HTTP_OK) {
-                        doors.remove(door);
-                        doors.addFirst(door);
+                        endpoints.remove(endpoint);
+                        endpoints.addFirst(endpoint);
                         return answer;
                     }
-                    String message = LogSanitizer.of(answer.string("message"), MAX_SAID);
+                    String message = LogSanitizer.of(answer.string("message"), MAX_MESSAGE_CHARS);
                     if (status < HttpsURLConnection.HTTP_INTERNAL_ERROR) {
                         throw new JoinException(JoinException.REFUSED, message);
                     }
-                    unknown |= status != HttpsURLConnection.HTTP_UNAVAILABLE;
-                    said.put(door, message);
+                    outcomeUnknown |= status != HttpsURLConnection.HTTP_UNAVAILABLE;
+                    errors.put(endpoint, message);
                 } catch (JoinException e) {
                     throw e;
                 } catch (IOException | IllegalArgumentException e) {
-                    unknown |= sent;
-                    said.put(
-                            door,
+                    outcomeUnknown |= sent;
+                    errors.put(
+                            endpoint,
                             e instanceof UnknownHostException
                                     ? "this machine cannot resolve that name"
-                                    : LogSanitizer.of(ErrorText.of(e), MAX_SAID));
+                                    : LogSanitizer.of(ErrorText.of(e), MAX_MESSAGE_CHARS));
                 }
             }
-            if (!reached || round == ROUNDS) {
-                throw unanswered(said, unknown);
+            if (!reached || round == MAX_ROUNDS) {
+                throw noLeaderError(errors, outcomeUnknown);
             }
             if (round == 1) {
                 notes.accept("Waiting for the leader of the active site (Ctrl-C to cancel).");
             }
-            LockSupport.parkNanos(PAUSE.toNanos());
+            LockSupport.parkNanos(RETRY_DELAY.toNanos());
         }
     }
 
-    private static JoinException unanswered(Map<Endpoint, String> said, boolean unknown) {
+    private static JoinException noLeaderError(
+            Map<Endpoint, String> errors, boolean outcomeUnknown) {
         StringBuilder text =
                 new StringBuilder(
-                        unknown
+                        outcomeUnknown
                                 ? "The token may or may not have been accepted for this machine:"
                                 : "No node accepted the token:");
-        said.forEach((door, why) -> text.append("\n  ").append(door).append(": ").append(why));
+        errors.forEach(
+                (endpoint, why) -> text.append("\n  ").append(endpoint).append(": ").append(why));
         return new JoinException(
-                unknown ? JoinException.UNKNOWN : JoinException.FAILED,
+                outcomeUnknown ? JoinException.UNKNOWN : JoinException.FAILED,
                 text
                         + "\nCheck that a site is active and its port open, then run the same command here again.");
     }
 
-    private HttpsURLConnection connect(Endpoint door, String path) throws IOException {
+    private HttpsURLConnection connect(Endpoint endpoint, String path) throws IOException {
         HttpsURLConnection call =
                 (HttpsURLConnection)
-                        URI.create("https://" + door + path).toURL().openConnection(Proxy.NO_PROXY);
+                        URI.create("https://" + endpoint + path)
+                                .toURL()
+                                .openConnection(Proxy.NO_PROXY);
         call.setSSLSocketFactory(tls.getSocketFactory()); // identities are compared, not host names
         call.setInstanceFollowRedirects(false);
-        call.setConnectTimeout(CONNECT_MILLIS);
-        call.setReadTimeout(ANSWER_MILLIS);
+        call.setConnectTimeout(CONNECT_TIMEOUT_MILLIS);
+        call.setReadTimeout(READ_TIMEOUT_MILLIS);
         call.setRequestProperty("Content-Type", "application/json");
         call.setDoOutput(true);
         call.connect();
@@ -228,10 +232,10 @@ public final class JoinClient {
                 new JoinRequest(
                         token.invitation(),
                         token.proof(),
-                        JoinToken.digest("mark " + EcKeys.print(pair.getPrivate())),
-                        pair.getPublic());
+                        JoinToken.digest("mark " + EcKeys.toBase64(keyPair.getPrivate())),
+                        keyPair.getPublic());
         try (OutputStream out = call.getOutputStream()) {
-            out.write(request.print().getBytes(StandardCharsets.UTF_8));
+            out.write(request.toJson().getBytes(StandardCharsets.UTF_8));
         }
         try (InputStream in =
                 call.getResponseCode() == HttpsURLConnection.HTTP_OK
@@ -240,7 +244,8 @@ public final class JoinClient {
             if (in == null) {
                 throw new IOException("HTTP " + call.getResponseCode() + " without a reason");
             }
-            return Json.parse(new String(in.readNBytes(MAX_ANSWER), StandardCharsets.UTF_8)).view();
+            return Json.parse(new String(in.readNBytes(MAX_RESPONSE_BYTES), StandardCharsets.UTF_8))
+                    .view();
         }
     }
 }

@@ -19,10 +19,10 @@ public record JoinRequest(UUID invitation, String proof, String mark, PublicKey 
     public static final int MAX_BYTES = 1024;
 
     /** The path at which the client claims an invitation. */
-    public static final String CLAIM = "/join/claim";
+    public static final String CLAIM_PATH = "/join/claim";
 
     /** The path at which the client confirms that it has stored the response. */
-    public static final String DONE = "/join/done";
+    public static final String DONE_PATH = "/join/done";
 
     /**
      * Parses the output of {@link #toJson}.
@@ -30,27 +30,27 @@ public record JoinRequest(UUID invitation, String proof, String mark, PublicKey 
      * @throws FormatException if it is malformed
      */
     public static JoinRequest parse(String text) {
-        JsonView said = Json.parse(text, MAX_BYTES).view();
+        JsonView json = Json.parse(text, MAX_BYTES).view();
         return new JoinRequest(
-                said.uuid("invitation"),
-                said.string("proof"),
-                said.string("mark"),
-                EcKeys.publicKey(said.string("key")));
+                json.uuid("invitation"),
+                json.string("proof"),
+                json.string("mark"),
+                EcKeys.publicKey(json.string("key")));
     }
 
-    public String print() {
+    public String toJson() {
         return Json.object()
                 .put("invitation", invitation)
                 .put("proof", proof)
                 .put("mark", mark)
-                .put("key", EcKeys.print(key))
+                .put("key", EcKeys.toBase64(key))
                 .build()
                 .print();
     }
 
     /** Returns the digest that identifies this joining machine in the cluster state. */
-    public String claim() {
-        return JoinToken.digest(mark + " " + EcKeys.print(key));
+    public String claimantId() {
+        return JoinToken.digest(mark + " " + EcKeys.toBase64(key));
     }
 
     /** Omits all secrets. */

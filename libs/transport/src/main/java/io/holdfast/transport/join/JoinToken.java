@@ -44,21 +44,21 @@ import javax.crypto.spec.SecretKeySpec;
 public final class JoinToken {
     public static final int MAX_CHARS = 4096;
 
-    private static final Pattern FORM =
+    private static final Pattern TOKEN_PATTERN =
             Pattern.compile(
                     "holdfast1\\.(agent|node|operator)\\.([A-Za-z0-9_-]{64})@([A-Za-z0-9_.:,\\[\\]-]+)");
-    private static final int PART = 16;
+    private static final int FIELD_BYTES = 16;
     private static final int NONCE_BYTES = 12;
     private static final int TAG_BYTES = 16;
 
     private final String role;
     private final byte[] bytes;
-    private final List<Endpoint> doors;
+    private final List<Endpoint> endpoints;
 
-    private JoinToken(String role, byte[] bytes, List<Endpoint> doors) {
+    private JoinToken(String role, byte[] bytes, List<Endpoint> endpoints) {
         this.role = role;
         this.bytes = bytes;
-        this.doors = List.copyOf(doors);
+        this.endpoints = List.copyOf(endpoints);
     }
 
     /** Creates a token for the role {@code agent}, {@code node} or {@code operator}. */
@@ -66,19 +66,19 @@ public final class JoinToken {
             String role,
             UUID invitation,
             X509Certificate root,
-            List<Endpoint> doors,
+            List<Endpoint> endpoints,
             SecureRandom random) {
-        byte[] secret = new byte[PART];
+        byte[] secret = new byte[FIELD_BYTES];
         random.nextBytes(secret);
         return new JoinToken(
                 role,
-                ByteBuffer.allocate(3 * PART)
+                ByteBuffer.allocate(3 * FIELD_BYTES)
                         .putLong(invitation.getMostSignificantBits())
                         .putLong(invitation.getLeastSignificantBits())
                         .put(secret)
                         .put(fingerprint(root))
                         .array(),
-                doors);
+                endpoints);
     }
 
     /**
@@ -87,19 +87,20 @@ public final class JoinToken {
      * @throws FormatException if it is malformed; the message never includes the secret
      */
     public static JoinToken parse(String text) {
-        Matcher parts = FORM.matcher(text.length() > MAX_CHARS ? "" : text.strip());
+        Matcher parts = TOKEN_PATTERN.matcher(text.length() > MAX_CHARS ? "" : text.strip());
         if (!parts.matches()) {
-            throw cut();
+            throw malformedToken();
         }
-        List<Endpoint> doors =
+        List<Endpoint> endpoints =
                 Stream.of(parts.group(3).split(",", -1)).map(Endpoint::parse).toList();
-        if (doors.stream().anyMatch(door -> door.port().isEmpty())) {
-            throw cut();
+        if (endpoints.stream().anyMatch(endpoint -> endpoint.port().isEmpty())) {
+            throw malformedToken();
         }
-        return new JoinToken(parts.group(1), Base64.getUrlDecoder().decode(parts.group(2)), doors);
+        return new JoinToken(
+                parts.group(1), Base64.getUrlDecoder().decode(parts.group(2)), endpoints);
     }
 
-    private static FormatException cut() {
+    private static FormatException malformedToken() {
         return new FormatException(
                 "token",
                 "(hidden)",
@@ -128,7 +129,7 @@ public final class JoinToken {
                 + "."
                 + Base64.getUrlEncoder().encodeToString(bytes)
                 + "@"
-                + doors.stream().map(Endpoint::toString).collect(Collectors.joining(","));
+                + endpoints.stream().map(Endpoint::toString).collect(Collectors.joining(","));
     }
 
     /** Returns the role of the joining member. */
@@ -137,8 +138,8 @@ public final class JoinToken {
     }
 
     /** The nodes' join endpoints. */
-    public List<Endpoint> doors() {
-        return doors;
+    public List<Endpoint> endpoints() {
+        return endpoints;
     }
 
     /** Returns the id of the invitation in the cluster state, which is not secret. */
@@ -149,7 +150,8 @@ public final class JoinToken {
 
     /** Whether the certificate is the root of the inviting cluster. */
     public boolean isRoot(X509Certificate certificate) {
-        return Arrays.equals(fingerprint(certificate), 0, PART, bytes, 2 * PART, 3 * PART);
+        return Arrays.equals(
+                fingerprint(certificate), 0, FIELD_BYTES, bytes, 2 * FIELD_BYTES, 3 * FIELD_BYTES);
     }
 
     /** The proof that is sent to the node. The cluster state stores only its {@link #digest}. */
@@ -158,13 +160,13 @@ public final class JoinToken {
     }
 
     /** Seals a payload for the holder of this token: base64 of a nonce and AES-256-GCM. */
-    public String seal(Json parcel, SecureRandom random) {
+    public String seal(Json payload, SecureRandom random) {
         byte[] nonce = new byte[NONCE_BYTES];
         random.nextBytes(nonce);
         try {
             byte[] sealed =
                     cipher(Cipher.ENCRYPT_MODE, nonce)
-                            .doFinal(parcel.print().getBytes(StandardCharsets.UTF_8));
+                            .doFinal(payload.print().getBytes(StandardCharsets.UTF_8));
             return Base64.getEncoder()
                     .encodeToString(
                             ByteBuffer.allocate(NONCE_BYTES + sealed.length)
@@ -177,9 +179,9 @@ public final class JoinToken {
     }
 
     /** Opens a payload. @throws FormatException when it was changed, or sealed for another token */
-    public JsonView open(String parcel) {
+    public JsonView open(String payload) {
         try {
-            byte[] all = Base64.getDecoder().decode(parcel);
+            byte[] all = Base64.getDecoder().decode(payload);
             return Json.parse(
                             new String(
                                     cipher(Cipher.DECRYPT_MODE, all)
@@ -229,7 +231,8 @@ public final class JoinToken {
 
     private static byte[] fingerprint(X509Certificate root) {
         return Arrays.copyOf(
-                sha256().digest(Pem.text(List.of(root)).getBytes(StandardCharsets.US_ASCII)), PART);
+                sha256().digest(Pem.text(List.of(root)).getBytes(StandardCharsets.US_ASCII)),
+                FIELD_BYTES);
     }
 
     private static MessageDigest sha256() {

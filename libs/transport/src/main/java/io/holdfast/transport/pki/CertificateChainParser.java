@@ -12,10 +12,10 @@ import java.util.List;
 public final class CertificateChainParser {
 
     /** Limits responses that carry chains, since a parsed certificate can take 100 times its encoded size in memory. */
-    public static final int MAX_ANSWER = 64 << 10;
+    public static final int MAX_RESPONSE_BYTES = 64 << 10;
 
-    private static final int MAX_CHAIN = 4;
-    private static final int MAX_CERTIFICATE = 16 << 10;
+    private static final int MAX_CHAIN_LENGTH = 4;
+    private static final int MAX_CERTIFICATE_BYTES = 16 << 10;
 
     private CertificateChainParser() {}
 
@@ -25,14 +25,15 @@ public final class CertificateChainParser {
      * @throws CertificateException if they are malformed, too many or too large
      */
     public static List<X509Certificate> read(List<ByteString> chain) throws CertificateException {
-        if (chain.size() > MAX_CHAIN || chain.stream().anyMatch(c -> c.size() > MAX_CERTIFICATE)) {
+        if (chain.size() > MAX_CHAIN_LENGTH
+                || chain.stream().anyMatch(c -> c.size() > MAX_CERTIFICATE_BYTES)) {
             throw new CertificateException(
                     "Refused a chain of "
                             + chain.size()
                             + " certificates: expected at most "
-                            + MAX_CHAIN
+                            + MAX_CHAIN_LENGTH
                             + ", each of at most "
-                            + MAX_CERTIFICATE
+                            + MAX_CERTIFICATE_BYTES
                             + " bytes");
         }
         List<X509Certificate> certificates = new ArrayList<>();

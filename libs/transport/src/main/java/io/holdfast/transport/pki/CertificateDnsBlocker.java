@@ -28,7 +28,7 @@ public final class CertificateDnsBlocker extends InetAddressResolverProvider {
             @Override
             public Stream<InetAddress> lookupByName(String host, LookupPolicy policy)
                     throws UnknownHostException {
-                if (isForCertificate()) {
+                if (isCalledByCertificateParser()) {
                     throw new UnknownHostException("No name in a certificate is looked up");
                 }
                 return jdk.lookupByName(host, policy);
@@ -41,7 +41,7 @@ public final class CertificateDnsBlocker extends InetAddressResolverProvider {
         };
     }
 
-    private static boolean isForCertificate() {
+    private static boolean isCalledByCertificateParser() {
         return StackWalker.getInstance()
                 .walk(frames ->
                         frames.anyMatch(

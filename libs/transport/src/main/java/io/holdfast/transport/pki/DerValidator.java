@@ -16,24 +16,24 @@ import java.util.HexFormat;
  */
 public final class DerValidator {
     /** Equals the size limit of a TLS handshake message. */
-    private static final int MOST_BYTES = 16 << 10;
+    private static final int MAX_BYTES = 16 << 10;
 
     /** Twice the depth at which a real certificate nests its extension values. */
-    private static final int MOST_LEVELS = 16;
+    private static final int MAX_DEPTH = 16;
 
     /** The depth of a TBSCertificate's fields. Algorithm parameters are nested deeper. */
-    private static final int FIELDS = 2;
+    private static final int TBS_FIELD_DEPTH = 2;
 
-    private static final int INDEFINITE = 0x80;
+    private static final int INDEFINITE_LENGTH = 0x80;
     private static final int CONSTRUCTED = 0x20;
-    private static final int CLASS = 0xc0;
+    private static final int TAG_CLASS_MASK = 0xc0;
     private static final int LONG_TAG = 0x1f;
     static final int SEQUENCE = 0x30;
     private static final int SET = 0x31;
 
     /** Length and content of the object identifier 1.2.840.10045.4.3, which no certificate of RFC 5758 has. */
     private static final String ECDSA_WITH_SPECIFIED =
-            text(HexFormat.of().parseHex("072a8648ce3d0403"));
+            latin1(HexFormat.of().parseHex("072a8648ce3d0403"));
 
     private DerValidator() {}
 
@@ -45,16 +45,16 @@ public final class DerValidator {
      */
     public static PublicKey publicKey(String algorithm, byte[] der)
             throws GeneralSecurityException {
-        requireCheap(der);
+        requireSafeToParse(der);
         return KeyFactory.getInstance(algorithm).generatePublic(new X509EncodedKeySpec(der));
     }
 
     /** @throws CertificateException if the JDK could take excessive time to parse the input */
-    static void requireCheap(byte[] der) throws CertificateException {
-        if (der.length > MOST_BYTES
+    static void requireSafeToParse(byte[] der) throws CertificateException {
+        if (der.length > MAX_BYTES
                 || !isStrict(der, 0, der.length, 0)
-                || text(der).contains(ECDSA_WITH_SPECIFIED)
-                || mayHideIndefinites(der)) {
+                || latin1(der).contains(ECDSA_WITH_SPECIFIED)
+                || mayHideIndefiniteLengths(der)) {
             throw new CertificateException(
                     "Refused a certificate or key: it is malformed, over 16 KiB, or nested as no real one is");
         }
@@ -63,10 +63,10 @@ public final class DerValidator {
     /** Whether the range consists exactly of elements with minimal definite lengths, recursively. */
     private static boolean isStrict(byte[] der, int from, int to, int level) {
         int at = from;
-        while (to - at >= 2 && level <= MOST_LEVELS) {
+        while (to - at >= 2 && level <= MAX_DEPTH) {
             int tag = der[at++];
             int first = Byte.toUnsignedInt(der[at++]);
-            int digits = first - INDEFINITE;
+            int digits = first - INDEFINITE_LENGTH;
             if ((tag & LONG_TAG) == LONG_TAG || digits == 0 || digits > Math.min(2, to - at)) {
                 return false;
             }
@@ -77,8 +77,10 @@ public final class DerValidator {
             boolean hasParts = (tag & CONSTRUCTED) != 0;
             // Within parameters, the JDK descends into a tagged element even if it is marked
             // primitive.
-            boolean hidesParts = !hasParts && (tag & CLASS) != 0 && level > FIELDS;
-            boolean splitString = hasParts && (tag & CLASS) == 0 && tag != SEQUENCE && tag != SET;
+            boolean hidesParts =
+                    !hasParts && (tag & TAG_CLASS_MASK) != 0 && level > TBS_FIELD_DEPTH;
+            boolean splitString =
+                    hasParts && (tag & TAG_CLASS_MASK) == 0 && tag != SEQUENCE && tag != SET;
             boolean padded = digits > 0 && length < (digits == 1 ? 0x80 : 0x100);
             if (length > to - at
                     || padded
@@ -96,12 +98,12 @@ public final class DerValidator {
      * Whether the indefinite-length byte occurs far more often than chance (1 in 256). The JDK also parses extension and key
      * values, which hold no algorithms but could hide such lengths.
      */
-    private static boolean mayHideIndefinites(byte[] der) {
-        return text(der).chars().filter(each -> each == INDEFINITE).count()
+    private static boolean mayHideIndefiniteLengths(byte[] der) {
+        return latin1(der).chars().filter(each -> each == INDEFINITE_LENGTH).count()
                 > 128 + der.length / 128;
     }
 
-    private static String text(byte[] bytes) {
+    private static String latin1(byte[] bytes) {
         return new String(bytes, StandardCharsets.ISO_8859_1);
     }
 }

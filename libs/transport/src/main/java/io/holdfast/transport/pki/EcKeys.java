@@ -19,7 +19,7 @@ import java.util.Base64;
 /** Generates EC P-256 keys, and converts them to and from base64. Uses only the JDK. */
 public final class EcKeys {
     /** The base64 prefix of every P-256 public key (RFC 5480). */
-    private static final String P256 = "MFkwEwYHKoZIzj0CAQYIKoZIzj0DAQcDQgAE";
+    private static final String P256_PREFIX = "MFkwEwYHKoZIzj0CAQYIKoZIzj0DAQcDQgAE";
 
     private EcKeys() {}
 
@@ -34,7 +34,7 @@ public final class EcKeys {
     }
 
     /** Base64 of X.509 for a public key, of PKCS#8 for a private one. */
-    public static String print(java.security.Key key) {
+    public static String toBase64(java.security.Key key) {
         return Base64.getEncoder().encodeToString(key.getEncoded());
     }
 
@@ -48,10 +48,10 @@ public final class EcKeys {
         try {
             key = DerValidator.publicKey("EC", Base64.getDecoder().decode(text));
         } catch (GeneralSecurityException | RuntimeException e) {
-            throw refused("public key");
+            throw invalidKey("public key");
         }
-        if (!print(key).startsWith(P256) || !isOnCurve((ECPublicKey) key)) {
-            throw refused("public key");
+        if (!toBase64(key).startsWith(P256_PREFIX) || !isOnCurve((ECPublicKey) key)) {
+            throw invalidKey("public key");
         }
         return key;
     }
@@ -76,11 +76,11 @@ public final class EcKeys {
             return KeyFactory.getInstance("EC")
                     .generatePrivate(new PKCS8EncodedKeySpec(Base64.getDecoder().decode(text)));
         } catch (GeneralSecurityException | IllegalArgumentException e) {
-            throw refused("private key");
+            throw invalidKey("private key");
         }
     }
 
-    private static FormatException refused(String what) {
+    private static FormatException invalidKey(String what) {
         return new FormatException(what, "(hidden)", 0, "EC P-256 in base64");
     }
 }

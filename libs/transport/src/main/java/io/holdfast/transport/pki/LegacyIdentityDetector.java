@@ -9,29 +9,29 @@ import java.nio.file.Path;
  * today's, but their root certificate allows one level of issuers below it, where every later one allows two.
  */
 public final class LegacyIdentityDetector {
-    private static final int ROOT_PATH_LENGTH = 1;
+    private static final int LEGACY_ROOT_PATH_LENGTH = 1;
 
     private LegacyIdentityDetector() {}
 
     /**
      * Refuses an identity of format 1. A folder that cannot be read passes: loading it reports that.
      *
-     * @param identity the folder with {@code ca.pem}
+     * @param identityDir the folder with {@code ca.pem}
      * @param subject names the file that refers to it, at the start of a sentence
      */
-    public static void refuse(Path identity, String subject) throws IOException {
-        if (isIn(identity)) {
+    public static void requireNotLegacy(Path identityDir, String subject) throws IOException {
+        if (isLegacy(identityDir)) {
             throw new IOException(LegacyFormatMessage.refusal(subject));
         }
     }
 
-    private static boolean isIn(Path identity) {
+    private static boolean isLegacy(Path identityDir) {
         try {
-            return Pem.readCertificates(identity.resolve("ca.pem")).stream()
+            return Pem.readCertificates(identityDir.resolve("ca.pem")).stream()
                     .limit(1)
                     .filter(root ->
                             root.getSubjectX500Principal().getName().contains("O=holdfast "))
-                    .anyMatch(root -> root.getBasicConstraints() == ROOT_PATH_LENGTH);
+                    .anyMatch(root -> root.getBasicConstraints() == LEGACY_ROOT_PATH_LENGTH);
         } catch (IOException unreadable) {
             return false;
         }

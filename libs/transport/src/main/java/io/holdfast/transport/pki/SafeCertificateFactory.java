@@ -26,14 +26,14 @@ import org.jspecify.annotations.Nullable;
  * certificates before calling a trust manager. Decodes PEM itself, since the JDK accepts that in handshakes too. Thread-safe.
  */
 public final class SafeCertificateFactory extends CertificateFactorySpi {
-    private static final String NAME = "Holdfast";
+    private static final String PROVIDER_NAME = "Holdfast";
     private static final String TYPE = "X.509";
     private static final String DASHES = "-----";
 
-    private final CertificateFactory jdk;
+    private final CertificateFactory delegate;
 
-    private SafeCertificateFactory(CertificateFactory jdk) {
-        this.jdk = jdk;
+    private SafeCertificateFactory(CertificateFactory delegate) {
+        this.delegate = delegate;
     }
 
     /** Makes this the process's default X.509 {@link CertificateFactory}. Idempotent. */
@@ -50,9 +50,15 @@ public final class SafeCertificateFactory extends CertificateFactorySpi {
         private static final long serialVersionUID = 1;
 
         First(SafeCertificateFactory reader) {
-            super(NAME, "1", "X.509 certificates that are cheap to parse");
+            super(PROVIDER_NAME, "1", "X.509 certificates that are cheap to parse");
             putService(
-                    new Service(this, "CertificateFactory", TYPE, NAME, List.of("X509"), Map.of()) {
+                    new Service(
+                            this,
+                            "CertificateFactory",
+                            TYPE,
+                            PROVIDER_NAME,
+                            List.of("X509"),
+                            Map.of()) {
                         @Override
                         public Object newInstance(@Nullable Object parameter) {
                             return reader;
@@ -63,29 +69,29 @@ public final class SafeCertificateFactory extends CertificateFactorySpi {
 
     @Override
     public Certificate engineGenerateCertificate(InputStream in) throws CertificateException {
-        InputStream der = next(in);
+        InputStream der = readNextDer(in);
         if (der == null) {
             throw new CertificateException("No certificate, in DER or PEM");
         }
-        return jdk.generateCertificate(der);
+        return delegate.generateCertificate(der);
     }
 
     @Override
     public Collection<Certificate> engineGenerateCertificates(InputStream in)
             throws CertificateException {
         List<Certificate> all = new ArrayList<>();
-        for (InputStream der = next(in); der != null; der = next(in)) {
-            all.addAll(jdk.generateCertificates(der));
+        for (InputStream der = readNextDer(in); der != null; der = readNextDer(in)) {
+            all.addAll(delegate.generateCertificates(der));
         }
         return all;
     }
 
     /** Reads and validates the next DER element or PEM block, and returns its DER; null at the end of the input. */
-    private static @Nullable InputStream next(InputStream in) throws CertificateException {
+    private static @Nullable InputStream readNextDer(InputStream in) throws CertificateException {
         try {
             int first = in.read();
             if (first == DerValidator.SEQUENCE) {
-                return sequence(in);
+                return readSequence(in);
             }
             StringBuilder text = new StringBuilder().append((char) first);
             if (!readThrough(DASHES + "BEGIN ", in, text) || !readThrough(DASHES, in, text)) {
@@ -101,7 +107,7 @@ public final class SafeCertificateFactory extends CertificateFactorySpi {
             if (der.read() != DerValidator.SEQUENCE) {
                 throw new CertificateException("A block of PEM holds no certificate");
             }
-            return sequence(der);
+            return readSequence(der);
         } catch (IOException | IllegalArgumentException e) {
             throw new CertificateException("Cannot read a certificate: " + e.getMessage(), e);
         }
@@ -119,7 +125,8 @@ public final class SafeCertificateFactory extends CertificateFactorySpi {
     }
 
     /** Reads and validates the SEQUENCE whose tag was just consumed. */
-    private static InputStream sequence(InputStream in) throws IOException, CertificateException {
+    private static InputStream readSequence(InputStream in)
+            throws IOException, CertificateException {
         int first = in.read();
         if (first < 0 || first == 0x80 || first > 0x82) {
             throw new CertificateException(
@@ -132,23 +139,23 @@ public final class SafeCertificateFactory extends CertificateFactorySpi {
         whole.write(more);
         whole.write(in.readNBytes(first < 0x80 ? first : new BigInteger(1, more).intValue()));
         byte[] der = whole.toByteArray();
-        DerValidator.requireCheap(der);
+        DerValidator.requireSafeToParse(der);
         return new ByteArrayInputStream(der);
     }
 
     @Override
     public CertPath engineGenerateCertPath(List<? extends Certificate> certificates)
             throws CertificateException {
-        return jdk.generateCertPath(certificates);
+        return delegate.generateCertPath(certificates);
     }
 
     @Override
     public CRL engineGenerateCRL(InputStream in) throws CRLException {
-        return jdk.generateCRL(in);
+        return delegate.generateCRL(in);
     }
 
     @Override
     public Collection<? extends CRL> engineGenerateCRLs(InputStream in) throws CRLException {
-        return jdk.generateCRLs(in);
+        return delegate.generateCRLs(in);
     }
 }

@@ -41,13 +41,13 @@ final class BoundedMessageParser implements ClientInterceptor {
     static final int MAX_VALUES = 10_000;
 
     /** Returns the service with bounded parsing of all requests. For services that agents call. */
-    static ServerServiceDefinition requests(ServerServiceDefinition service) {
+    static ServerServiceDefinition withBoundedRequests(ServerServiceDefinition service) {
         ServiceDescriptor.Builder descriptor =
                 ServiceDescriptor.newBuilder(service.getServiceDescriptor().getName())
                         .setSchemaDescriptor(service.getServiceDescriptor().getSchemaDescriptor());
         List<ServerMethodDefinition<?, ?>> methods = new ArrayList<>();
         for (ServerMethodDefinition<?, ?> method : service.getMethods()) {
-            methods.add(requests(method));
+            methods.add(withBoundedRequests(method));
             descriptor.addMethod(methods.getLast().getMethodDescriptor());
         }
         ServerServiceDefinition.Builder bounded =
@@ -56,11 +56,13 @@ final class BoundedMessageParser implements ClientInterceptor {
         return bounded.build();
     }
 
-    private static <A, B> ServerMethodDefinition<A, B> requests(
+    private static <A, B> ServerMethodDefinition<A, B> withBoundedRequests(
             ServerMethodDefinition<A, B> method) {
-        MethodDescriptor<A, B> all = method.getMethodDescriptor();
+        MethodDescriptor<A, B> delegate = method.getMethodDescriptor();
         return ServerMethodDefinition.create(
-                all.toBuilder(bounded(all.getRequestMarshaller()), all.getResponseMarshaller())
+                delegate.toBuilder(
+                                bounded(delegate.getRequestMarshaller()),
+                                delegate.getResponseMarshaller())
                         .build(),
                 method.getServerCallHandler());
     }
@@ -77,12 +79,12 @@ final class BoundedMessageParser implements ClientInterceptor {
                                 .build(),
                         options)) {
             @Override
-            public void start(Listener<B> answers, Metadata headers) {
+            public void start(Listener<B> listener, Metadata headers) {
                 super.start(
-                        new SimpleForwardingClientCallListener<>(answers) {
+                        new SimpleForwardingClientCallListener<>(listener) {
                             @Override
                             public void onClose(Status status, Metadata trailers) {
-                                super.onClose(RpcErrors.inOneLine(status, trailers), trailers);
+                                super.onClose(RpcErrors.sanitize(status, trailers), trailers);
                             }
                         },
                         headers);
@@ -91,14 +93,14 @@ final class BoundedMessageParser implements ClientInterceptor {
     }
 
     @SuppressWarnings("unchecked") // the prototype's parser returns its own type
-    private static <T> Marshaller<T> bounded(Marshaller<T> all) {
-        return all instanceof PrototypeMarshaller<T> typed
+    private static <T> Marshaller<T> bounded(Marshaller<T> delegate) {
+        return delegate instanceof PrototypeMarshaller<T> typed
                         && typed.getMessagePrototype() instanceof Message prototype
                 ? new Bounded<>(
-                        all,
+                        delegate,
                         prototype.getDescriptorForType(),
                         (Parser<T>) DiscardUnknownFieldsParser.wrap(prototype.getParserForType()))
-                : all;
+                : delegate;
     }
 
     /**
@@ -107,8 +109,9 @@ final class BoundedMessageParser implements ClientInterceptor {
      *
      * @return {@code countSoFar} plus this message's values
      */
-    private static int count(CodedInputStream in, Descriptor type, int before) throws IOException {
-        int values = before;
+    private static int countValues(CodedInputStream in, Descriptor type, int countSoFar)
+            throws IOException {
+        int values = countSoFar;
         for (int tag = in.readTag(); tag != 0; tag = in.readTag()) {
             FieldDescriptor field =
                     WireFormat.getTagWireType(tag) == WireFormat.WIRETYPE_LENGTH_DELIMITED
@@ -116,7 +119,7 @@ final class BoundedMessageParser implements ClientInterceptor {
                             : null;
             if (field != null && field.getType() == FieldDescriptor.Type.MESSAGE) {
                 int outer = in.pushLimit(in.readRawVarint32());
-                values = count(in, field.getMessageType(), values + 1);
+                values = countValues(in, field.getMessageType(), values + 1);
                 in.popLimit(outer);
             } else {
                 int from = in.getTotalBytesRead();
@@ -131,11 +134,11 @@ final class BoundedMessageParser implements ClientInterceptor {
         return values;
     }
 
-    private record Bounded<T>(Marshaller<T> all, Descriptor type, Parser<T> known)
+    private record Bounded<T>(Marshaller<T> delegate, Descriptor type, Parser<T> parser)
             implements Marshaller<T> {
         @Override
         public InputStream stream(T message) {
-            return all.stream(message);
+            return delegate.stream(message);
         }
 
         @Override
@@ -145,8 +148,8 @@ final class BoundedMessageParser implements ClientInterceptor {
                 if (read.length > MAX_BYTES) {
                     throw new IOException("it has more than " + MAX_BYTES + " bytes");
                 }
-                var _ = count(CodedInputStream.newInstance(read), type, 0);
-                return known.parseFrom(read);
+                var _ = countValues(CodedInputStream.newInstance(read), type, 0);
+                return parser.parseFrom(read);
             } catch (IOException e) {
                 throw Status.INTERNAL
                         .withDescription("Refused a message of an agent: " + e.getMessage())

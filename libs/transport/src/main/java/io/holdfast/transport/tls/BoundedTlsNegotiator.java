@@ -24,30 +24,30 @@ import org.slf4j.LoggerFactory;
 
 /** gRPC's TLS negotiator with per-peer limits added. It is gRPC's only hook this early in a connection. */
 final class BoundedTlsNegotiator implements ProtocolNegotiator {
-    private static final RefusalLogger COMPLAINTS =
+    private static final RefusalLogger REFUSAL_LOG =
             new RefusalLogger(
                     LoggerFactory.getLogger(BoundedTlsNegotiator.class), System::nanoTime);
 
-    private final ProtocolNegotiator tls;
-    private final BiFunction<Channel, Http2Connection, HandshakeMeteringHandler> met;
+    private final ProtocolNegotiator delegate;
+    private final BiFunction<Channel, Http2Connection, HandshakeMeteringHandler> onConnect;
 
     /** @param onConnect called for each new connection, before its handshake */
     private BoundedTlsNegotiator(
-            ProtocolNegotiator tls,
-            BiFunction<Channel, Http2Connection, HandshakeMeteringHandler> met) {
-        this.tls = tls;
-        this.met = met;
+            ProtocolNegotiator delegate,
+            BiFunction<Channel, Http2Connection, HandshakeMeteringHandler> onConnect) {
+        this.delegate = delegate;
+        this.onConnect = onConnect;
     }
 
     /** Each agent's memory use, across all ports of this process. */
-    private static final Map<PeerIdentity, InboundBufferLimiter.PeerUsage> OF_AGENTS =
+    private static final Map<PeerIdentity, InboundBufferLimiter.PeerUsage> USAGE_BY_AGENT =
             new ConcurrentHashMap<>();
 
     /** The limit per channel: the current connection plus older ones that still have calls. */
-    static final int MOST_TO_AGENT = 16;
+    static final int MAX_CONNECTIONS_TO_AGENT = 16;
 
     /** How long a rejected peer stays connected so that it can read the reason. Also the interval of revocation checks. */
-    private static final long REFUSAL_SECONDS = 5;
+    private static final long REFUSAL_GRACE_SECONDS = 5;
 
     /**
      * Returns a server's negotiator. {@link ConnectionLimiter} limits each peer's connections, and {@link InboundBufferLimiter}
@@ -56,7 +56,8 @@ final class BoundedTlsNegotiator implements ProtocolNegotiator {
      * @param peerCheck rejects expired and revoked certificates; such peers get an error and are then disconnected
      * @param roles the roles that may call some service of this server; other peers are rejected likewise
      */
-    static BoundedTlsNegotiator ofServer(SslContext context, PeerCheck judge, Set<String> roles) {
+    static BoundedTlsNegotiator forServer(
+            SslContext context, PeerCheck peerCheck, Set<String> roles) {
         return new BoundedTlsNegotiator(
                 InternalProtocolNegotiators.serverTls(context),
                 (channel, http) -> {
@@ -65,35 +66,35 @@ final class BoundedTlsNegotiator implements ProtocolNegotiator {
                             new HandshakeCostLimiter(connection),
                             session -> {
                                 PeerIdentity peer = PeerIdentity.of(session);
-                                if (!judge.lets(session) || !roles.contains(peer.role())) {
+                                if (!peerCheck.isAllowed(session) || !roles.contains(peer.role())) {
                                     connection.reject(peer);
                                     var _ =
                                             channel.eventLoop()
                                                     .schedule(
-                                                            () -> cut(channel),
-                                                            REFUSAL_SECONDS,
+                                                            () -> closeNow(channel),
+                                                            REFUSAL_GRACE_SECONDS,
                                                             TimeUnit.SECONDS);
                                 } else if (connection.authenticate(peer)) {
-                                    cutWhenRevoked(channel, session, judge);
+                                    closeWhenRevoked(channel, session, peerCheck);
                                 } else {
-                                    cut(channel);
+                                    closeNow(channel);
                                 }
                                 if (!peer.role().equals(PeerIdentity.AGENT)) {
                                     return null;
                                 }
-                                var kept =
-                                        OF_AGENTS.computeIfAbsent(
+                                var usage =
+                                        USAGE_BY_AGENT.computeIfAbsent(
                                                 peer, _ -> new InboundBufferLimiter.PeerUsage());
                                 InboundBufferLimiter frames =
-                                        bound(peer.toString(), kept, channel, http);
-                                frames.whenCut(connection::reportFlood);
+                                        installLimiters(peer.toString(), usage, channel, http);
+                                frames.onDisconnect(connection::reportFlood);
                                 return frames;
                             });
                 });
     }
 
     /** Closes a connection immediately. {@code channel.close()} goes through HTTP/2, which waits for open streams. */
-    static void cut(Channel channel) {
+    static void closeNow(Channel channel) {
         ChannelHandlerContext first = channel.pipeline().firstContext();
         var _ = first == null ? channel.close() : first.close();
     }
@@ -101,46 +102,46 @@ final class BoundedTlsNegotiator implements ProtocolNegotiator {
     /** Decides which peers may stay connected. */
     interface PeerCheck {
         /** Whether this peer may call anything now. */
-        boolean lets(SSLSession session);
+        boolean isAllowed(SSLSession session);
 
         /** Whether an admitted peer has since been revoked. */
         boolean isRevoked(SSLSession session);
 
         /** Returns a counter that increases with each new revocation. */
-        long version();
+        long revocationVersion();
     }
 
     /** Checks periodically for revocation. Per-call checks miss a peer that makes no calls but keeps sending costly frames. */
-    private static void cutWhenRevoked(Channel channel, SSLSession session, PeerCheck judge) {
-        long[] judged = {judge.version()};
-        ScheduledFuture<?> looks =
+    private static void closeWhenRevoked(Channel channel, SSLSession session, PeerCheck peerCheck) {
+        long[] checkedVersion = {peerCheck.revocationVersion()};
+        ScheduledFuture<?> checks =
                 channel.eventLoop()
                         .scheduleWithFixedDelay(
                                 () -> {
-                                    long now = judge.version();
-                                    if (now != judged[0] && judge.isRevoked(session)) {
-                                        cut(channel);
+                                    long now = peerCheck.revocationVersion();
+                                    if (now != checkedVersion[0] && peerCheck.isRevoked(session)) {
+                                        closeNow(channel);
                                     }
-                                    judged[0] = now;
+                                    checkedVersion[0] = now;
                                 },
-                                REFUSAL_SECONDS,
-                                REFUSAL_SECONDS,
+                                REFUSAL_GRACE_SECONDS,
+                                REFUSAL_GRACE_SECONDS,
                                 TimeUnit.SECONDS);
-        var _ = channel.closeFuture().addListener(_ -> looks.cancel(false));
+        var _ = channel.closeFuture().addListener(_ -> checks.cancel(false));
     }
 
     /** Installs the limits on the memory that an agent takes. @return the handler to put between TLS and HTTP/2 */
-    private static InboundBufferLimiter bound(
+    private static InboundBufferLimiter installLimiters(
             String agent,
-            InboundBufferLimiter.PeerUsage kept,
+            InboundBufferLimiter.PeerUsage usage,
             Channel channel,
             Http2Connection http) {
-        http.addListener(new Http2StreamLimiter(agent, kept, channel));
-        InboundBufferLimiter frames = new InboundBufferLimiter(agent, kept, http);
+        http.addListener(new Http2StreamLimiter(agent, usage, channel));
+        InboundBufferLimiter frames = new InboundBufferLimiter(agent, usage, http);
         if (!OpenSsl.isAvailable()) {
-            channel.pipeline().addFirst(frames.tlsBacklog(channel));
+            channel.pipeline().addFirst(frames.newTlsBacklogLimiter(channel));
         }
-        channel.pipeline().addLast(frames.unsent(channel));
+        channel.pipeline().addLast(frames.newOutboundLimiter(channel));
         return frames;
     }
 
@@ -150,8 +151,8 @@ final class BoundedTlsNegotiator implements ProtocolNegotiator {
      *
      * @param agent the agent's name in log messages
      */
-    static BoundedTlsNegotiator toAgent(String agent, SslContext context) {
-        InboundBufferLimiter.PeerUsage kept = new InboundBufferLimiter.PeerUsage();
+    static BoundedTlsNegotiator forAgentClient(String agent, SslContext context) {
+        InboundBufferLimiter.PeerUsage usage = new InboundBufferLimiter.PeerUsage();
         Queue<Channel> open = new ConcurrentLinkedQueue<>();
         return new BoundedTlsNegotiator(
                 InternalProtocolNegotiators.tls(context, null, null),
@@ -159,8 +160,9 @@ final class BoundedTlsNegotiator implements ProtocolNegotiator {
                         new HandshakeMeteringHandler(
                                 new HandshakeCostLimiter(null),
                                 _ -> {
-                                    makeRoom(agent, open, channel);
-                                    return bound(agent, kept, channel, http).ofAnswers();
+                                    limitConnections(agent, open, channel);
+                                    return installLimiters(agent, usage, channel, http)
+                                            .limitResponseHeaders();
                                 }));
     }
 
@@ -168,33 +170,33 @@ final class BoundedTlsNegotiator implements ProtocolNegotiator {
      * Closes the oldest connection beyond the limit. After a GOAWAY, gRPC reconnects and leaves the old one for the peer to
      * close.
      */
-    private static void makeRoom(String agent, Queue<Channel> open, Channel newest) {
+    private static void limitConnections(String agent, Queue<Channel> open, Channel newest) {
         open.add(newest);
         var _ = newest.closeFuture().addListener(_ -> open.remove(newest));
-        Channel oldest = open.size() > MOST_TO_AGENT ? open.poll() : null;
+        Channel oldest = open.size() > MAX_CONNECTIONS_TO_AGENT ? open.poll() : null;
         if (oldest != null) {
-            COMPLAINTS.tell(
+            REFUSAL_LOG.warn(
                     "Closed a connection of "
                             + agent
                             + ": it keeps "
-                            + MOST_TO_AGENT
+                            + MAX_CONNECTIONS_TO_AGENT
                             + " newer ones open");
-            cut(oldest);
+            closeNow(oldest);
         }
     }
 
     @Override
     public AsciiString scheme() {
-        return tls.scheme();
+        return delegate.scheme();
     }
 
     @Override
     public ChannelHandler newHandler(GrpcHttp2ConnectionHandler http) {
-        ChannelHandler negotiation = tls.newHandler(http);
+        ChannelHandler negotiation = delegate.newHandler(http);
         return new ChannelInboundHandlerAdapter() {
             @Override
             public void handlerAdded(ChannelHandlerContext context) {
-                context.pipeline().addFirst(met.apply(context.channel(), http.connection()));
+                context.pipeline().addFirst(onConnect.apply(context.channel(), http.connection()));
                 context.pipeline().replace(this, null, negotiation);
             }
         };
@@ -202,6 +204,6 @@ final class BoundedTlsNegotiator implements ProtocolNegotiator {
 
     @Override
     public void close() {
-        tls.close();
+        delegate.close();
     }
 }

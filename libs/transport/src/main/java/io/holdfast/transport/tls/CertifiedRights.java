@@ -51,7 +51,7 @@ public final class CertifiedRights {
     }
 
     /** Like {@link #of}, but returns no rights instead of throwing. For this process's own or an already verified certificate. */
-    public static Rights orNone(X509Certificate certificate) {
+    public static Rights ofOrNone(X509Certificate certificate) {
         try {
             return of(certificate);
         } catch (CertificateException e) {

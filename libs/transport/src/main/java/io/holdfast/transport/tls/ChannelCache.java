@@ -17,30 +17,30 @@ import org.jspecify.annotations.Nullable;
 /**
  * Caches one lazily created gRPC channel per endpoint and expected peer identity. Thread-safe.
  *
- * <p>A cluster may have more clients than a node should keep channels for. Every {@value #PER_TURN} new channels end a
+ * <p>A cluster may have more clients than a node should keep channels for. Every {@value #CHANNELS_PER_GENERATION} new channels end a
  * generation, which evicts the idle agent channels that were not requested during it.
  */
 public final class ChannelCache implements AutoCloseable {
     /** A hard limit, reached only if this many channels are in use at once. */
     private static final int MAX_CHANNELS = 32_768;
 
-    private static final int PER_TURN = 1024;
+    private static final int CHANNELS_PER_GENERATION = 1024;
 
     /** @param revokedUntil the peer's revocation time when the channel was created */
     private record Key(
             Endpoint endpoint,
             Set<String> roles,
             String id,
-            Optional<PublicKey> twin,
-            Optional<Instant> revoked) {}
+            Optional<PublicKey> excludedKey,
+            Optional<Instant> revokedUntil) {}
 
     /** @param generation when the channel was last requested */
-    private record Kept(ManagedChannel channel, long turn) {}
+    private record Kept(ManagedChannel channel, long generation) {}
 
     private final TlsMaterial tls;
     private final SecurityAlarmSink alarms;
     private final Map<Key, Kept> channels = new ConcurrentHashMap<>();
-    private final AtomicLong made = new AtomicLong();
+    private final AtomicLong createdCount = new AtomicLong();
 
     /** Creates a cache that raises no alarms. */
     public ChannelCache(TlsMaterial tls) {
@@ -64,8 +64,9 @@ public final class ChannelCache implements AutoCloseable {
 
     /** Returns a channel to the peer with this role and id, unless its key is {@code excludedKey}. */
     public ManagedChannel channel(
-            Endpoint endpoint, String role, String id, Optional<PublicKey> twin) {
-        return channel(new Key(endpoint, Set.of(role), id, twin, revoked(Set.of(role), id)));
+            Endpoint endpoint, String role, String id, Optional<PublicKey> excludedKey) {
+        return channel(
+                new Key(endpoint, Set.of(role), id, excludedKey, revokedUntil(Set.of(role), id)));
     }
 
     /** Returns a channel that accepts any peer with one of these roles, for callers that do not know its id. */
@@ -81,21 +82,23 @@ public final class ChannelCache implements AutoCloseable {
 
     private ManagedChannel channel(Key key) {
         if (!channels.containsKey(key)) {
-            makeRoom();
+            evictIfNeeded();
         }
-        long now = turn();
+        long now = currentGeneration();
         return channels.compute(
-                        key, (k, kept) -> new Kept(kept == null ? open(k) : kept.channel(), now))
+                        key,
+                        (k, cached) -> new Kept(cached == null ? open(k) : cached.channel(), now))
                 .channel();
     }
 
-    private long turn() {
-        return made.get() / PER_TURN;
+    private long currentGeneration() {
+        return createdCount.get() / CHANNELS_PER_GENERATION;
     }
 
-    private void makeRoom() {
-        if (made.incrementAndGet() % PER_TURN == 0 || channels.size() >= MAX_CHANNELS) {
-            channels.keySet().forEach(key -> channels.computeIfPresent(key, this::unlessUnused));
+    private void evictIfNeeded() {
+        if (createdCount.incrementAndGet() % CHANNELS_PER_GENERATION == 0
+                || channels.size() >= MAX_CHANNELS) {
+            channels.keySet().forEach(key -> channels.computeIfPresent(key, this::evictIfUnused));
         }
         if (channels.size() >= MAX_CHANNELS) {
             throw new IllegalStateException(
@@ -104,14 +107,14 @@ public final class ChannelCache implements AutoCloseable {
     }
 
     /** Evicts only agent channels: callers request those for each call, but may hold on to the others. */
-    private @Nullable Kept unlessUnused(Key key, Kept kept) {
+    private @Nullable Kept evictIfUnused(Key key, Kept cached) {
         if (key.roles().contains(PeerIdentity.AGENT)
-                && kept.turn() < turn() - 1
-                && kept.channel().getState(false) == ConnectivityState.IDLE) {
-            kept.channel().shutdown();
+                && cached.generation() < currentGeneration() - 1
+                && cached.channel().getState(false) == ConnectivityState.IDLE) {
+            cached.channel().shutdown();
             return null;
         }
-        return kept;
+        return cached;
     }
 
     private ManagedChannel open(Key key) {
@@ -122,44 +125,44 @@ public final class ChannelCache implements AutoCloseable {
                         tls,
                         key.roles().iterator().next(),
                         key.id(),
-                        key.twin(),
+                        key.excludedKey(),
                         alarms);
     }
 
     /** Closes and evicts the channels to an endpoint whose last connection attempt failed. */
-    public void forgetFailed(Endpoint endpoint) {
-        channels.forEach((key, kept) -> {
+    public void evictFailed(Endpoint endpoint) {
+        channels.forEach((key, cached) -> {
             if (key.endpoint().equals(endpoint)
-                    && kept.channel().getState(false) == ConnectivityState.TRANSIENT_FAILURE
-                    && channels.remove(key, kept)) {
-                kept.channel().shutdownNow();
+                    && cached.channel().getState(false) == ConnectivityState.TRANSIENT_FAILURE
+                    && channels.remove(key, cached)) {
+                cached.channel().shutdownNow();
             }
         });
     }
 
     /** Closes and evicts the channels to an endpoint, so that the next call reconnects. */
-    public void forget(Endpoint endpoint) {
-        cut(key -> key.endpoint().equals(endpoint));
+    public void evict(Endpoint endpoint) {
+        evictMatching(key -> key.endpoint().equals(endpoint));
     }
 
     /**
      * Scans all channels, and closes those to newly revoked agents. A call would otherwise notice a revocation only at its next
      * message, which an attacker need not send.
      */
-    public void cutRevoked() {
-        cut(key -> !key.revoked().equals(revoked(key.roles(), key.id())));
+    public void evictRevoked() {
+        evictMatching(key -> !key.revokedUntil().equals(revokedUntil(key.roles(), key.id())));
     }
 
-    private Optional<Instant> revoked(Set<String> roles, String id) {
+    private Optional<Instant> revokedUntil(Set<String> roles, String id) {
         return roles.contains(PeerIdentity.AGENT)
-                ? tls.revocations().until(PeerIdentity.AGENT + "/" + id)
+                ? tls.revocations().revokedUntil(PeerIdentity.AGENT + "/" + id)
                 : Optional.empty();
     }
 
-    private void cut(Predicate<Key> which) {
+    private void evictMatching(Predicate<Key> filter) {
         channels.entrySet()
                 .removeIf(entry -> {
-                    if (!which.test(entry.getKey())) {
+                    if (!filter.test(entry.getKey())) {
                         return false;
                     }
                     entry.getValue().channel().shutdownNow();
@@ -170,7 +173,7 @@ public final class ChannelCache implements AutoCloseable {
     /** Closes all channels. Later calls create new ones. */
     @Override
     public void close() {
-        channels.values().forEach(kept -> kept.channel().shutdownNow());
+        channels.values().forEach(cached -> cached.channel().shutdownNow());
         channels.clear();
     }
 }

@@ -21,7 +21,7 @@ import org.slf4j.LoggerFactory;
  * a connection. There are three limits besides the port's {@link HandshakeLimiter}:
  *
  * <ul>
- *   <li>the process: its file descriptors, less half of them or {@value #KEPT_FILES}, and one connection for each 64 KiB of heap;
+ *   <li>the process: its file descriptors, less half of them or {@value #RESERVED_DESCRIPTORS}, and one connection for each 64 KiB of heap;
  *   <li>connections that have not authenticated: {@value #MAX_PENDING}, shared evenly among addresses;
  *   <li>each authenticated peer: {@value #MAX_PER_AGENT} for an agent, {@value #MAX_PER_MEMBER} for others.
  * </ul>
@@ -32,32 +32,33 @@ public final class ConnectionLimiter implements AutoCloseable {
     /** Connections of one port that have not authenticated yet. */
     public static final int MAX_PENDING = 512;
 
-    static final int MAX_PER_AGENT = PeerAuthInterceptor.AGENT_CALLS;
+    static final int MAX_PER_AGENT = PeerAuthInterceptor.MAX_CALLS_PER_AGENT;
     static final int MAX_PER_MEMBER = 256;
 
-    private static final long KEPT_FILES = 8192;
-    private static final long HEAP_BYTES_EACH = 64 << 10;
-    private static final long STALE_NANOS = TimeUnit.SECONDS.toNanos(GrpcTls.HANDSHAKE_SECONDS);
+    private static final long RESERVED_DESCRIPTORS = 8192;
+    private static final long HEAP_BYTES_PER_CONNECTION = 64 << 10;
+    private static final long PENDING_TIMEOUT_NANOS =
+            TimeUnit.SECONDS.toNanos(GrpcTls.HANDSHAKE_TIMEOUT_SECONDS);
 
     /** These roles act for many clients, so their reconnection rate is not limited. */
-    private static final Set<String> SERVERS =
+    private static final Set<String> SERVER_ROLES =
             Set.of(PeerIdentity.NODE, PeerIdentity.STORAGE, PeerIdentity.PORTAL);
 
-    private static final RefusalLogger COMPLAINTS =
+    private static final RefusalLogger REFUSAL_LOG =
             new RefusalLogger(LoggerFactory.getLogger(ConnectionLimiter.class), System::nanoTime);
 
-    private static final int MAX_OF_PROCESS =
-            maxOfProcess(
+    private static final int MAX_PER_PROCESS =
+            processLimit(
                     ManagementFactory.getOperatingSystemMXBean()
                                     instanceof UnixOperatingSystemMXBean unix
                             ? unix.getMaxFileDescriptorCount()
                             : Long.MAX_VALUE,
                     Runtime.getRuntime().maxMemory());
 
-    private static final Semaphore PROCESS = new Semaphore(MAX_OF_PROCESS);
+    private static final Semaphore PROCESS_PERMITS = new Semaphore(MAX_PER_PROCESS);
 
-    private final HandshakeLimiter handshakes;
-    private final Semaphore process;
+    private final HandshakeLimiter handshakeLimiter;
+    private final Semaphore processPermits;
     private final int maxPending;
     private final LongSupplier nanoClock;
 
@@ -67,10 +68,10 @@ public final class ConnectionLimiter implements AutoCloseable {
     private final Map<String, Integer> pendingByAddress = new HashMap<>();
     private final Map<String, Integer> openByPeer = new HashMap<>();
 
-    ConnectionLimiter(int port, int maxPending, Semaphore process, LongSupplier nanoClock) {
-        this.handshakes = new HandshakeLimiter(port, nanoClock);
+    ConnectionLimiter(int port, int maxPending, Semaphore processPermits, LongSupplier nanoClock) {
+        this.handshakeLimiter = new HandshakeLimiter(port, nanoClock);
         this.maxPending = maxPending;
-        this.process = process;
+        this.processPermits = processPermits;
         this.nanoClock = nanoClock;
     }
 
@@ -81,14 +82,14 @@ public final class ConnectionLimiter implements AutoCloseable {
     public static ConnectionLimiter of(SocketAddress local, int maxPending) {
         return new ConnectionLimiter(
                 local instanceof InetSocketAddress inet ? inet.getPort() : 0,
-                Math.min(maxPending, MAX_OF_PROCESS / 8),
-                PROCESS,
+                Math.min(maxPending, MAX_PER_PROCESS / 8),
+                PROCESS_PERMITS,
                 System::nanoTime);
     }
 
-    static int maxOfProcess(long files, long heapBytes) {
-        long sockets = files - Math.min(files / 2, KEPT_FILES);
-        return Math.clamp(Math.min(sockets, heapBytes / HEAP_BYTES_EACH), 64, 1 << 20);
+    static int processLimit(long files, long heapBytes) {
+        long sockets = files - Math.min(files / 2, RESERVED_DESCRIPTORS);
+        return Math.clamp(Math.min(sockets, heapBytes / HEAP_BYTES_PER_CONNECTION), 64, 1 << 20);
     }
 
     /**
@@ -102,16 +103,16 @@ public final class ConnectionLimiter implements AutoCloseable {
                 remote instanceof InetSocketAddress inet
                         ? inet.getAddress().getHostAddress()
                         : String.valueOf(remote);
-        if (!handshakes.tryAcquire(address)) {
+        if (!handshakeLimiter.tryAcquire(address)) {
             return null;
         }
         if (pending.size() >= maxPending && !evictFor(address)) {
             return refuse(address, maxPending + " others have not authenticated yet");
         }
-        if (!process.tryAcquire()) {
+        if (!processPermits.tryAcquire()) {
             return refuse(
                     address,
-                    MAX_OF_PROCESS
+                    MAX_PER_PROCESS
                             + " are open. If there are so many agents, give the process more"
                             + " memory (-Xmx) and more files (ulimit -n)");
         }
@@ -121,9 +122,9 @@ public final class ConnectionLimiter implements AutoCloseable {
         return connection;
     }
 
-    private @Nullable Connection refuse(String address, String why) {
-        handshakes.refund(address, 1);
-        COMPLAINTS.tell("Refused a connection from " + address + ": " + why);
+    private @Nullable Connection refuse(String address, String reason) {
+        handshakeLimiter.refund(address, 1);
+        REFUSAL_LOG.warn("Refused a connection from " + address + ": " + reason);
         return null;
     }
 
@@ -133,20 +134,21 @@ public final class ConnectionLimiter implements AutoCloseable {
      */
     private boolean evictFor(String address) {
         Connection victim = pending.getFirst();
-        if (nanoClock.getAsLong() - victim.acceptedAt < STALE_NANOS) {
-            var most = Collections.max(pendingByAddress.entrySet(), Map.Entry.comparingByValue());
-            if (most.getValue() <= pendingByAddress.getOrDefault(address, 0) + 1) {
+        if (nanoClock.getAsLong() - victim.acceptedAt < PENDING_TIMEOUT_NANOS) {
+            var busiest =
+                    Collections.max(pendingByAddress.entrySet(), Map.Entry.comparingByValue());
+            if (busiest.getValue() <= pendingByAddress.getOrDefault(address, 0) + 1) {
                 return false;
             }
-            String largest = most.getKey();
+            String largest = busiest.getKey();
             victim =
                     pending.stream()
                             .filter(each -> each.address.equals(largest))
                             .findFirst()
                             .orElseThrow();
-            handshakes.refund(largest, 1); // an eviction is not a failed handshake
+            handshakeLimiter.refund(largest, 1); // an eviction is not a failed handshake
         } else {
-            handshakes.failed(victim.address, victim.peer);
+            handshakeLimiter.recordFailure(victim.address, victim.peer);
         }
         var _ = victim.leavePending();
         victim.evict.run();
@@ -159,13 +161,13 @@ public final class ConnectionLimiter implements AutoCloseable {
 
     @Override
     public void close() {
-        handshakes.close();
+        handshakeLimiter.close();
     }
 
     /** One accepted connection. It is pending until it has authenticated. */
     public final class Connection {
         /** A step of a handshake that takes less CPU time is not charged. */
-        private static final long USUAL_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
+        private static final long FREE_CPU_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
 
         private static final long NANOS_PER_TOKEN = TimeUnit.MILLISECONDS.toNanos(10);
 
@@ -173,7 +175,7 @@ public final class ConnectionLimiter implements AutoCloseable {
         private final Runnable evict;
         private final long acceptedAt = nanoClock.getAsLong();
         private String peer = "";
-        private long tokens = 1;
+        private long chargedTokens = 1;
         private volatile boolean authenticated;
 
         private Connection(String address, Runnable evict) {
@@ -182,39 +184,41 @@ public final class ConnectionLimiter implements AutoCloseable {
         }
 
         /** Records that the peer presented a valid certificate. Returns false if the connection must be closed. */
-        public boolean authenticate(PeerIdentity who) {
+        public boolean authenticate(PeerIdentity identity) {
             return authenticate(
-                    who, who.role().equals(PeerIdentity.AGENT) ? MAX_PER_AGENT : MAX_PER_MEMBER);
+                    identity,
+                    identity.role().equals(PeerIdentity.AGENT) ? MAX_PER_AGENT : MAX_PER_MEMBER);
         }
 
         /** Like {@link #authenticate(PeerIdentity)}, with a custom limit on the peer's connections. */
-        public boolean authenticate(PeerIdentity who, int max) {
-            return authenticate(who.uri(), max, SERVERS.contains(who.role()));
+        public boolean authenticate(PeerIdentity identity, int max) {
+            return authenticate(identity.uri(), max, SERVER_ROLES.contains(identity.role()));
         }
 
         /** Records authentication by a session or an invitation. Only the first success counts. */
-        public boolean authenticate(String who, int max) {
-            return authenticate(who, max, false);
+        public boolean authenticate(String identity, int max) {
+            return authenticate(identity, max, false);
         }
 
-        private boolean authenticate(String who, int max, boolean server) {
+        private boolean authenticate(String identity, int max, boolean server) {
             synchronized (ConnectionLimiter.this) {
                 if (!pending.contains(this)) {
                     return authenticated;
                 }
-                peer = who;
-                if (openByPeer.getOrDefault(who, 0) >= max) {
-                    COMPLAINTS.tell("Refused a connection of " + who + ": it has " + max + " open");
+                peer = identity;
+                if (openByPeer.getOrDefault(identity, 0) >= max) {
+                    REFUSAL_LOG.warn(
+                            "Refused a connection of " + identity + ": it has " + max + " open");
                     return false;
                 }
                 var _ = leavePending();
                 authenticated = true;
-                openByPeer.merge(who, 1, Integer::sum);
+                openByPeer.merge(identity, 1, Integer::sum);
                 // Charge the peer's own bucket, or one stolen certificate would bypass the limit.
-                if (server || handshakes.tryAcquire("peer " + who)) {
-                    handshakes.refund(address, tokens);
+                if (server || handshakeLimiter.tryAcquire("peer " + identity)) {
+                    handshakeLimiter.refund(address, chargedTokens);
                 } else {
-                    handshakes.failed(address, who);
+                    handshakeLimiter.recordFailure(address, identity);
                 }
                 return true;
             }
@@ -232,25 +236,25 @@ public final class ConnectionLimiter implements AutoCloseable {
         }
 
         /** Records that the peer is unauthorized. The connection stays pending, and a flood of them is reported under this name. */
-        public void reject(PeerIdentity who) {
+        public void reject(PeerIdentity identity) {
             synchronized (ConnectionLimiter.this) {
-                peer = who.uri();
+                peer = identity.uri();
             }
         }
 
         /** Charges the address for unusual work on a pending connection, such as a hello with thousands of algorithms. */
         public void chargeCpu(long nanos) {
             synchronized (ConnectionLimiter.this) {
-                if (!authenticated && nanos >= USUAL_NANOS) {
-                    tokens += nanos / NANOS_PER_TOKEN;
-                    handshakes.charge(address, nanos / NANOS_PER_TOKEN);
+                if (!authenticated && nanos >= FREE_CPU_NANOS) {
+                    chargedTokens += nanos / NANOS_PER_TOKEN;
+                    handshakeLimiter.charge(address, nanos / NANOS_PER_TOKEN);
                 }
             }
         }
 
         /** Returns false, and reports a flood, if the connection is pending and {@link #chargeCpu} has overdrawn its address. */
         public boolean mayRead() {
-            if (authenticated || !handshakes.isOverdrawn(address)) {
+            if (authenticated || !handshakeLimiter.isOverdrawn(address)) {
                 return true;
             }
             reportFlood();
@@ -260,7 +264,7 @@ public final class ConnectionLimiter implements AutoCloseable {
         /** Reports this address and peer as the source of a flood, which {@code status} shows. */
         public void reportFlood() {
             synchronized (ConnectionLimiter.this) {
-                handshakes.report(address, peer);
+                handshakeLimiter.reportFlood(address, peer);
             }
         }
 
@@ -270,10 +274,10 @@ public final class ConnectionLimiter implements AutoCloseable {
                 if (authenticated) {
                     decrement(openByPeer, peer);
                 } else if (leavePending()) {
-                    handshakes.failed(address, peer);
+                    handshakeLimiter.recordFailure(address, peer);
                 }
             }
-            process.release();
+            processPermits.release();
         }
 
         private boolean leavePending() {

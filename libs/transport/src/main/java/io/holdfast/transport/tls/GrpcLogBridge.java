@@ -21,15 +21,15 @@ final class GrpcLogBridge extends Handler {
                     Logger.getLogger("io.grpc"),
                     Logger.getLogger("org.apache.ratis.thirdparty.io.grpc"));
 
-    private final Consumer<String> lines;
+    private final Consumer<String> lineSink;
 
-    GrpcLogBridge(Consumer<String> lines) {
-        this.lines = lines;
+    GrpcLogBridge(Consumer<String> lineSink) {
+        this.lineSink = lineSink;
     }
 
     /** Replaces the default handler, which writes everything to standard error. */
     static void install() {
-        GrpcLogBridge handler = new GrpcLogBridge(new RefusalLogger(log, System::nanoTime)::tell);
+        GrpcLogBridge handler = new GrpcLogBridge(new RefusalLogger(log, System::nanoTime)::warn);
         for (Logger logger : LOGGERS) {
             logger.setUseParentHandlers(false);
             logger.addHandler(handler);
@@ -37,20 +37,20 @@ final class GrpcLogBridge extends Handler {
     }
 
     @Override
-    public void publish(LogRecord said) {
-        if (said.getLevel().intValue() < Level.INFO.intValue()) {
+    public void publish(LogRecord record) {
+        if (record.getLevel().intValue() < Level.INFO.intValue()) {
             return;
         }
-        Throwable thrown = said.getThrown();
-        StringBuilder line = new StringBuilder("gRPC: ").append(said.getMessage());
+        Throwable thrown = record.getThrown();
+        StringBuilder line = new StringBuilder("gRPC: ").append(record.getMessage());
         if (thrown != null) {
             line.append(": ").append(thrown);
             if (thrown.getStackTrace().length > 0) {
                 line.append(" at ").append(thrown.getStackTrace()[0]);
             }
-            log.debug("gRPC: {}", said.getMessage(), thrown);
+            log.debug("gRPC: {}", record.getMessage(), thrown);
         }
-        lines.accept(line.toString());
+        lineSink.accept(line.toString());
     }
 
     @Override

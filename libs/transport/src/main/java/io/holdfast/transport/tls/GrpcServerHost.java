@@ -19,7 +19,7 @@ import java.util.concurrent.TimeUnit;
  * roles may call them. Handlers run on virtual threads.
  */
 public final class GrpcServerHost implements AutoCloseable {
-    private static final long GRACE_MILLIS = 2_000;
+    private static final long SHUTDOWN_GRACE_MILLIS = 2_000;
 
     private final Server server;
 
@@ -36,7 +36,7 @@ public final class GrpcServerHost implements AutoCloseable {
         private final TlsMaterial tls;
         private final List<InetSocketAddress> addresses = new ArrayList<>();
         private final Map<BindableService, Set<String>> services = new LinkedHashMap<>();
-        private EnrolledKeys enrolled = EnrolledKeys.NONE;
+        private EnrolledKeys enrolledKeys = EnrolledKeys.NONE;
         private SecurityAlarmSink alarms = new SecurityAlarmLog(InstantSource.system());
 
         private Builder(TlsMaterial tls) {
@@ -44,14 +44,14 @@ public final class GrpcServerHost implements AutoCloseable {
         }
 
         /** Sets the receiver of alarms about unauthorized calls by agents. By default they are only logged. */
-        public Builder alarms(SecurityAlarmSink told) {
-            alarms = told;
+        public Builder alarms(SecurityAlarmSink sink) {
+            alarms = sink;
             return this;
         }
 
         /** Also admits the holders of these keys, with any certificate of this cluster. */
         public Builder admitting(EnrolledKeys keys) {
-            enrolled = keys;
+            enrolledKeys = keys;
             return this;
         }
 
@@ -81,7 +81,7 @@ public final class GrpcServerHost implements AutoCloseable {
             if (addresses.isEmpty()) {
                 throw new IllegalStateException("A server needs an address to listen at");
             }
-            Server server = GrpcTls.server(addresses, tls, services, enrolled, alarms);
+            Server server = GrpcTls.server(addresses, tls, services, enrolledKeys, alarms);
             try {
                 server.start();
             } catch (IOException e) {
@@ -109,7 +109,7 @@ public final class GrpcServerHost implements AutoCloseable {
     public void close() {
         server.shutdown();
         try {
-            if (!server.awaitTermination(GRACE_MILLIS, TimeUnit.MILLISECONDS)) {
+            if (!server.awaitTermination(SHUTDOWN_GRACE_MILLIS, TimeUnit.MILLISECONDS)) {
                 abort();
             }
         } catch (InterruptedException e) {

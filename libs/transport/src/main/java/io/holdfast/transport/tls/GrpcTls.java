@@ -65,7 +65,7 @@ import org.slf4j.LoggerFactory;
  * MiB; a node notices a silent peer within 15 s, an agent within 30 s, and a server within 50 s.
  */
 public final class GrpcTls {
-    public static final long HANDSHAKE_SECONDS = 10;
+    public static final long HANDSHAKE_TIMEOUT_SECONDS = 10;
 
     /**
      * The flow-control window of a stream. Only storage connections let gRPC's estimator grow it, since the estimator follows
@@ -82,7 +82,7 @@ public final class GrpcTls {
     private static final long KEEPALIVE_TIMEOUT_SECONDS = 5;
 
     /** For agents and servers: a lost connection fails a backup of hours, and a busy machine may stand still for seconds. */
-    private static final long PATIENT_KEEPALIVE_TIMEOUT_SECONDS = 20;
+    private static final long LONG_KEEPALIVE_TIMEOUT_SECONDS = 20;
 
     /** Longer than the server's, so that an idle laptop answers pings and sends none. */
     private static final long DIAL_IN_KEEPALIVE_SECONDS = 40;
@@ -97,7 +97,7 @@ public final class GrpcTls {
     /** A peer that cancels more calls than this on one connection within {@link #RESET_WINDOW_SECONDS} is disconnected. */
     public static final int MAX_RESETS = 1000;
 
-    public static final int RESET_SECONDS = 10;
+    public static final int RESET_WINDOW_SECONDS = 10;
 
     /** The limit on a call's headers. Legitimate calls use a few hundred bytes. */
     public static final int MAX_HEADER_BYTES = 8 << 10;
@@ -109,7 +109,7 @@ public final class GrpcTls {
     private static final DecompressorRegistry UNCOMPRESSED =
             DecompressorRegistry.emptyInstance().with(Codec.Identity.NONE, false);
 
-    private static final long RECONNECT_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
+    private static final long RECONNECT_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
 
     /** X509_V_ERR_UNABLE_TO_GET_ISSUER_CERT_LOCALLY, which becomes the alert unknown_ca. */
     private static final int ISSUER_UNKNOWN = 20;
@@ -152,16 +152,16 @@ public final class GrpcTls {
                             System.getProperty("java.io.tmpdir"));
         }
         NettyServerBuilder builder =
-                ServerEventLoops.in(
+                ServerEventLoops.configure(
                                 NettyServerBuilder.forAddress(addresses.get(0)),
                                 callers.contains(PeerIdentity.AGENT))
                         .protocolNegotiator(
-                                BoundedTlsNegotiator.ofServer(
+                                BoundedTlsNegotiator.forServer(
                                         build(ssl),
                                         new BoundedTlsNegotiator.PeerCheck() {
                                             @Override
-                                            public boolean lets(SSLSession session) {
-                                                return PeerAuthInterceptor.lets(
+                                            public boolean isAllowed(SSLSession session) {
+                                                return PeerAuthInterceptor.isAllowed(
                                                         tls, enrolled, session);
                                             }
 
@@ -172,7 +172,7 @@ public final class GrpcTls {
                                             }
 
                                             @Override
-                                            public long version() {
+                                            public long revocationVersion() {
                                                 return tls.revocations().version();
                                             }
                                         },
@@ -180,19 +180,19 @@ public final class GrpcTls {
                         .executor(
                                 Executors.newThreadPerTaskExecutor(
                                         Thread.ofVirtual().name("grpc-", 0).factory()))
-                        .handshakeTimeout(HANDSHAKE_SECONDS, TimeUnit.SECONDS)
+                        .handshakeTimeout(HANDSHAKE_TIMEOUT_SECONDS, TimeUnit.SECONDS)
                         .maxInboundMessageSize(WireCodec.MAX_MESSAGE_BYTES)
                         .flowControlWindow(WINDOW_BYTES)
                         .maxConcurrentCallsPerConnection(MAX_CALLS_PER_CONNECTION)
-                        .maxRstFramesPerWindow(MAX_RESETS, RESET_SECONDS)
+                        .maxRstFramesPerWindow(MAX_RESETS, RESET_WINDOW_SECONDS)
                         .maxInboundMetadataSize(MAX_HEADER_BYTES)
                         .decompressorRegistry(UNCOMPRESSED)
                         .keepAliveTime(SERVER_KEEPALIVE_SECONDS, TimeUnit.SECONDS)
-                        .keepAliveTimeout(PATIENT_KEEPALIVE_TIMEOUT_SECONDS, TimeUnit.SECONDS)
+                        .keepAliveTimeout(LONG_KEEPALIVE_TIMEOUT_SECONDS, TimeUnit.SECONDS)
                         .permitKeepAliveTime(KEEPALIVE_SECONDS / 2, TimeUnit.SECONDS)
                         .permitKeepAliveWithoutCalls(true)
                         .fallbackHandlerRegistry(new UnknownMethods())
-                        .addTransportFilter(PeerAuthInterceptor.judging(tls, enrolled));
+                        .addTransportFilter(PeerAuthInterceptor.verifyingFilter(tls, enrolled));
         if (callers.contains(PeerIdentity.STORAGE)) {
             builder.initialFlowControlWindow(WINDOW_BYTES);
         }
@@ -204,7 +204,7 @@ public final class GrpcTls {
         services.forEach((service, expected) ->
                 definitions.put(
                         expected.contains(PeerIdentity.AGENT)
-                                ? BoundedMessageParser.requests(service.bindService())
+                                ? BoundedMessageParser.withBoundedRequests(service.bindService())
                                 : service.bindService(),
                         expected));
         definitions.forEach((definition, expected) ->
@@ -245,12 +245,12 @@ public final class GrpcTls {
             TlsMaterial tls,
             String role,
             String id,
-            Optional<PublicKey> twin,
+            Optional<PublicKey> excludedKey,
             SecurityAlarmSink alarms) {
         return channel(
                 endpoint,
                 tls,
-                tls.trustManager(role, (_, _) -> Optional.of(id), twin, alarms),
+                tls.trustManager(role, (_, _) -> Optional.of(id), excludedKey, alarms),
                 Set.of(role));
     }
 
@@ -295,7 +295,7 @@ public final class GrpcTls {
             tls.agentProxy().ifPresent(builder::proxyDetector);
             InternalNettyChannelBuilder.setProtocolNegotiatorFactory(
                     builder,
-                    () -> BoundedTlsNegotiator.toAgent("the agent at " + endpoint, context));
+                    () -> BoundedTlsNegotiator.forAgentClient("the agent at " + endpoint, context));
         }
         ManagedChannel channel =
                 builder.decompressorRegistry(UNCOMPRESSED)
@@ -303,7 +303,7 @@ public final class GrpcTls {
                         .keepAliveTime(keepaliveSeconds, TimeUnit.SECONDS)
                         .keepAliveTimeout(
                                 tls.identity().role().equals(PeerIdentity.AGENT)
-                                        ? PATIENT_KEEPALIVE_TIMEOUT_SECONDS
+                                        ? LONG_KEEPALIVE_TIMEOUT_SECONDS
                                         : KEEPALIVE_TIMEOUT_SECONDS,
                                 TimeUnit.SECONDS)
                         .idleTimeout(agent ? AGENT_IDLE_SECONDS : IDLE_SECONDS, TimeUnit.SECONDS)
@@ -373,7 +373,7 @@ public final class GrpcTls {
         if (client.sessionContext() instanceof OpenSslSessionContext sessions) {
             sessions.setSessionCacheEnabled(false);
         } else {
-            client.sessionContext().setSessionTimeout(TlsMaterial.RESUME_SECONDS);
+            client.sessionContext().setSessionTimeout(TlsMaterial.SESSION_RESUME_SECONDS);
         }
         return client;
     }
@@ -398,13 +398,14 @@ public final class GrpcTls {
      */
     private static final class Reconnecting implements ClientInterceptor {
         private final AtomicReference<@Nullable ManagedChannel> channel = new AtomicReference<>();
-        private final AtomicLong last = new AtomicLong(System.nanoTime() - RECONNECT_NANOS);
+        private final AtomicLong lastReconnectNanos =
+                new AtomicLong(System.nanoTime() - RECONNECT_INTERVAL_NANOS);
         private final TlsMaterial tls;
-        private final AtomicLong version;
+        private final AtomicLong tlsVersion;
 
         Reconnecting(TlsMaterial tls) {
             this.tls = tls;
-            this.version = new AtomicLong(tls.version());
+            this.tlsVersion = new AtomicLong(tls.version());
         }
 
         @Override
@@ -412,25 +413,26 @@ public final class GrpcTls {
                 MethodDescriptor<A, B> method, CallOptions options, Channel next) {
             ManagedChannel managed = channel.get();
             long newest = tls.version();
-            if (managed != null && version.getAndSet(newest) != newest) {
+            if (managed != null && tlsVersion.getAndSet(newest) != newest) {
                 managed.enterIdle();
             }
             if (managed != null && managed.getState(false) == ConnectivityState.TRANSIENT_FAILURE) {
-                long before = last.get();
+                long before = lastReconnectNanos.get();
                 long now = System.nanoTime();
-                if (now - before >= RECONNECT_NANOS && last.compareAndSet(before, now)) {
+                if (now - before >= RECONNECT_INTERVAL_NANOS
+                        && lastReconnectNanos.compareAndSet(before, now)) {
                     managed.resetConnectBackoff();
                 }
             }
             return new ForwardingClientCall.SimpleForwardingClientCall<>(
                     next.newCall(method, options)) {
-                private final AtomicLong judged = new AtomicLong(newest);
+                private final AtomicLong checkedVersion = new AtomicLong(newest);
 
                 // Cancels the call and returns false if the peer was revoked since the last
                 // message.
-                private boolean mayGoOn() {
+                private boolean checkNotRevoked() {
                     long now = tls.version();
-                    if (judged.getAndSet(now) != now) {
+                    if (checkedVersion.getAndSet(now) != now) {
                         try {
                             requireNotRevoked(getAttributes());
                         } catch (CertificateException e) {
@@ -442,12 +444,12 @@ public final class GrpcTls {
                 }
 
                 @Override
-                public void start(Listener<B> answers, Metadata headers) {
+                public void start(Listener<B> listener, Metadata headers) {
                     super.start(
-                            new SimpleForwardingClientCallListener<>(answers) {
+                            new SimpleForwardingClientCallListener<>(listener) {
                                 @Override
                                 public void onMessage(B message) {
-                                    if (mayGoOn()) {
+                                    if (checkNotRevoked()) {
                                         super.onMessage(message);
                                     }
                                 }
@@ -457,7 +459,7 @@ public final class GrpcTls {
 
                 @Override
                 public void sendMessage(A message) {
-                    if (mayGoOn()) {
+                    if (checkNotRevoked()) {
                         super.sendMessage(message);
                     }
                 }

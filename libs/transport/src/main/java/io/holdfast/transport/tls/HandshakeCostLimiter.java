@@ -24,33 +24,33 @@ public final class HandshakeCostLimiter {
 
     private static final ThreadMXBean THREADS = ManagementFactory.getThreadMXBean();
 
-    private final ConnectionLimiter.@Nullable Connection accepted;
-    private long counted;
+    private final ConnectionLimiter.@Nullable Connection inbound;
+    private long bytesCounted;
 
     /** @param inbound null for a connection that this process has dialled to an agent */
-    public HandshakeCostLimiter(ConnectionLimiter.@Nullable Connection accepted) {
-        this.accepted = accepted;
+    public HandshakeCostLimiter(ConnectionLimiter.@Nullable Connection inbound) {
+        this.inbound = inbound;
     }
 
     /** Restricts a JDK server engine to cheap key exchanges. The peer chooses, and others take up to a hundred times as long. */
-    public static void keepCheap(SSLEngine engine) {
-        engine.setSSLParameters(cheap(engine.getSSLParameters()));
+    public static void restrictKeyExchanges(SSLEngine engine) {
+        engine.setSSLParameters(withCheapGroups(engine.getSSLParameters()));
     }
 
-    private static SSLParameters cheap(SSLParameters parameters) {
+    private static SSLParameters withCheapGroups(SSLParameters parameters) {
         parameters.setNamedGroups(new String[] {"x25519", "secp256r1"});
         return parameters;
     }
 
     /** Runs a server's handshake on a platform thread, and charges its CPU time. The caller limits its duration. */
-    public static void handshake(SSLSocket socket, ConnectionLimiter.Connection accepted)
+    public static void handshake(SSLSocket socket, ConnectionLimiter.Connection inbound)
             throws IOException {
-        socket.setSSLParameters(cheap(socket.getSSLParameters()));
+        socket.setSSLParameters(withCheapGroups(socket.getSSLParameters()));
         long began = THREADS.getCurrentThreadCpuTime();
         try {
             socket.startHandshake();
         } finally {
-            accepted.chargeCpu(THREADS.getCurrentThreadCpuTime() - began);
+            inbound.chargeCpu(THREADS.getCurrentThreadCpuTime() - began);
         }
     }
 
@@ -60,23 +60,23 @@ public final class HandshakeCostLimiter {
      * @param tls hands the bytes to TLS, in this thread
      * @return false when the peer is over a limit, and {@code tls} was not run
      */
-    public boolean read(int bytes, Runnable tls) {
-        if (accepted == null
-                ? counted + bytes > MAX_DIALLED_BYTES
-                : counted > MAX_BYTES || !accepted.mayRead()) {
+    public boolean meterRead(int bytes, Runnable tls) {
+        if (inbound == null
+                ? bytesCounted + bytes > MAX_DIALLED_BYTES
+                : bytesCounted > MAX_BYTES || !inbound.mayRead()) {
             return false;
         }
-        counted += Math.max(bytes, MIN_READ_BYTES);
+        bytesCounted += Math.max(bytes, MIN_READ_BYTES);
         long began = THREADS.getCurrentThreadCpuTime();
         tls.run();
-        if (accepted != null) {
-            accepted.chargeCpu(THREADS.getCurrentThreadCpuTime() - began);
+        if (inbound != null) {
+            inbound.chargeCpu(THREADS.getCurrentThreadCpuTime() - began);
         }
         return true;
     }
 
     /** Whether the peer needs no more metering after its handshake. A rejected one does. */
     boolean isDone() {
-        return accepted == null || accepted.isAuthenticated();
+        return inbound == null || inbound.isAuthenticated();
     }
 }

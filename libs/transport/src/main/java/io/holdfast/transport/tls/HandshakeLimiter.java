@@ -18,21 +18,22 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Limits the rate of failed handshakes at one port, with a token bucket for each address: {@value #BURST} at once, then
- * {@value #PER_SECOND} a second. A new connection takes a token and gets it back when it authenticates, so a fleet behind one
+ * {@value #TOKENS_PER_SECOND} a second. A new connection takes a token and gets it back when it authenticates, so a fleet behind one
  * NAT connects as fast as the server can shake hands. {@link ConnectionLimiter} makes the calls. Thread-safe.
  */
 public final class HandshakeLimiter {
     static final int BURST = 256;
-    static final int PER_SECOND = 25;
+    static final int TOKENS_PER_SECOND = 25;
 
     /** How long after its end a flood is still reported. */
-    static final Duration REPORTED = Duration.ofMinutes(10);
+    static final Duration FLOOD_REPORT_TTL = Duration.ofMinutes(10);
 
-    private static final Duration REFILL = Duration.ofSeconds(1).dividedBy(PER_SECOND);
-    private static final long LOG_NANOS = Duration.ofMinutes(1).toNanos();
+    private static final Duration REFILL_INTERVAL =
+            Duration.ofSeconds(1).dividedBy(TOKENS_PER_SECOND);
+    private static final long LOG_INTERVAL_NANOS = Duration.ofMinutes(1).toNanos();
     private static final int MAX_BUCKETS = 4096;
     private static final Logger LOG = LoggerFactory.getLogger(HandshakeLimiter.class);
-    private static final Set<HandshakeLimiter> LISTENING = ConcurrentHashMap.newKeySet();
+    private static final Set<HandshakeLimiter> OPEN_LIMITERS = ConcurrentHashMap.newKeySet();
 
     private final int port;
     private final LongSupplier nanoClock;
@@ -60,7 +61,7 @@ public final class HandshakeLimiter {
     }
 
     private final class Attempts {
-        final Bucket tokens = TokenBucketFactory.full(BURST, REFILL, nanoClock);
+        final Bucket tokens = TokenBucketFactory.newFullBucket(BURST, REFILL_INTERVAL, nanoClock);
 
         /** The failures since the bucket was last full. */
         int failures;
@@ -71,12 +72,12 @@ public final class HandshakeLimiter {
     HandshakeLimiter(int port, LongSupplier nanoClock) {
         this.port = port;
         this.nanoClock = nanoClock;
-        LISTENING.add(this);
+        OPEN_LIMITERS.add(this);
     }
 
     /** The current and recent floods of this process: at most one for each port, by port. */
     public static List<Flood> floods() {
-        return LISTENING.stream()
+        return OPEN_LIMITERS.stream()
                 .flatMap(limiter -> limiter.flood().stream())
                 .sorted(Comparator.comparingInt(Flood::port))
                 .toList();
@@ -84,7 +85,7 @@ public final class HandshakeLimiter {
 
     synchronized Optional<Flood> flood() {
         return Optional.ofNullable(flood)
-                .filter(_ -> nanoClock.getAsLong() - floodedAt < REPORTED.toNanos());
+                .filter(_ -> nanoClock.getAsLong() - floodedAt < FLOOD_REPORT_TTL.toNanos());
     }
 
     /** Takes a token from the bucket of an address or a peer. @return false when it is empty */
@@ -95,7 +96,7 @@ public final class HandshakeLimiter {
         }
         // Handshakes in progress also drain the bucket, so only failures indicate a flood.
         if (bucket.failures >= BURST) {
-            report(key, bucket.lastFailedPeer);
+            reportFlood(key, bucket.lastFailedPeer);
         }
         return false;
     }
@@ -119,16 +120,16 @@ public final class HandshakeLimiter {
     }
 
     /** Counts a connection whose token is not refunded. The peer is empty when unknown. */
-    synchronized void failed(String address, String peer) {
+    synchronized void recordFailure(String address, String peer) {
         Attempts bucket = bucket(address);
         bucket.failures = Math.min(BURST, bucket.failures + 1);
         bucket.lastFailedPeer = peer;
     }
 
     /** Reports a flood. The address that is named changes, and is logged, at most once a minute. */
-    synchronized void report(String address, String peer) {
+    synchronized void reportFlood(String address, String peer) {
         floodedAt = nanoClock.getAsLong();
-        if (flood == null || floodedAt - loggedAt >= LOG_NANOS) {
+        if (flood == null || floodedAt - loggedAt >= LOG_INTERVAL_NANOS) {
             loggedAt = floodedAt;
             flood = new Flood(port, address, peer);
             LOG.warn(
@@ -140,7 +141,7 @@ public final class HandshakeLimiter {
     }
 
     void close() {
-        LISTENING.remove(this);
+        OPEN_LIMITERS.remove(this);
     }
 
     /** Returns the attempts of an address or a peer. A full bucket forgets its failures. */

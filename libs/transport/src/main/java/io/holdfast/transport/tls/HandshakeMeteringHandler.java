@@ -16,16 +16,17 @@ import org.jspecify.annotations.Nullable;
  * pipeline before bytes arrive; the TLS handler may come later.
  */
 final class HandshakeMeteringHandler extends ChannelInboundHandlerAdapter {
-    private final Function<SSLSession, @Nullable ChannelHandler> shaken;
-    private final HandshakeCostLimiter handshake;
+    private final Function<SSLSession, @Nullable ChannelHandler> onHandshake;
+    private final HandshakeCostLimiter costLimiter;
     private boolean begun;
     private boolean finished;
 
     /** @param onHandshake called after the handshake; returns a handler to install after TLS, or null */
     HandshakeMeteringHandler(
-            HandshakeCostLimiter handshake, Function<SSLSession, @Nullable ChannelHandler> shaken) {
-        this.handshake = handshake;
-        this.shaken = shaken;
+            HandshakeCostLimiter costLimiter,
+            Function<SSLSession, @Nullable ChannelHandler> onHandshake) {
+        this.costLimiter = costLimiter;
+        this.onHandshake = onHandshake;
     }
 
     @Override
@@ -35,7 +36,7 @@ final class HandshakeMeteringHandler extends ChannelInboundHandlerAdapter {
             begin(context);
         }
         int more = ((ByteBuf) bytes).readableBytes();
-        if (!handshake.read(more, () -> context.fireChannelRead(bytes))) {
+        if (!costLimiter.meterRead(more, () -> context.fireChannelRead(bytes))) {
             ((ByteBuf) bytes).release();
             // A rejected peer is disconnected by a timer instead, so that it can read the reason.
             if (!finished) {
@@ -48,15 +49,15 @@ final class HandshakeMeteringHandler extends ChannelInboundHandlerAdapter {
         ChannelPipeline pipeline = context.pipeline();
         SslHandler tls = pipeline.get(SslHandler.class);
         if (!tls.engine().getUseClientMode() && !OpenSsl.isAvailable()) {
-            HandshakeCostLimiter.keepCheap(tls.engine());
+            HandshakeCostLimiter.restrictKeyExchanges(tls.engine());
         }
         var _ =
                 tls.handshakeFuture()
                         .addListener(done -> {
                             if (done.isSuccess()) {
                                 finished = true;
-                                ChannelHandler next = shaken.apply(tls.engine().getSession());
-                                if (handshake.isDone()) {
+                                ChannelHandler next = onHandshake.apply(tls.engine().getSession());
+                                if (costLimiter.isDone()) {
                                     pipeline.remove(this);
                                 }
                                 if (next != null) {

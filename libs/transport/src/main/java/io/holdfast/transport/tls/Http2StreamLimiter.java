@@ -10,36 +10,40 @@ import org.slf4j.LoggerFactory;
  * closes it too, so a peer that leaves too many open is disconnected.
  */
 final class Http2StreamLimiter extends Http2ConnectionAdapter {
-    /** The limit per agent across all ports. Far above {@link PeerAuthInterceptor#AGENT_CALLS}. */
-    static final int MOST = 512;
+    /** The limit per agent across all ports. Far above {@link PeerAuthInterceptor#MAX_CALLS_PER_AGENT}. */
+    static final int MAX_STREAMS = 512;
 
-    private static final RefusalLogger COMPLAINTS =
+    private static final RefusalLogger REFUSAL_LOG =
             new RefusalLogger(LoggerFactory.getLogger(Http2StreamLimiter.class), System::nanoTime);
 
     private final String peer;
-    private final InboundBufferLimiter.PeerUsage kept;
+    private final InboundBufferLimiter.PeerUsage usage;
     private final Channel channel;
-    private boolean over;
+    private boolean disconnected;
 
     /** @param peer the peer's name in log messages */
-    Http2StreamLimiter(String peer, InboundBufferLimiter.PeerUsage kept, Channel channel) {
+    Http2StreamLimiter(String peer, InboundBufferLimiter.PeerUsage usage, Channel channel) {
         this.peer = peer;
-        this.kept = kept;
+        this.usage = usage;
         this.channel = channel;
     }
 
     @Override
     public void onStreamAdded(Http2Stream stream) {
-        if (kept.streams().incrementAndGet() > MOST && !over) {
-            over = true;
-            COMPLAINTS.tell(
-                    "Closed a connection of " + peer + ": it has left " + MOST + " calls open");
-            BoundedTlsNegotiator.cut(channel);
+        if (usage.streams().incrementAndGet() > MAX_STREAMS && !disconnected) {
+            disconnected = true;
+            REFUSAL_LOG.warn(
+                    "Closed a connection of "
+                            + peer
+                            + ": it has left "
+                            + MAX_STREAMS
+                            + " calls open");
+            BoundedTlsNegotiator.closeNow(channel);
         }
     }
 
     @Override
     public void onStreamRemoved(Http2Stream stream) {
-        kept.streams().decrementAndGet();
+        usage.streams().decrementAndGet();
     }
 }

@@ -35,64 +35,64 @@ import org.slf4j.LoggerFactory;
  * One instance per connection.
  */
 final class InboundBufferLimiter extends ChannelDuplexHandler {
-    private static final RefusalLogger COMPLAINTS =
+    private static final RefusalLogger REFUSAL_LOG =
             new RefusalLogger(
                     LoggerFactory.getLogger(InboundBufferLimiter.class), System::nanoTime);
 
     private static final int PREFACE_BYTES = 24;
     private static final int HEADER_BYTES = 9;
-    private static final int DATA = 0;
-    private static final int HEADERS = 1;
-    private static final int RESET = 3;
+    private static final int DATA_FRAME = 0;
+    private static final int HEADERS_FRAME = 1;
+    private static final int RESET_FRAME = 3;
     private static final int RESET_BYTES = 4;
-    private static final int PING = 6;
+    private static final int PING_FRAME = 6;
     private static final int PING_BYTES = 8;
-    private static final int ACK = 1;
-    private static final int SETTINGS = 4;
-    private static final int PADDED = 8;
+    private static final int ACK_FLAG = 1;
+    private static final int SETTINGS_FRAME = 4;
+    private static final int PADDED_FLAG = 8;
 
     /** A 16-bit identifier and a 32-bit value. */
     private static final int SETTING_BYTES = 6;
 
     /** HTTP/2 defines six settings. Netty stores others in a map that a peer can slow down by choosing identifiers. */
-    static final int MOST_SETTINGS = 16;
+    static final int MAX_SETTINGS_PER_FRAME = 16;
 
     private static final int HEADER_TABLE_SIZE = 1;
 
     /** The HTTP/2 default. Capping is safe: an encoder must honour a smaller table size, but need not use a larger one. */
-    private static final int MOST_HEADER_TABLE_BYTES = 4096;
+    private static final int MAX_HEADER_TABLE_BYTES = 4096;
 
     /** HTTP/2 refuses longer frames when it sees their header. */
     private static final int MAX_FRAME_BYTES = 16 << 10;
 
     /** The burst allowance of frames without message data. A peer earns one more for each frame or KiB sent to it. */
-    static final int MOST_IDLE_FRAMES = 2_000;
+    static final int CONTROL_FRAME_BURST = 2_000;
 
     /** The rate at which the control frame allowance refills. */
-    private static final int IDLE_FRAMES_A_SECOND = 200;
+    private static final int CONTROL_FRAMES_PER_SECOND = 200;
 
     /** A stream's memory use apart from its messages, assuming the largest headers. */
-    private static final int STREAM_BYTES = 2 * GrpcTls.MAX_HEADER_BYTES;
+    private static final int STREAM_OVERHEAD_BYTES = 2 * GrpcTls.MAX_HEADER_BYTES;
 
     private final String peer;
-    private final PeerUsage kept;
+    private final PeerUsage usage;
     private final Http2Connection http;
-    private final Map<Http2Stream, UnparsedByteTracker> unparsed = new HashMap<>();
-    private Runnable whenCut = () -> {};
+    private final Map<Http2Stream, UnparsedByteTracker> trackersByStream = new HashMap<>();
+    private Runnable onDisconnect = () -> {};
     private @Nullable ChannelPromise lastWrite;
-    private int stream;
+    private int streamId;
     private IntPredicate mayHaveHeaders = _ -> true;
     private byte[] header = new byte[HEADER_BYTES];
     private int headerRead;
 
     /** The bytes still to forward unchanged, from the preface or a frame that is not inspected. */
-    private int passing;
+    private int passThroughBytes;
 
     private @Nullable ByteBuf content;
-    private boolean settings;
-    private boolean over;
-    private long idleFrames = MOST_IDLE_FRAMES;
-    private long filledNanos = System.nanoTime();
+    private boolean inSettingsFrame;
+    private boolean disconnected;
+    private long controlFrameAllowance = CONTROL_FRAME_BURST;
+    private long lastRefillNanos = System.nanoTime();
 
     /** The memory held for one peer, across all its connections. Thread-safe. */
     static final class PeerUsage {
@@ -103,7 +103,7 @@ final class InboundBufferLimiter extends ChannelDuplexHandler {
         static final long MAX_UNREAD_BYTES = 16L << 20;
 
         private final AtomicLong bytes = new AtomicLong();
-        private final AtomicLong unread = new AtomicLong();
+        private final AtomicLong unreadBytes = new AtomicLong();
 
         private final AtomicInteger streams = new AtomicInteger();
         private final AtomicInteger tlsRecords = new AtomicInteger();
@@ -119,34 +119,36 @@ final class InboundBufferLimiter extends ChannelDuplexHandler {
         }
 
         /** Returns the bytes written for the peer that it has not read yet. */
-        long unread() {
-            return unread.get();
+        long unreadBytes() {
+            return unreadBytes.get();
         }
     }
 
     /** @param peer the peer's name in log messages */
-    InboundBufferLimiter(String peer, PeerUsage kept, Http2Connection http) {
+    InboundBufferLimiter(String peer, PeerUsage usage, Http2Connection http) {
         this.peer = peer;
-        this.kept = kept;
+        this.usage = usage;
         this.http = http;
-        this.passing = http.isServer() ? PREFACE_BYTES : 0;
+        this.passThroughBytes = http.isServer() ? PREFACE_BYTES : 0;
         http.addListener(
                 new Http2ConnectionAdapter() {
                     @Override
-                    public void onStreamRemoved(Http2Stream over) {
-                        UnparsedByteTracker was = unparsed.remove(over);
-                        letGoWhenWritten(was == null ? 0 : was.bytes());
+                    public void onStreamRemoved(Http2Stream removed) {
+                        UnparsedByteTracker was = trackersByStream.remove(removed);
+                        releaseAfterLastWrite(was == null ? 0 : was.bufferedBytes());
                     }
                 });
     }
 
     /** Releases a closed stream's memory after the last write completes. gRPC holds it until then, and the peer can delay that. */
-    private void letGoWhenWritten(long bytes) {
+    private void releaseAfterLastWrite(long bytes) {
         if (lastWrite == null || lastWrite.isDone()) {
-            kept.bytes.addAndGet(-bytes);
+            usage.bytes.addAndGet(-bytes);
         } else {
-            kept.bytes.addAndGet(STREAM_BYTES);
-            var _ = lastWrite.addListener(_ -> kept.bytes.addAndGet(-bytes - STREAM_BYTES));
+            usage.bytes.addAndGet(STREAM_OVERHEAD_BYTES);
+            var _ =
+                    lastWrite.addListener(
+                            _ -> usage.bytes.addAndGet(-bytes - STREAM_OVERHEAD_BYTES));
         }
     }
 
@@ -156,7 +158,7 @@ final class InboundBufferLimiter extends ChannelDuplexHandler {
      *
      * @return this
      */
-    InboundBufferLimiter ofAnswers() {
+    InboundBufferLimiter limitResponseHeaders() {
         Http2Connection.PropertyKey counted = http.newKey();
         mayHaveHeaders =
                 id -> {
@@ -173,19 +175,19 @@ final class InboundBufferLimiter extends ChannelDuplexHandler {
     }
 
     /** Sets a callback for when the peer is disconnected for exceeding a limit. */
-    void whenCut(Runnable told) {
-        whenCut = told;
+    void onDisconnect(Runnable listener) {
+        onDisconnect = listener;
     }
 
     /** The handler to put between the JDK's TLS and the socket. */
-    TlsBacklogLimiter tlsBacklog(Channel channel) {
+    TlsBacklogLimiter newTlsBacklogLimiter(Channel channel) {
         return new TlsBacklogLimiter(
-                kept.tlsRecords, () -> end(channel, "it does not read what TLS answers"));
+                usage.tlsRecords, () -> disconnect(channel, "it does not read what TLS answers"));
     }
 
     /** Returns the outbound handler to install ahead of gRPC's. */
-    OutboundBufferLimiter unsent(Channel channel) {
-        return new OutboundBufferLimiter(kept.unsent, http, why -> end(channel, why));
+    OutboundBufferLimiter newOutboundLimiter(Channel channel) {
+        return new OutboundBufferLimiter(usage.unsent, http, reason -> disconnect(channel, reason));
     }
 
     @Override
@@ -195,18 +197,18 @@ final class InboundBufferLimiter extends ChannelDuplexHandler {
             return;
         }
         try {
-            while (in.isReadable() && !over && context.channel().isOpen()) {
-                if (passing > 0) {
-                    int some = Math.min(passing, in.readableBytes());
-                    passing -= some;
+            while (in.isReadable() && !disconnected && context.channel().isOpen()) {
+                if (passThroughBytes > 0) {
+                    int some = Math.min(passThroughBytes, in.readableBytes());
+                    passThroughBytes -= some;
                     context.fireChannelRead(in.readRetainedSlice(some));
                 } else if (content != null) {
-                    fill(context, content, in);
+                    readPayload(context, content, in);
                 } else {
                     header[headerRead++] = in.readByte();
                     if (headerRead == HEADER_BYTES) {
                         headerRead = 0;
-                        begin(context);
+                        onFrameHeader(context);
                     }
                 }
             }
@@ -216,36 +218,39 @@ final class InboundBufferLimiter extends ChannelDuplexHandler {
     }
 
     /** Checks a frame header and forwards it separately, which is safe because HTTP/2 does not retain it. */
-    private void begin(ChannelHandlerContext context) {
+    private void onFrameHeader(ChannelHandlerContext context) {
         int length = (header[0] & 0xff) << 16 | (header[1] & 0xff) << 8 | header[2] & 0xff;
-        boolean data = header[3] == DATA;
-        stream = ByteBuffer.wrap(header).getInt(5) & Integer.MAX_VALUE;
-        if (header[3] == SETTINGS && length > MOST_SETTINGS * SETTING_BYTES) {
-            end(context, "it sends more than " + MOST_SETTINGS + " settings at once");
+        boolean data = header[3] == DATA_FRAME;
+        streamId = ByteBuffer.wrap(header).getInt(5) & Integer.MAX_VALUE;
+        if (header[3] == SETTINGS_FRAME && length > MAX_SETTINGS_PER_FRAME * SETTING_BYTES) {
+            disconnect(
+                    context, "it sends more than " + MAX_SETTINGS_PER_FRAME + " settings at once");
             return;
         }
-        if (data && (header[4] & PADDED) != 0) {
-            end(context, "it pads its messages");
+        if (data && (header[4] & PADDED_FLAG) != 0) {
+            disconnect(context, "it pads its messages");
             return;
         }
-        if (!mayCome(header[3], length)) {
-            end(context, "it sends settings, empty messages and such without end");
+        if (!tryChargeFrame(header[3], length)) {
+            disconnect(context, "it sends settings, empty messages and such without end");
             return;
         }
-        if (header[3] == HEADERS && kept.bytes() > PeerUsage.MAX_BYTES) {
-            end(context, "it has left calls that take more than " + PeerUsage.MAX_BYTES + " bytes");
+        if (header[3] == HEADERS_FRAME && usage.bytes() > PeerUsage.MAX_BYTES) {
+            disconnect(
+                    context,
+                    "it has left calls that take more than " + PeerUsage.MAX_BYTES + " bytes");
             return;
         }
-        if (header[3] == HEADERS && !mayHaveHeaders.test(stream)) {
-            end(context, "it answers one call with headers again and again");
+        if (header[3] == HEADERS_FRAME && !mayHaveHeaders.test(streamId)) {
+            disconnect(context, "it answers one call with headers again and again");
             return;
         }
         byte[] whole = header;
         header = new byte[HEADER_BYTES];
         context.fireChannelRead(Unpooled.wrappedBuffer(whole));
-        settings = whole[3] == SETTINGS;
-        if (!data && !settings || length == 0 || length > MAX_FRAME_BYTES) {
-            passing = length;
+        inSettingsFrame = whole[3] == SETTINGS_FRAME;
+        if (!data && !inSettingsFrame || length == 0 || length > MAX_FRAME_BYTES) {
+            passThroughBytes = length;
             return;
         }
         content = UnpooledBuffers.buffer(length);
@@ -255,66 +260,67 @@ final class InboundBufferLimiter extends ChannelDuplexHandler {
      * Charges a frame without data to the peer's allowance, and returns whether it is allowed. HEADERS cost two: an accepted
      * call earns more than that back, but a refused one only one.
      */
-    private boolean mayCome(int type, int length) {
-        if (type == DATA && length > 0) {
+    private boolean tryChargeFrame(int type, int length) {
+        if (type == DATA_FRAME && length > 0) {
             return true;
         }
-        idleFrames -= type == HEADERS ? 2 : 1;
-        if (idleFrames < 0) {
+        controlFrameAllowance -= type == HEADERS_FRAME ? 2 : 1;
+        if (controlFrameAllowance < 0) {
             long now = System.nanoTime();
-            long more = (now - filledNanos) / (1_000_000_000 / IDLE_FRAMES_A_SECOND);
-            idleFrames = Math.min(MOST_IDLE_FRAMES, more) - 1;
-            filledNanos = now;
+            long more = (now - lastRefillNanos) / (1_000_000_000 / CONTROL_FRAMES_PER_SECOND);
+            controlFrameAllowance = Math.min(CONTROL_FRAME_BURST, more) - 1;
+            lastRefillNanos = now;
         }
-        return idleFrames >= 0;
+        return controlFrameAllowance >= 0;
     }
 
-    private void fill(ChannelHandlerContext context, ByteBuf own, ByteBuf in) {
-        own.writeBytes(in, Math.min(own.writableBytes(), in.readableBytes()));
-        if (!own.isWritable()) {
+    private void readPayload(ChannelHandlerContext context, ByteBuf payload, ByteBuf in) {
+        payload.writeBytes(in, Math.min(payload.writableBytes(), in.readableBytes()));
+        if (!payload.isWritable()) {
             content = null;
-            if (settings) {
-                boundHeaders(own);
-            } else if (!mayBeKept(own)) {
-                own.release();
-                end(
+            if (inSettingsFrame) {
+                capHeaderTableSize(payload);
+            } else if (!tryReserve(payload)) {
+                payload.release();
+                disconnect(
                         context,
                         "it has begun messages that take more than "
                                 + PeerUsage.MAX_BYTES
                                 + " bytes");
                 return;
             }
-            context.fireChannelRead(own);
+            context.fireChannelRead(payload);
         }
     }
 
-    private boolean mayBeKept(ByteBuf data) {
-        Http2Stream of = stream == 0 ? null : http.stream(stream);
-        if (of == null) {
+    private boolean tryReserve(ByteBuf data) {
+        Http2Stream httpStream = streamId == 0 ? null : http.stream(streamId);
+        if (httpStream == null) {
             return true; // a closed stream retains nothing
         }
-        UnparsedByteTracker rest = unparsed.computeIfAbsent(of, _ -> new UnparsedByteTracker());
-        letGo(of, rest);
-        if (kept.bytes() + data.readableBytes() + UnparsedByteTracker.EACH_BYTES
+        UnparsedByteTracker tracker =
+                trackersByStream.computeIfAbsent(httpStream, _ -> new UnparsedByteTracker());
+        releaseConsumed(httpStream, tracker);
+        if (usage.bytes() + data.readableBytes() + UnparsedByteTracker.FRAME_OVERHEAD_BYTES
                 > PeerUsage.MAX_BYTES) {
-            unparsed.forEach(this::letGo);
+            trackersByStream.forEach(this::releaseConsumed);
         }
-        long before = rest.bytes();
-        rest.add(data);
-        return kept.bytes.addAndGet(rest.bytes() - before) <= PeerUsage.MAX_BYTES;
+        long before = tracker.bufferedBytes();
+        tracker.add(data);
+        return usage.bytes.addAndGet(tracker.bufferedBytes() - before) <= PeerUsage.MAX_BYTES;
     }
 
-    private void letGo(Http2Stream of, UnparsedByteTracker rest) {
-        long before = rest.bytes();
-        rest.takenBut(http.local().flowController().unconsumedBytes(of));
-        kept.bytes.addAndGet(rest.bytes() - before);
+    private void releaseConsumed(Http2Stream httpStream, UnparsedByteTracker tracker) {
+        long before = tracker.bufferedBytes();
+        tracker.markConsumed(http.local().flowController().unconsumedBytes(httpStream));
+        usage.bytes.addAndGet(tracker.bufferedBytes() - before);
     }
 
-    private static void boundHeaders(ByteBuf settings) {
+    private static void capHeaderTableSize(ByteBuf settings) {
         for (int at = 0; at + SETTING_BYTES <= settings.readableBytes(); at += SETTING_BYTES) {
             if (settings.getUnsignedShort(at) == HEADER_TABLE_SIZE
-                    && settings.getUnsignedInt(at + 2) > MOST_HEADER_TABLE_BYTES) {
-                settings.setInt(at + 2, MOST_HEADER_TABLE_BYTES);
+                    && settings.getUnsignedInt(at + 2) > MAX_HEADER_TABLE_BYTES) {
+                settings.setInt(at + 2, MAX_HEADER_TABLE_BYTES);
             }
         }
     }
@@ -322,19 +328,19 @@ final class InboundBufferLimiter extends ChannelDuplexHandler {
     @Override
     public void write(ChannelHandlerContext context, Object message, ChannelPromise promise) {
         int bytes = message instanceof ByteBuf out ? out.readableBytes() : 0;
-        if (message instanceof ByteBuf out && !isAnswer(out)) {
-            idleFrames += 1 + (bytes >> 10);
+        if (message instanceof ByteBuf out && !isAckOrReset(out)) {
+            controlFrameAllowance += 1 + (bytes >> 10);
         }
         if (message instanceof ByteBuf out && isReset(out)) {
             int reset = out.getInt(out.readerIndex() + 5);
-            context.executor().execute(() -> drop(reset));
+            context.executor().execute(() -> closeResetStream(reset));
         }
-        long cost = (long) bytes + UnparsedByteTracker.EACH_BYTES;
-        boolean tooMuch = kept.unread.addAndGet(cost) > PeerUsage.MAX_UNREAD_BYTES;
-        lastWrite = promise.unvoid().addListener(_ -> kept.unread.addAndGet(-cost));
+        long cost = (long) bytes + UnparsedByteTracker.FRAME_OVERHEAD_BYTES;
+        boolean tooMuch = usage.unreadBytes.addAndGet(cost) > PeerUsage.MAX_UNREAD_BYTES;
+        lastWrite = promise.unvoid().addListener(_ -> usage.unreadBytes.addAndGet(-cost));
         var _ = context.write(message, lastWrite);
         if (tooMuch) {
-            end(
+            disconnect(
                     context,
                     "it does not read what it asks for, of which "
                             + PeerUsage.MAX_UNREAD_BYTES
@@ -343,7 +349,7 @@ final class InboundBufferLimiter extends ChannelDuplexHandler {
     }
 
     /** Closes a reset stream now. HTTP/2 would keep its queued data until the reset is written, which the peer can delay. */
-    private void drop(int id) {
+    private void closeResetStream(int id) {
         Http2Stream reset = http.stream(id);
         // Message data can look like a reset frame, so check the stream's state.
         if (reset != null && reset.isResetSent()) {
@@ -353,45 +359,48 @@ final class InboundBufferLimiter extends ChannelDuplexHandler {
 
     private static boolean isReset(ByteBuf frame) {
         return frame.readableBytes() == HEADER_BYTES + RESET_BYTES
-                && frame.getByte(frame.readerIndex() + 3) == RESET;
+                && frame.getByte(frame.readerIndex() + 3) == RESET_FRAME;
     }
 
     /**
      * Whether an outbound frame is an ACK or a reset, which earns the peer no allowance. Any other frame may legitimately
      * prompt a control frame, since gRPC pings often.
      */
-    private static boolean isAnswer(ByteBuf frame) {
+    private static boolean isAckOrReset(ByteBuf frame) {
         int start = frame.readerIndex();
         return switch (frame.readableBytes()) {
             case HEADER_BYTES, HEADER_BYTES + PING_BYTES ->
-                    (frame.getByte(start + 3) == SETTINGS || frame.getByte(start + 3) == PING)
-                            && (frame.getByte(start + 4) & ACK) != 0;
+                    (frame.getByte(start + 3) == SETTINGS_FRAME
+                                    || frame.getByte(start + 3) == PING_FRAME)
+                            && (frame.getByte(start + 4) & ACK_FLAG) != 0;
             default -> isReset(frame);
         };
     }
 
-    private void end(ChannelHandlerContext context, String why) {
-        end(context.channel(), why);
+    private void disconnect(ChannelHandlerContext context, String reason) {
+        disconnect(context.channel(), reason);
     }
 
-    private void end(Channel channel, String why) {
-        if (over) {
+    private void disconnect(Channel channel, String reason) {
+        if (disconnected) {
             return;
         }
-        over = true;
-        COMPLAINTS.tell("Closed a connection of " + peer + ": " + why);
-        whenCut.run();
-        BoundedTlsNegotiator.cut(channel);
+        disconnected = true;
+        REFUSAL_LOG.warn("Closed a connection of " + peer + ": " + reason);
+        onDisconnect.run();
+        BoundedTlsNegotiator.closeNow(channel);
     }
 
     @Override
     public void handlerRemoved(ChannelHandlerContext context) {
-        unparsed.values().forEach(rest -> kept.bytes.addAndGet(-rest.bytes()));
-        unparsed.clear();
-        ByteBuf own = content;
-        if (own != null) {
+        trackersByStream
+                .values()
+                .forEach(tracker -> usage.bytes.addAndGet(-tracker.bufferedBytes()));
+        trackersByStream.clear();
+        ByteBuf payload = content;
+        if (payload != null) {
             content = null;
-            own.release();
+            payload.release();
         }
     }
 }

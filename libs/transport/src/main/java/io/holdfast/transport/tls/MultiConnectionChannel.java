@@ -20,13 +20,13 @@ public final class MultiConnectionChannel extends ManagedChannel {
     public static final CallOptions.Key<Integer> CONNECTION =
             CallOptions.Key.createWithDefault("holdfast.connection", 0);
 
-    private final Supplier<ManagedChannel> connect;
+    private final Supplier<ManagedChannel> connectionFactory;
     private final ManagedChannel first;
     private final Map<Integer, ManagedChannel> connections = new HashMap<>();
 
-    MultiConnectionChannel(Supplier<ManagedChannel> connect) {
-        this.connect = connect;
-        this.first = connect.get();
+    MultiConnectionChannel(Supplier<ManagedChannel> connectionFactory) {
+        this.connectionFactory = connectionFactory;
+        this.first = connectionFactory.get();
         connections.put(0, first);
     }
 
@@ -36,7 +36,9 @@ public final class MultiConnectionChannel extends ManagedChannel {
     }
 
     private synchronized ManagedChannel connection(int number) {
-        return first.isShutdown() ? first : connections.computeIfAbsent(number, _ -> connect.get());
+        return first.isShutdown()
+                ? first
+                : connections.computeIfAbsent(number, _ -> connectionFactory.get());
     }
 
     private synchronized List<ManagedChannel> all() {

@@ -23,14 +23,14 @@ final class OutboundBufferLimiter extends ChannelOutboundHandlerAdapter {
     static final long MAX_BYTES = 192L << 20;
 
     /** Each queued buffer costs a few hundred bytes of heap. An agent requests 512 frames ahead per read. */
-    static final long MAX_PARTS = 50_000;
+    static final long MAX_QUEUED_BUFFERS = 50_000;
 
     /** Smaller buffers are copied out of Netty's pool, where they could pin many times their size. */
-    private static final int POOLED_BYTES = 256 << 10;
+    private static final int MIN_POOLED_BYTES = 256 << 10;
 
-    private final Count count;
+    private final Count queued;
     private final Http2Connection http;
-    private final Consumer<String> cut;
+    private final Consumer<String> disconnect;
 
     /** The data queued for one agent, across all its connections. Thread-safe. */
     static final class Count {
@@ -39,10 +39,10 @@ final class OutboundBufferLimiter extends ChannelOutboundHandlerAdapter {
     }
 
     /** @param disconnect closes the connection with the given reason */
-    OutboundBufferLimiter(Count count, Http2Connection http, Consumer<String> cut) {
-        this.count = count;
+    OutboundBufferLimiter(Count queued, Http2Connection http, Consumer<String> disconnect) {
+        this.queued = queued;
         this.http = http;
-        this.cut = cut;
+        this.disconnect = disconnect;
     }
 
     @Override
@@ -63,16 +63,21 @@ final class OutboundBufferLimiter extends ChannelOutboundHandlerAdapter {
 
     /** Resets a stream whose response ended before the agent read the whole request. gRPC would leave the rest queued. */
     private void reset(ChannelHandlerContext context, int stream) {
-        ChannelHandlerContext of = context.pipeline().context(Http2ConnectionHandler.class);
-        if (of != null && http.stream(stream) != null) {
+        ChannelHandlerContext httpContext =
+                context.pipeline().context(Http2ConnectionHandler.class);
+        if (httpContext != null && http.stream(stream) != null) {
             var _ =
-                    ((Http2ConnectionHandler) of.handler())
-                            .resetStream(of, stream, Http2Error.CANCEL.code(), of.newPromise());
-            of.flush();
+                    ((Http2ConnectionHandler) httpContext.handler())
+                            .resetStream(
+                                    httpContext,
+                                    stream,
+                                    Http2Error.CANCEL.code(),
+                                    httpContext.newPromise());
+            httpContext.flush();
         }
     }
 
-    private static ByteBufHolder apart(ByteBufHolder part) {
+    private static ByteBufHolder copyUnpooled(ByteBufHolder part) {
         ByteBuf pooled = part.content();
         try {
             return part.replace(UnpooledBuffers.buffer(pooled.readableBytes()).writeBytes(pooled));
@@ -88,19 +93,20 @@ final class OutboundBufferLimiter extends ChannelOutboundHandlerAdapter {
             return;
         }
         int size = part.content().readableBytes();
-        ByteBufHolder waiting = size < POOLED_BYTES ? apart(part) : part;
-        long bytes = count.bytes.addAndGet(size);
-        long parts = count.parts.incrementAndGet();
+        ByteBufHolder waiting = size < MIN_POOLED_BYTES ? copyUnpooled(part) : part;
+        long bytes = queued.bytes.addAndGet(size);
+        long parts = queued.parts.incrementAndGet();
         var _ =
                 context.write(
                         waiting,
                         promise.unvoid()
                                 .addListener(_ -> {
-                                    count.bytes.addAndGet(-size);
-                                    count.parts.decrementAndGet();
+                                    queued.bytes.addAndGet(-size);
+                                    queued.parts.decrementAndGet();
                                 }));
-        if (bytes > MAX_BYTES || parts > MAX_PARTS) {
-            cut.accept("it does not take %d messages of %d bytes in all".formatted(parts, bytes));
+        if (bytes > MAX_BYTES || parts > MAX_QUEUED_BUFFERS) {
+            disconnect.accept(
+                    "it does not take %d messages of %d bytes in all".formatted(parts, bytes));
         }
     }
 }

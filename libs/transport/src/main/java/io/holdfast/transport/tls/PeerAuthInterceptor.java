@@ -37,66 +37,67 @@ import org.slf4j.LoggerFactory;
  * have none, whose certificate is not valid at the time of the call or revoked, or whose role does not fit
  * the service. Chains are verified once for each connection, revocations looked up for each message: a long
  * call of a peer that is revoked ends with the next one, or with anybody's next call. One agent has at most
- * {@value #AGENT_CALLS} calls open at a time, on all its connections.
+ * {@value #MAX_CALLS_PER_AGENT} calls open at a time, on all its connections.
  */
 final class PeerAuthInterceptor implements ServerInterceptor {
     private static final Logger log = LoggerFactory.getLogger(PeerAuthInterceptor.class);
-    private static final RefusalLogger COMPLAINTS = new RefusalLogger(log, System::nanoTime);
-    private static final Attributes.Key<Judged> JUDGED =
+    private static final RefusalLogger REFUSAL_LOG = new RefusalLogger(log, System::nanoTime);
+    private static final Attributes.Key<Judged> VERIFICATION_KEY =
             Attributes.Key.create("holdfast-judged-peer");
 
     /** Gives a handler its server's alarm sink. */
     static final Context.Key<SecurityAlarmSink> ALARMS =
             Context.keyWithDefault("holdfast-alarms", (_, _, _) -> {});
 
-    static final int AGENT_CALLS = 32;
+    static final int MAX_CALLS_PER_AGENT = 32;
 
     private final TlsMaterial tls;
-    private final Map<String, Set<String>> rolesOfService;
+    private final Map<String, Set<String>> rolesByService;
     private final SecurityAlarmSink alarms;
 
-    private final Map<PeerIdentity, Integer> calls = new ConcurrentHashMap<>();
+    private final Map<PeerIdentity, Integer> callCountsByAgent = new ConcurrentHashMap<>();
 
-    private final Set<Watched<?, ?>> ofAgents = ConcurrentHashMap.newKeySet();
-    private volatile long looked;
+    private final Set<Watched<?, ?>> openAgentCalls = ConcurrentHashMap.newKeySet();
+    private volatile long checkedRevocationVersion;
 
     PeerAuthInterceptor(
-            TlsMaterial tls, Map<String, Set<String>> rolesOfService, SecurityAlarmSink alarms) {
+            TlsMaterial tls, Map<String, Set<String>> rolesByService, SecurityAlarmSink alarms) {
         this.alarms = alarms;
         this.tls = tls;
-        this.rolesOfService = Map.copyOf(rolesOfService);
+        this.rolesByService = Map.copyOf(rolesByService);
     }
 
     /** The result of verifying a connection's certificates: the peer, or the reason for refusal. */
     private record Judged(PeerVerifier.@Nullable Verified peer, String refusal) {}
 
     /** Returns a filter that verifies the certificates of each new connection. */
-    static ServerTransportFilter judging(TlsMaterial tls, EnrolledKeys enrolled) {
+    static ServerTransportFilter verifyingFilter(TlsMaterial tls, EnrolledKeys enrolled) {
         return new ServerTransportFilter() {
             @Override
             public Attributes transportReady(Attributes transport) {
-                Judged judged =
-                        judge(tls, enrolled, transport.get(Grpc.TRANSPORT_ATTR_SSL_SESSION));
+                Judged result =
+                        verifySession(
+                                tls, enrolled, transport.get(Grpc.TRANSPORT_ATTR_SSL_SESSION));
                 SocketAddress from = transport.get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR);
-                if (judged.peer() == null) {
-                    COMPLAINTS.tell("Connection from " + from + ": " + judged.refusal());
+                if (result.peer() == null) {
+                    REFUSAL_LOG.warn("Connection from " + from + ": " + result.refusal());
                 } else {
-                    log.debug("Connection from {}: {}", from, judged.peer().identity());
+                    log.debug("Connection from {}: {}", from, result.peer().identity());
                 }
-                return transport.toBuilder().set(JUDGED, judged).build();
+                return transport.toBuilder().set(VERIFICATION_KEY, result).build();
             }
         };
     }
 
     /** Whether the peer of a new connection may call anything: its certificate is valid now, and not revoked. */
-    static boolean lets(TlsMaterial tls, EnrolledKeys enrolled, SSLSession session) {
-        Judged judged = judge(tls, enrolled, session);
-        if (judged.peer() == null) {
+    static boolean isAllowed(TlsMaterial tls, EnrolledKeys enrolled, SSLSession session) {
+        Judged result = verifySession(tls, enrolled, session);
+        if (result.peer() == null) {
             return false;
         }
         try {
-            judged.peer().requireValidAt(tls.clock().instant());
-            judged.peer().requireNotRevoked(tls.revocations());
+            result.peer().requireValidAt(tls.clock().instant());
+            result.peer().requireNotRevoked(tls.revocations());
             return true;
         } catch (CertificateException e) {
             return false;
@@ -105,10 +106,10 @@ final class PeerAuthInterceptor implements ServerInterceptor {
 
     /** Whether an admitted peer's certificate has since been revoked. */
     static boolean isRevoked(TlsMaterial tls, EnrolledKeys enrolled, SSLSession session) {
-        Judged judged = judge(tls, enrolled, session);
+        Judged result = verifySession(tls, enrolled, session);
         try {
-            if (judged.peer() != null) {
-                judged.peer().requireNotRevoked(tls.revocations());
+            if (result.peer() != null) {
+                result.peer().requireNotRevoked(tls.revocations());
             }
             return false;
         } catch (CertificateException e) {
@@ -116,7 +117,7 @@ final class PeerAuthInterceptor implements ServerInterceptor {
         }
     }
 
-    private static Judged judge(
+    private static Judged verifySession(
             TlsMaterial tls, EnrolledKeys enrolled, @Nullable SSLSession session) {
         if (session == null) {
             return new Judged(null, "Refused a connection without TLS");
@@ -142,12 +143,12 @@ final class PeerAuthInterceptor implements ServerInterceptor {
     @Override
     public <A, B> ServerCall.Listener<A> interceptCall(
             ServerCall<A, B> call, Metadata headers, ServerCallHandler<A, B> next) {
-        endRevoked();
+        closeRevokedCalls();
         PeerVerifier.Verified peer;
         try {
             peer = admit(call);
         } catch (StatusRuntimeException e) {
-            COMPLAINTS.tell(
+            REFUSAL_LOG.warn(
                     call.getMethodDescriptor().getFullMethodName()
                             + " from "
                             + call.getAttributes().get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR)
@@ -156,12 +157,12 @@ final class PeerAuthInterceptor implements ServerInterceptor {
             call.close(e.getStatus(), e.getTrailers() == null ? new Metadata() : e.getTrailers());
             return new ServerCall.Listener<>() {};
         }
-        Watched<A, B> watched = new Watched<>(call, peer, tls, this::ended);
+        Watched<A, B> watched = new Watched<>(call, peer, tls, this::onCallEnded);
         if (peer.identity().role().equals(PeerIdentity.AGENT)) {
-            ofAgents.add(watched);
+            openAgentCalls.add(watched);
         }
         try {
-            return watched.listen(
+            return watched.wrapListener(
                     Contexts.interceptCall(
                             Context.current()
                                     .withValues(
@@ -170,23 +171,23 @@ final class PeerAuthInterceptor implements ServerInterceptor {
                             headers,
                             next));
         } catch (RuntimeException e) {
-            ended(watched);
+            onCallEnded(watched);
             throw e;
         }
     }
 
     /** Closes the calls of newly revoked agents, which could otherwise stay open by never completing a message. */
-    private void endRevoked() {
+    private void closeRevokedCalls() {
         long now = tls.revocations().version();
-        if (looked != now) {
-            looked = now;
-            ofAgents.forEach(Watched::revoked);
+        if (checkedRevocationVersion != now) {
+            checkedRevocationVersion = now;
+            openAgentCalls.forEach(Watched::closeIfRevoked);
         }
     }
 
-    private void ended(Watched<?, ?> call) {
-        ofAgents.remove(call);
-        ended(call.peer.identity());
+    private void onCallEnded(Watched<?, ?> call) {
+        openAgentCalls.remove(call);
+        releaseCallSlot(call.peer.identity());
     }
 
     /**
@@ -194,27 +195,27 @@ final class PeerAuthInterceptor implements ServerInterceptor {
      *
      * @throws StatusRuntimeException UNAVAILABLE if the agent has too many open
      */
-    private void begun(PeerIdentity peer) {
+    private void acquireCallSlot(PeerIdentity peer) {
         if (!peer.role().equals(PeerIdentity.AGENT)) {
             return;
         }
-        int open = calls.merge(peer, 1, Integer::sum);
-        if (open > AGENT_CALLS) {
-            ended(peer);
+        int open = callCountsByAgent.merge(peer, 1, Integer::sum);
+        if (open > MAX_CALLS_PER_AGENT) {
+            releaseCallSlot(peer);
             throw RpcErrors.status(
                     ErrorDetail.Code.UNAVAILABLE,
                     "Agent "
                             + peer.id()
                             + " has "
-                            + AGENT_CALLS
+                            + MAX_CALLS_PER_AGENT
                             + " calls open, which is its limit",
                     "Try again when others have ended",
                     null);
         }
     }
 
-    private void ended(PeerIdentity peer) {
-        calls.computeIfPresent(peer, (_, open) -> open > 1 ? open - 1 : null);
+    private void releaseCallSlot(PeerIdentity peer) {
+        callCountsByAgent.computeIfPresent(peer, (_, open) -> open > 1 ? open - 1 : null);
     }
 
     /** A call that ends when its peer is revoked. Its methods may be called from any thread. */
@@ -222,8 +223,8 @@ final class PeerAuthInterceptor implements ServerInterceptor {
             extends ForwardingServerCall.SimpleForwardingServerCall<A, B> {
         private final PeerVerifier.Verified peer;
         private final TlsMaterial tls;
-        private final Consumer<Watched<?, ?>> atEnd;
-        private long judged;
+        private final Consumer<Watched<?, ?>> onEnd;
+        private long checkedVersion;
         private @Nullable StatusRuntimeException refused;
         private boolean closed;
 
@@ -232,31 +233,31 @@ final class PeerAuthInterceptor implements ServerInterceptor {
                 ServerCall<A, B> call,
                 PeerVerifier.Verified peer,
                 TlsMaterial tls,
-                Consumer<Watched<?, ?>> atEnd) {
+                Consumer<Watched<?, ?>> onEnd) {
             super(call);
-            this.atEnd = atEnd;
+            this.onEnd = onEnd;
             this.peer = peer;
             this.tls = tls;
-            this.judged = tls.revocations().version();
+            this.checkedVersion = tls.revocations().version();
         }
 
         /** Closes the call if its peer has been revoked, and returns the refusal; otherwise returns null. */
-        private synchronized @Nullable StatusRuntimeException revoked() {
+        private synchronized @Nullable StatusRuntimeException closeIfRevoked() {
             if (refused != null) {
                 return refused;
             }
             long now = tls.revocations().version();
-            if (now == judged) {
+            if (now == checkedVersion) {
                 return null;
             }
             try {
                 peer.requireNotRevoked(tls.revocations());
-                judged = now;
+                checkedVersion = now;
                 return null;
             } catch (CertificateException e) {
                 StatusRuntimeException refusal = unauthorized(String.valueOf(e.getMessage()));
                 refused = refusal;
-                COMPLAINTS.tell(
+                REFUSAL_LOG.warn(
                         getMethodDescriptor().getFullMethodName() + " ends: " + e.getMessage());
                 closeWith(refusal);
                 return refusal;
@@ -277,7 +278,7 @@ final class PeerAuthInterceptor implements ServerInterceptor {
 
         @Override
         public synchronized void sendMessage(B message) {
-            StatusRuntimeException refusal = revoked();
+            StatusRuntimeException refusal = closeIfRevoked();
             if (refusal != null) {
                 throw refusal;
             }
@@ -296,7 +297,7 @@ final class PeerAuthInterceptor implements ServerInterceptor {
          * Wraps an Error, such as running out of direct memory. After one, gRPC may never report the call's end, leaking its
          * slots.
          */
-        private static void hear(Runnable event) {
+        private static void runWrappingErrors(Runnable event) {
             try {
                 event.run();
             } catch (Error e) {
@@ -304,49 +305,49 @@ final class PeerAuthInterceptor implements ServerInterceptor {
             }
         }
 
-        ServerCall.Listener<A> listen(ServerCall.Listener<A> listener) {
+        ServerCall.Listener<A> wrapListener(ServerCall.Listener<A> listener) {
             return new ForwardingServerCallListener.SimpleForwardingServerCallListener<>(listener) {
-                private boolean over;
+                private boolean aborted;
 
                 @Override
                 public void onMessage(A message) {
-                    if (over) {
+                    if (aborted) {
                         return;
                     }
-                    if (revoked() != null) {
-                        over = true;
+                    if (closeIfRevoked() != null) {
+                        aborted = true;
                         super.onCancel();
                         return;
                     }
-                    hear(() -> super.onMessage(message));
+                    runWrappingErrors(() -> super.onMessage(message));
                 }
 
                 @Override
                 public void onHalfClose() {
-                    if (!over) {
-                        hear(super::onHalfClose);
+                    if (!aborted) {
+                        runWrappingErrors(super::onHalfClose);
                     }
                 }
 
                 @Override
                 public void onReady() {
-                    if (!over) {
-                        hear(super::onReady);
+                    if (!aborted) {
+                        runWrappingErrors(super::onReady);
                     }
                 }
 
                 @Override
                 public void onCancel() {
-                    atEnd.accept(Watched.this);
-                    if (!over) {
+                    onEnd.accept(Watched.this);
+                    if (!aborted) {
                         super.onCancel();
                     }
                 }
 
                 @Override
                 public void onComplete() {
-                    atEnd.accept(Watched.this);
-                    if (!over) {
+                    onEnd.accept(Watched.this);
+                    if (!aborted) {
                         super.onComplete();
                     }
                 }
@@ -355,11 +356,11 @@ final class PeerAuthInterceptor implements ServerInterceptor {
     }
 
     private PeerVerifier.Verified admit(ServerCall<?, ?> call) {
-        Judged judged = call.getAttributes().get(JUDGED);
-        if (judged == null || judged.peer() == null) {
-            throw unauthorized(judged == null ? "Refused an unjudged peer" : judged.refusal());
+        Judged result = call.getAttributes().get(VERIFICATION_KEY);
+        if (result == null || result.peer() == null) {
+            throw unauthorized(result == null ? "Refused an unjudged peer" : result.refusal());
         }
-        PeerVerifier.Verified verified = judged.peer();
+        PeerVerifier.Verified verified = result.peer();
         try {
             verified.requireValidAt(tls.clock().instant());
             verified.requireNotRevoked(tls.revocations());
@@ -368,7 +369,7 @@ final class PeerAuthInterceptor implements ServerInterceptor {
         }
         PeerIdentity peer = verified.identity();
         String service = String.valueOf(call.getMethodDescriptor().getServiceName());
-        Set<String> roles = rolesOfService.getOrDefault(service, Set.of());
+        Set<String> roles = rolesByService.getOrDefault(service, Set.of());
         if (!roles.contains(peer.role()) && peer.role().equals(PeerIdentity.REHEARSAL)) {
             throw RpcErrors.status(
                     ErrorDetail.Code.REHEARSAL,
@@ -401,7 +402,7 @@ final class PeerAuthInterceptor implements ServerInterceptor {
                     "Try again in a moment",
                     null);
         }
-        begun(peer);
+        acquireCallSlot(peer);
         return verified;
     }
 

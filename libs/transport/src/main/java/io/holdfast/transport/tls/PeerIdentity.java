@@ -46,30 +46,31 @@ public record PeerIdentity(UUID cluster, String role, String id) {
             Set.of(NODE, STORAGE, AGENT, OPERATOR, PORTAL, REHEARSAL);
 
     /** All roles except {@link #REHEARSAL}. */
-    public static final Set<String> PRODUCTION = Set.of(NODE, STORAGE, AGENT, OPERATOR, PORTAL);
+    public static final Set<String> PRODUCTION_ROLES =
+            Set.of(NODE, STORAGE, AGENT, OPERATOR, PORTAL);
 
     /** The caller's identity, within a gRPC handler of {@link GrpcServerHost}. */
     public static final Context.Key<PeerIdentity> CURRENT = Context.key("holdfast-peer");
 
-    private static final Pattern URI =
+    private static final Pattern URI_PATTERN =
             Pattern.compile(
                     "holdfast://([0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12})"
                             + "/([a-z]{1,16})/([A-Za-z0-9._@-]{1,100})");
-    private static final Pattern ID = Pattern.compile("[A-Za-z0-9._@-]{1,100}");
-    private static final int URI_NAME = 6;
+    private static final Pattern ID_PATTERN = Pattern.compile("[A-Za-z0-9._@-]{1,100}");
+    private static final int SAN_TYPE_URI = 6;
 
     public PeerIdentity {
         if (!ROLES.contains(role)) {
             throw new FormatException("role", role, 0, "one of " + ROLES);
         }
-        if (!ID.matcher(id).matches()) {
+        if (!ID_PATTERN.matcher(id).matches()) {
             throw new FormatException("peer id", id, 0, "1 to 100 letters, digits or ._@-");
         }
     }
 
     /** Reads {@link #uri()}. */
     public static PeerIdentity parse(String uri) {
-        Matcher matcher = URI.matcher(uri);
+        Matcher matcher = URI_PATTERN.matcher(uri);
         if (!matcher.matches()) {
             throw new FormatException("peer URI", uri, 0, "holdfast://CLUSTER-UUID/ROLE/ID");
         }
@@ -129,7 +130,7 @@ public record PeerIdentity(UUID cluster, String role, String id) {
         return names == null
                 ? List.of()
                 : names.stream()
-                        .filter(name -> Integer.valueOf(URI_NAME).equals(name.get(0)))
+                        .filter(name -> Integer.valueOf(SAN_TYPE_URI).equals(name.get(0)))
                         .map(name -> String.valueOf(name.get(1)))
                         .filter(uri -> uri.startsWith(scheme))
                         .toList();
@@ -158,12 +159,19 @@ public record PeerIdentity(UUID cluster, String role, String id) {
      * @param operation names the call in the error message
      * @throws io.grpc.StatusRuntimeException UNAUTHORIZED otherwise
      */
-    public static PeerIdentity currentIn(Set<String> roles, String what) {
+    public static PeerIdentity requireCallerRole(Set<String> roles, String operation) {
         PeerIdentity peer = current();
         if (!roles.contains(peer.role())) {
             throw PeerAuthInterceptor.forbidden(
                     peer,
-                    "Refused " + peer.role() + " " + peer.id() + ": " + what + " is for " + roles,
+                    "Refused "
+                            + peer.role()
+                            + " "
+                            + peer.id()
+                            + ": "
+                            + operation
+                            + " is for "
+                            + roles,
                     PeerAuthInterceptor.ALARMS.get());
         }
         return peer;

@@ -24,7 +24,7 @@ import java.util.UUID;
  */
 final class PeerVerifier {
     /** Limited because the JDK takes quadratic time to normalise names for comparison. */
-    private static final int MOST_NAME_BYTES = 512;
+    private static final int MAX_NAME_BYTES = 512;
 
     private final X509Certificate root;
     private final UUID cluster;
@@ -35,7 +35,7 @@ final class PeerVerifier {
     }
 
     /** The subject and start time of one certificate in a chain, which revocations are matched against. */
-    record Link(String subject, Instant begins) {}
+    record Link(String subject, Instant notBefore) {}
 
     /** A peer of this cluster, and the time in which its whole chain is valid. */
     record Verified(
@@ -60,7 +60,7 @@ final class PeerVerifier {
         /** @throws CertificateException if the peer or any of its issuers is revoked */
         void requireNotRevoked(RevocationLookup revocations) throws CertificateException {
             for (Link link : chain) {
-                revocations.check(link.subject(), link.begins());
+                revocations.check(link.subject(), link.notBefore());
             }
         }
 
@@ -139,7 +139,11 @@ final class PeerVerifier {
                     "Refused " + identity + ": a CA certificate cannot identify a peer");
         }
         return new Verified(
-                identity, notBefore, notAfter, links(identity, path), rights(identity, path));
+                identity,
+                notBefore,
+                notAfter,
+                checkedLinks(identity, path),
+                rights(identity, path));
     }
 
     /**
@@ -176,19 +180,18 @@ final class PeerVerifier {
         }
         TlsMaterial.requireSmallChain(bytes);
         for (X509Certificate certificate : presented) {
-            if (certificate.getIssuerX500Principal().getEncoded().length > MOST_NAME_BYTES
-                    || certificate.getSubjectX500Principal().getEncoded().length
-                            > MOST_NAME_BYTES) {
+            if (certificate.getIssuerX500Principal().getEncoded().length > MAX_NAME_BYTES
+                    || certificate.getSubjectX500Principal().getEncoded().length > MAX_NAME_BYTES) {
                 throw new CertificateException(
                         "Refused a certificate with a name of more than "
-                                + MOST_NAME_BYTES
+                                + MAX_NAME_BYTES
                                 + " bytes");
             }
         }
     }
 
     /** @throws CertificateException if an issuer has exceeded its scope */
-    private List<Link> links(PeerIdentity identity, List<X509Certificate> path)
+    private List<Link> checkedLinks(PeerIdentity identity, List<X509Certificate> path)
             throws CertificateException {
         List<Link> links = new ArrayList<>();
         links.add(new Link(identity.subject(), path.get(0).getNotBefore().toInstant()));
@@ -207,7 +210,7 @@ final class PeerVerifier {
                                 + " alone");
             }
             if (issuer.isDeputy()) {
-                requireOwn(issuer, certificate, path.subList(0, links.size()));
+                checkDeputyScope(issuer, certificate, path.subList(0, links.size()));
             }
             links.add(new Link(issuer.subject(), certificate.getNotBefore().toInstant()));
         }
@@ -220,7 +223,7 @@ final class PeerVerifier {
      *
      * @param below the chain from the peer's certificate up to, but excluding, the deputy's
      */
-    private static void requireOwn(
+    private static void checkDeputyScope(
             IssuerIdentity deputy, X509Certificate certificate, List<X509Certificate> below)
             throws CertificateException {
         PeerIdentity peer = PeerIdentity.from(below.getFirst());

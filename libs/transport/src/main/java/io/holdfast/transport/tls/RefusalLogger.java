@@ -19,16 +19,16 @@ final class RefusalLogger {
     private static final int BURST = 20;
 
     private final Logger log;
-    private final Bucket lines;
+    private final Bucket rateLimit;
     private final AtomicLong suppressed = new AtomicLong();
 
     RefusalLogger(Logger log, LongSupplier nanoClock) {
         this.log = log;
-        this.lines = TokenBucketFactory.full(BURST, Duration.ofSeconds(1), nanoClock);
+        this.rateLimit = TokenBucketFactory.newFullBucket(BURST, Duration.ofSeconds(1), nanoClock);
     }
 
-    void tell(String line) {
-        if (!lines.tryConsume(1)) {
+    void warn(String line) {
+        if (!rateLimit.tryConsume(1)) {
             suppressed.incrementAndGet();
             return;
         }

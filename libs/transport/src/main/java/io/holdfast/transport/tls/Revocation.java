@@ -36,7 +36,7 @@ import java.util.regex.Pattern;
  */
 public record Revocation(List<String> subjects, Instant until, String text) {
 
-    private static final Pattern SUBJECT =
+    private static final Pattern SUBJECT_PATTERN =
             Pattern.compile(
                     "(node|storage|agent|operator|portal|rehearsal|issuer)/[A-Za-z0-9._@-]{1,100}");
 
@@ -49,7 +49,7 @@ public record Revocation(List<String> subjects, Instant until, String text) {
             TlsMaterial operator, Collection<String> subjects, InstantSource clock) {
         Instant until = clock.instant().truncatedTo(ChronoUnit.SECONDS);
         List<String> sorted = List.copyOf(new TreeSet<>(subjects));
-        String said =
+        String signedText =
                 String.join(
                         " ",
                         RevocationLine.MAGIC,
@@ -59,8 +59,8 @@ public record Revocation(List<String> subjects, Instant until, String text) {
         try {
             Signature signature = Signature.getInstance("SHA256withECDSA");
             signature.initSign(operator.key());
-            signature.update(said.getBytes(StandardCharsets.US_ASCII));
-            List<String> words = new ArrayList<>(List.of(said, base64(signature.sign())));
+            signature.update(signedText.getBytes(StandardCharsets.US_ASCII));
+            List<String> words = new ArrayList<>(List.of(signedText, base64(signature.sign())));
             for (X509Certificate certificate : operator.chain()) {
                 words.add(base64(certificate.getEncoded()));
             }
@@ -82,13 +82,13 @@ public record Revocation(List<String> subjects, Instant until, String text) {
                 RevocationLine.parse(text)
                         .filter(parsed -> parsed.proof().size() > 1)
                         .orElseThrow(() ->
-                                refused(
+                                malformed(
                                         text,
                                         RevocationLine.MAGIC
                                                 + " CLUSTER UNTIL SUBJECTS SIGNATURE CERTIFICATES"));
         List<String> subjects = line.subjects();
-        if (!subjects.stream().allMatch(s -> SUBJECT.matcher(s).matches())) {
-            throw refused(String.join(",", subjects), "subjects such as node/l1");
+        if (!subjects.stream().allMatch(s -> SUBJECT_PATTERN.matcher(s).matches())) {
+            throw malformed(String.join(",", subjects), "subjects such as node/l1");
         }
         try {
             List<X509Certificate> signer = new ArrayList<>();
@@ -128,11 +128,11 @@ public record Revocation(List<String> subjects, Instant until, String text) {
         } catch (CertificateException e) {
             throw e;
         } catch (GeneralSecurityException | IllegalArgumentException e) {
-            throw refused(text, "a signed revocation (" + e.getMessage() + ")");
+            throw malformed(text, "a signed revocation (" + e.getMessage() + ")");
         }
     }
 
-    private static FormatException refused(String text, String expected) {
+    private static FormatException malformed(String text, String expected) {
         return new FormatException(
                 "revocation", text.length() > 100 ? text.substring(0, 100) : text, 0, expected);
     }

@@ -27,15 +27,15 @@ import org.slf4j.LoggerFactory;
  */
 public final class RevocationList implements RevocationLookup {
     /** A revocation dated further ahead is ignored, since it would also revoke every certificate issued until then. */
-    private static final Duration AHEAD = Duration.ofMinutes(10);
+    private static final Duration MAX_CLOCK_SKEW = Duration.ofMinutes(10);
 
-    private static final String AGENT = PeerIdentity.AGENT + "/";
-    private static final int MAX = 20_000;
+    private static final String AGENT_PREFIX = PeerIdentity.AGENT + "/";
+    private static final int MAX_REVOCATIONS = 20_000;
     private static final Logger log = LoggerFactory.getLogger(RevocationList.class);
 
     private final Path file;
     private final TlsMaterial tls;
-    private volatile Known known = new Known(Map.of(), List.of());
+    private volatile Known snapshot = new Known(Map.of(), List.of());
     private volatile long version;
     private volatile boolean current = true;
     private volatile Predicate<String> isClient = _ -> true;
@@ -56,7 +56,7 @@ public final class RevocationList implements RevocationLookup {
     public static RevocationList open(Path file, TlsMaterial tls) throws IOException {
         RevocationList list = new RevocationList(file, tls);
         if (!Files.notExists(file)) {
-            list.known = list.with(Files.readAllLines(file, StandardCharsets.US_ASCII), false);
+            list.snapshot = list.merge(Files.readAllLines(file, StandardCharsets.US_ASCII), false);
         }
         return list;
     }
@@ -66,53 +66,62 @@ public final class RevocationList implements RevocationLookup {
      *
      * @return whether anything was added
      */
-    public synchronized boolean learn(Collection<String> lines) throws IOException {
-        List<String> had = texts();
+    public synchronized boolean addAll(Collection<String> lines) throws IOException {
+        List<String> had = signedLines();
         if (had.containsAll(lines)) {
             return false;
         }
-        Known next = with(lines, true);
-        if (next.until().equals(known.until())) {
+        Known next = merge(lines, true);
+        if (next.until().equals(snapshot.until())) {
             return false;
         }
         DurableFile.write(
                 file,
                 String.join("\n", next.all().stream().map(Revocation::text).toList())
                         .getBytes(StandardCharsets.US_ASCII));
-        known = next;
+        snapshot = next;
         version++;
         log.info("Revoked: {}", next.until());
         return true;
     }
 
-    private Known with(Collection<String> lines, boolean asNews) {
-        Map<String, Instant> until = new TreeMap<>(known.until());
-        List<Revocation> all = new java.util.ArrayList<>(known.all());
+    private Known merge(Collection<String> lines, boolean rejectFuture) {
+        Map<String, Instant> until = new TreeMap<>(snapshot.until());
+        List<Revocation> all = new java.util.ArrayList<>(snapshot.all());
         for (String line : lines) {
             try {
-                Revocation one = Revocation.verify(line, tls.verifier(), tls.clock().instant());
-                if (asNews && one.until().isAfter(tls.clock().instant().plus(AHEAD))) {
-                    log.warn("A revocation of {} for {} is ignored", one.subjects(), one.until());
-                } else if (all.size() >= MAX) {
-                    log.warn("No more than {} revocations are kept", MAX);
-                } else if (one.subjects().stream().anyMatch(s -> isNews(until, s, one.until()))) {
-                    one.subjects().forEach(s -> until.merge(s, one.until(), RevocationList::later));
-                    all.add(one);
+                Revocation revocation =
+                        Revocation.verify(line, tls.verifier(), tls.clock().instant());
+                if (rejectFuture
+                        && revocation.until().isAfter(tls.clock().instant().plus(MAX_CLOCK_SKEW))) {
+                    log.warn(
+                            "A revocation of {} for {} is ignored",
+                            revocation.subjects(),
+                            revocation.until());
+                } else if (all.size() >= MAX_REVOCATIONS) {
+                    log.warn("No more than {} revocations are kept", MAX_REVOCATIONS);
+                } else if (revocation.subjects().stream()
+                        .anyMatch(s -> isNewer(until, s, revocation.until()))) {
+                    revocation
+                            .subjects()
+                            .forEach(
+                                    s -> until.merge(s, revocation.until(), RevocationList::later));
+                    all.add(revocation);
                 }
             } catch (CertificateException | FormatException e) {
                 log.warn("{}", e.getMessage());
             }
         }
-        all.removeIf(r -> r.subjects().stream().allMatch(s -> isPassed(until, s, r.until())));
+        all.removeIf(r -> r.subjects().stream().allMatch(s -> isSuperseded(until, s, r.until())));
         return new Known(Map.copyOf(until), List.copyOf(all));
     }
 
-    private static boolean isNews(Map<String, Instant> until, String subject, Instant at) {
+    private static boolean isNewer(Map<String, Instant> until, String subject, Instant at) {
         Instant had = until.get(subject);
         return had == null || had.isBefore(at);
     }
 
-    private static boolean isPassed(Map<String, Instant> until, String subject, Instant at) {
+    private static boolean isSuperseded(Map<String, Instant> until, String subject, Instant at) {
         Instant newest = until.get(subject);
         return newest != null && newest.isAfter(at);
     }
@@ -122,8 +131,8 @@ public final class RevocationList implements RevocationLookup {
     }
 
     /** Returns the signed lines, for forwarding to other processes. */
-    public List<String> texts() {
-        return known.all().stream().map(Revocation::text).toList();
+    public List<String> signedLines() {
+        return snapshot.all().stream().map(Revocation::text).toList();
     }
 
     /** Returns a digest that is equal for lists with the same effective revocations. */
@@ -133,7 +142,7 @@ public final class RevocationList implements RevocationLookup {
                     .formatHex(
                             MessageDigest.getInstance("SHA-256")
                                     .digest(
-                                            new TreeMap<>(known.until())
+                                            new TreeMap<>(snapshot.until())
                                                     .toString()
                                                     .getBytes(StandardCharsets.US_ASCII)));
         } catch (NoSuchAlgorithmException e) {
@@ -142,8 +151,8 @@ public final class RevocationList implements RevocationLookup {
     }
 
     @Override
-    public Optional<Instant> until(String subject) {
-        return Optional.ofNullable(known.until().get(subject));
+    public Optional<Instant> revokedUntil(String subject) {
+        return Optional.ofNullable(snapshot.until().get(subject));
     }
 
     /**
@@ -152,17 +161,17 @@ public final class RevocationList implements RevocationLookup {
      *
      * @param clientExists whether the cluster state has a client id; evaluated on every call
      */
-    public synchronized void clients(Predicate<String> there) {
-        isClient = there;
+    public synchronized void setClientFilter(Predicate<String> clientExists) {
+        isClient = clientExists;
         version++;
     }
 
     @Override
-    public void check(String subject, Instant begins) throws CertificateException {
-        RevocationLookup.super.check(subject, begins);
+    public void check(String subject, Instant notBefore) throws CertificateException {
+        RevocationLookup.super.check(subject, notBefore);
         if (current
-                && subject.startsWith(AGENT)
-                && !isClient.test(subject.substring(AGENT.length()))) {
+                && subject.startsWith(AGENT_PREFIX)
+                && !isClient.test(subject.substring(AGENT_PREFIX.length()))) {
             throw new CertificateException(
                     "Refused "
                             + subject
@@ -181,7 +190,7 @@ public final class RevocationList implements RevocationLookup {
     }
 
     /** Sets whether the list reflects the cluster state. Initially true. */
-    public void current(boolean now) {
-        current = now;
+    public void setCurrent(boolean value) {
+        current = value;
     }
 }

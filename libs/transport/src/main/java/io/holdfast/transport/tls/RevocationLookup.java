@@ -16,11 +16,11 @@ public interface RevocationLookup {
     RevocationLookup NONE = subject -> Optional.empty();
 
     /** Returns the subject's revocation time, if any. Certificates that start at or before it are revoked. */
-    Optional<Instant> until(String subject);
+    Optional<Instant> revokedUntil(String subject);
 
     /** Returns the earliest start time, from {@code wanted} on, at which a subject's new certificate is not revoked. */
-    default Instant begin(String subject, Instant wanted) {
-        return until(subject)
+    default Instant earliestNotBefore(String subject, Instant wanted) {
+        return revokedUntil(subject)
                 .map(until -> until.plusSeconds(1))
                 .filter(next -> next.isAfter(wanted))
                 .orElse(wanted);
@@ -40,9 +40,9 @@ public interface RevocationLookup {
     }
 
     /** @throws CertificateException if the subject's certificate with this start time is revoked */
-    default void check(String subject, Instant begins) throws CertificateException {
-        Optional<Instant> until = until(subject);
-        if (until.isPresent() && !begins.isAfter(until.get())) {
+    default void check(String subject, Instant notBefore) throws CertificateException {
+        Optional<Instant> until = revokedUntil(subject);
+        if (until.isPresent() && !notBefore.isAfter(until.get())) {
             throw new CertificateException(
                     "Refused "
                             + subject

@@ -26,13 +26,13 @@ final class ServerEventLoops {
     static final AttributeKey<ConnectionLimiter.Connection> CONNECTION =
             AttributeKey.valueOf("holdfast.connection");
 
-    private static final EventLoopGroup ACCEPT = group(1, "grpc-accept");
+    private static final EventLoopGroup ACCEPT_GROUP = group(1, "grpc-accept");
 
     /** Serves the ports that agents may call, with gRPC's default number of threads. */
-    private static final EventLoopGroup SERVE = group(0, "grpc-serve");
+    private static final EventLoopGroup AGENT_GROUP = group(0, "grpc-serve");
 
     /** Serves the ports that agents may not call, so that load from agents cannot delay traffic between nodes. */
-    private static final EventLoopGroup MEMBERS = group(0, "grpc-members");
+    private static final EventLoopGroup MEMBER_GROUP = group(0, "grpc-members");
 
     private ServerEventLoops() {}
 
@@ -42,13 +42,13 @@ final class ServerEventLoops {
         return new MultiThreadIoEventLoopGroup(threads, new DefaultThreadFactory(name, true), io);
     }
 
-    static NettyServerBuilder in(NettyServerBuilder builder, boolean forAgents) {
-        return builder.bossEventLoopGroup(ACCEPT)
-                .workerEventLoopGroup(forAgents ? SERVE : MEMBERS)
-                .channelFactory(ServerEventLoops::listener);
+    static NettyServerBuilder configure(NettyServerBuilder builder, boolean forAgents) {
+        return builder.bossEventLoopGroup(ACCEPT_GROUP)
+                .workerEventLoopGroup(forAgents ? AGENT_GROUP : MEMBER_GROUP)
+                .channelFactory(ServerEventLoops::newServerChannel);
     }
 
-    private static ServerChannel listener() {
+    private static ServerChannel newServerChannel() {
         ServerChannel listener =
                 Epoll.isAvailable() ? new EpollServerSocketChannel() : new NioServerSocketChannel();
         listener.pipeline().addFirst(new Acceptor());
@@ -62,11 +62,11 @@ final class ServerEventLoops {
         @Override
         public void channelRead(ChannelHandlerContext context, Object accepted) {
             if (limiter == null) {
-                ConnectionLimiter made =
+                ConnectionLimiter created =
                         ConnectionLimiter.of(
                                 context.channel().localAddress(), ConnectionLimiter.MAX_PENDING);
-                var _ = context.channel().closeFuture().addListener(_ -> made.close());
-                limiter = made;
+                var _ = context.channel().closeFuture().addListener(_ -> created.close());
+                limiter = created;
             }
             Channel channel = (Channel) accepted;
             ConnectionLimiter.Connection connection =
@@ -74,7 +74,7 @@ final class ServerEventLoops {
                             channel.remoteAddress(),
                             () ->
                                     channel.eventLoop()
-                                            .execute(() -> BoundedTlsNegotiator.cut(channel)));
+                                            .execute(() -> BoundedTlsNegotiator.closeNow(channel)));
             if (connection == null) {
                 channel.unsafe().closeForcibly();
                 return;

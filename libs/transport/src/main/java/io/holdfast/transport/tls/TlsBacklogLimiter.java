@@ -13,21 +13,23 @@ final class TlsBacklogLimiter extends ChannelOutboundHandlerAdapter {
     /** More than the number of frames that {@link InboundBufferLimiter} allows to be queued. */
     static final int MAX_RECORDS = 40_000;
 
-    private final AtomicInteger waiting;
-    private final Runnable cut;
+    private final AtomicInteger queuedRecords;
+    private final Runnable disconnect;
 
-    /** @param waiting shared by all connections of the agent */
-    TlsBacklogLimiter(AtomicInteger waiting, Runnable cut) {
-        this.waiting = waiting;
-        this.cut = cut;
+    /** @param queuedRecords shared by all connections of the agent */
+    TlsBacklogLimiter(AtomicInteger queuedRecords, Runnable disconnect) {
+        this.queuedRecords = queuedRecords;
+        this.disconnect = disconnect;
     }
 
     @Override
     public void write(ChannelHandlerContext context, Object record, ChannelPromise promise) {
-        boolean tooMany = waiting.incrementAndGet() > MAX_RECORDS;
-        var _ = context.write(record, promise.unvoid().addListener(_ -> waiting.decrementAndGet()));
+        boolean tooMany = queuedRecords.incrementAndGet() > MAX_RECORDS;
+        var _ =
+                context.write(
+                        record, promise.unvoid().addListener(_ -> queuedRecords.decrementAndGet()));
         if (tooMany) {
-            cut.run();
+            disconnect.run();
         }
     }
 }

@@ -48,7 +48,7 @@ public final class TlsMaterial {
         static final RefusalLogger REFUSALS = new RefusalLogger(INFO, System::nanoTime);
     }
 
-    static final int RESUME_SECONDS = 5;
+    static final int SESSION_RESUME_SECONDS = 5;
 
     static {
         // Early enough: every process loads its own keys before it talks to a peer.
@@ -95,7 +95,7 @@ public final class TlsMaterial {
                         Pem.readCertificates(folder.resolve("cert.pem")),
                         Pem.readKey(folder.resolve("key.pem")));
         try {
-            requirePair(credentials.chain().get(0).getPublicKey(), credentials.key());
+            requireMatchingKeys(credentials.chain().get(0).getPublicKey(), credentials.key());
             return new TlsMaterial(credentials, clock, Optional.of(folder));
         } catch (GeneralSecurityException | IllegalArgumentException e) {
             throw new IOException("TLS folder " + folder + " is not usable: " + e.getMessage(), e);
@@ -136,12 +136,12 @@ public final class TlsMaterial {
     }
 
     /** Sets the revocations against which peers are checked from now on. */
-    public void obey(RevocationLookup newest) {
-        revocations = newest;
+    public void setRevocations(RevocationLookup lookup) {
+        revocations = lookup;
     }
 
     /** Sets how channels of this identity reach roaming agents. */
-    public void reachesAgentsBy(ProxyDetector proxy) {
+    public void setAgentProxy(ProxyDetector proxy) {
         agentProxy = Optional.of(proxy);
     }
 
@@ -181,7 +181,8 @@ public final class TlsMaterial {
                             + identity
                             + ", and its key stays");
         }
-        if (isGood(now) && !next.notAfter().isAfter(verifier.verify(chain, now).notAfter())) {
+        if (isOwnChainValid(now)
+                && !next.notAfter().isAfter(verifier.verify(chain, now).notAfter())) {
             return false;
         }
         if (folder.isPresent()) {
@@ -193,7 +194,7 @@ public final class TlsMaterial {
         return true;
     }
 
-    private boolean isGood(Instant now) {
+    private boolean isOwnChainValid(Instant now) {
         try {
             PeerVerifier.Verified present = verifier.verify(chain, now);
             present.requireValidAt(now);
@@ -205,7 +206,7 @@ public final class TlsMaterial {
     }
 
     /** Verifies and identifies a peer. @throws CertificateException when it is not a currently valid peer */
-    public PeerIdentity judge(List<X509Certificate> peer) throws CertificateException {
+    public PeerIdentity verifyPeer(List<X509Certificate> peer) throws CertificateException {
         PeerVerifier.Verified verified = verifier.verify(peer, clock.instant());
         verified.requireValidAt(clock.instant());
         verified.requireNotRevoked(revocations);
@@ -217,7 +218,7 @@ public final class TlsMaterial {
      *
      * @throws CertificateException when no operator of this cluster has signed it
      */
-    public Revocation revocation(String signed) throws CertificateException {
+    public Revocation verifyRevocation(String signed) throws CertificateException {
         return Revocation.verify(signed, verifier, clock.instant());
     }
 
@@ -239,7 +240,7 @@ public final class TlsMaterial {
                     new TrustManager[] {trustManager(roles)},
                     new SecureRandom());
             // A resumed session would not look at the server's certificate again.
-            context.getClientSessionContext().setSessionTimeout(RESUME_SECONDS);
+            context.getClientSessionContext().setSessionTimeout(SESSION_RESUME_SECONDS);
             return context;
         } catch (GeneralSecurityException e) {
             throw new IllegalStateException("This JDK cannot speak TLS 1.3", e);
@@ -256,7 +257,8 @@ public final class TlsMaterial {
      *
      * @param isRoot recognises that cluster's root, which a node must present last
      */
-    public static SSLContext ofNewcomer(Predicate<X509Certificate> isRoot, InstantSource clock) {
+    public static SSLContext joinSslContext(
+            Predicate<X509Certificate> isRoot, InstantSource clock) {
         TrustManager nodes =
                 new IdentityTrustManager((peers, _) -> {
                     if (!isRoot.test(peers.getLast())) {
@@ -310,7 +312,7 @@ public final class TlsMaterial {
     /** Maps an address to the identity expected there. */
     public interface ExpectedPeer {
         /** Returns the peer id expected at this address; empty if any peer of the role is acceptable. */
-        Optional<String> at(@Nullable String host, int port);
+        Optional<String> idAt(@Nullable String host, int port);
     }
 
     /**
@@ -321,15 +323,19 @@ public final class TlsMaterial {
      *     address can forward the connection to anyone
      */
     public X509ExtendedTrustManager trustManager(
-            String role, ExpectedPeer meant, Optional<PublicKey> twin, SecurityAlarmSink alarms) {
+            String role,
+            ExpectedPeer expectedPeer,
+            Optional<PublicKey> excludedKey,
+            SecurityAlarmSink alarms) {
         Set<String> roles = Set.of(role);
         return new IdentityTrustManager((peers, dialled) -> {
             PeerIdentity peer = identify(peers, roles);
             if (dialled == null) {
                 return;
             }
-            Optional<String> id = meant.at(dialled.getPeerHost(), dialled.getPeerPort());
-            boolean isTwin = twin.filter(peers.getFirst().getPublicKey()::equals).isPresent();
+            Optional<String> id = expectedPeer.idAt(dialled.getPeerHost(), dialled.getPeerPort());
+            boolean isTwin =
+                    excludedKey.filter(peers.getFirst().getPublicKey()::equals).isPresent();
             if (id.isPresent() && (isTwin || !id.get().equals(peer.id()))) {
                 String address = dialled.getPeerHost() + ":" + dialled.getPeerPort();
                 String message =
@@ -351,7 +357,7 @@ public final class TlsMaterial {
 
     private PeerIdentity identify(List<X509Certificate> peers, Set<String> expected)
             throws CertificateException {
-        PeerIdentity peer = judge(peers);
+        PeerIdentity peer = verifyPeer(peers);
         requireRole(peer, expected);
         return peer;
     }
@@ -374,7 +380,7 @@ public final class TlsMaterial {
      *
      * @throws CertificateException unless the chain is currently valid for this cluster and role
      */
-    public PeerIdentity signer(List<X509Certificate> chain, String role)
+    public PeerIdentity verifySigner(List<X509Certificate> chain, String role)
             throws CertificateException {
         return identify(chain, Set.of(role));
     }
@@ -391,13 +397,13 @@ public final class TlsMaterial {
             try {
                 var _ = verifier.verify(peers, clock.instant());
             } catch (CertificateException e) {
-                Log.REFUSALS.tell("Handshake refused: " + e.getMessage());
+                Log.REFUSALS.warn("Handshake refused: " + e.getMessage());
                 throw refusal.apply(e);
             }
         });
     }
 
-    private static void requirePair(PublicKey publicKey, PrivateKey privateKey)
+    private static void requireMatchingKeys(PublicKey publicKey, PrivateKey privateKey)
             throws GeneralSecurityException {
         String algorithm =
                 switch (publicKey.getAlgorithm()) {
@@ -426,25 +432,25 @@ public final class TlsMaterial {
     /** A key manager that offers this process's key under a single alias. */
     private final class OwnKey extends X509ExtendedKeyManager {
         private static final String ALIAS = "own";
-        private final List<X509Certificate> above;
+        private final List<X509Certificate> extraCertificates;
 
-        OwnKey(List<X509Certificate> above) {
-            this.above = above;
+        OwnKey(List<X509Certificate> extraCertificates) {
+            this.extraCertificates = extraCertificates;
         }
 
         /** Key types are written {@code EC}, {@code EC_EC}, {@code EC_RSA}. */
-        private boolean fits(String keyType) {
+        private boolean supportsKeyType(String keyType) {
             return keyType.equals(key.getAlgorithm())
                     || keyType.startsWith(key.getAlgorithm() + "_");
         }
 
         private @Nullable String alias(String... keyTypes) {
-            return Arrays.stream(keyTypes).anyMatch(this::fits) ? ALIAS : null;
+            return Arrays.stream(keyTypes).anyMatch(this::supportsKeyType) ? ALIAS : null;
         }
 
         @Override
         public String @Nullable [] getClientAliases(String type, Principal @Nullable [] issuers) {
-            return fits(type) ? new String[] {ALIAS} : null;
+            return supportsKeyType(type) ? new String[] {ALIAS} : null;
         }
 
         @Override
@@ -478,7 +484,8 @@ public final class TlsMaterial {
 
         @Override
         public X509Certificate[] getCertificateChain(String alias) {
-            return Stream.concat(chain.stream(), above.stream()).toArray(X509Certificate[]::new);
+            return Stream.concat(chain.stream(), extraCertificates.stream())
+                    .toArray(X509Certificate[]::new);
         }
 
         @Override
@@ -489,20 +496,20 @@ public final class TlsMaterial {
 
     private interface PeerTrustManager {
         /** @param dialled the client's engine for an outbound connection; otherwise null */
-        void judge(List<X509Certificate> peers, @Nullable SSLEngine dialled)
+        void verify(List<X509Certificate> peers, @Nullable SSLEngine dialled)
                 throws CertificateException;
     }
 
     /** Checks peer identities. As an extended trust manager, it replaces the JDK's host name verification. */
     private static final class IdentityTrustManager extends X509ExtendedTrustManager {
-        private final PeerTrustManager judge;
+        private final PeerTrustManager delegate;
 
-        IdentityTrustManager(PeerTrustManager judge) {
-            this.judge = judge;
+        IdentityTrustManager(PeerTrustManager delegate) {
+            this.delegate = delegate;
         }
 
         private void check(X509Certificate[] peers) throws CertificateException {
-            judge.judge(List.of(peers), null);
+            delegate.verify(List.of(peers), null);
         }
 
         @Override
@@ -526,7 +533,7 @@ public final class TlsMaterial {
         @Override
         public void checkServerTrusted(X509Certificate[] peers, String type, SSLEngine engine)
                 throws CertificateException {
-            judge.judge(List.of(peers), engine);
+            delegate.verify(List.of(peers), engine);
         }
 
         @Override
@@ -553,10 +560,10 @@ public final class TlsMaterial {
      * @param bytes the total DER size of the chain
      */
     public static void requireSmallChain(long bytes) throws CertificateException {
-        int most = 8 << 10;
-        if (bytes > most) {
+        int maxBytes = 8 << 10;
+        if (bytes > maxBytes) {
             throw new CertificateException(
-                    "Refused certificates of " + bytes + " bytes: a chain has at most " + most);
+                    "Refused certificates of " + bytes + " bytes: a chain has at most " + maxBytes);
         }
     }
 }

@@ -11,7 +11,7 @@ import java.util.Deque;
  */
 final class UnparsedByteTracker {
     /** The heap overhead of a buffered DATA frame. */
-    static final int EACH_BYTES = 512;
+    static final int FRAME_OVERHEAD_BYTES = 512;
 
     /** The gRPC message prefix: a compression flag and a length. */
     private static final int PREFIX_BYTES = 5;
@@ -21,22 +21,22 @@ final class UnparsedByteTracker {
      *
      * @param lastCompleteStart the offset of the last message that is complete once this frame has arrived
      */
-    private record Frame(long end, int cost, long whole) {}
+    private record Frame(long end, int cost, long lastCompleteStart) {}
 
-    private final Deque<Frame> waiting = new ArrayDeque<>(2);
-    private final Deque<Frame> taken = new ArrayDeque<>(2);
-    private long received;
-    private long whole;
-    private long begins;
+    private final Deque<Frame> unconsumedFrames = new ArrayDeque<>(2);
+    private final Deque<Frame> consumedFrames = new ArrayDeque<>(2);
+    private long receivedBytes;
+    private long lastCompleteStart;
+    private long currentMessageStart;
     private int prefixRead;
 
     /** The current message's length while its prefix is being read, and then its remaining bytes. */
     private long length;
 
-    private long bytes;
+    private long bufferedBytes;
 
-    long bytes() {
-        return bytes;
+    long bufferedBytes() {
+        return bufferedBytes;
     }
 
     /** Records the payload of a received DATA frame. */
@@ -53,22 +53,25 @@ final class UnparsedByteTracker {
             }
             if (prefixRead == PREFIX_BYTES && length == 0) {
                 prefixRead = 0;
-                whole = begins;
-                begins = received + at;
+                lastCompleteStart = currentMessageStart;
+                currentMessageStart = receivedBytes + at;
             }
         }
-        received += size;
-        waiting.add(new Frame(received, size + EACH_BYTES, whole));
-        bytes += size + EACH_BYTES;
+        receivedBytes += size;
+        unconsumedFrames.add(
+                new Frame(receivedBytes, size + FRAME_OVERHEAD_BYTES, lastCompleteStart));
+        bufferedBytes += size + FRAME_OVERHEAD_BYTES;
     }
 
     /** Records that gRPC has consumed all but the last {@code unconsumedBytes}. */
-    void takenBut(int left) {
-        while (!waiting.isEmpty() && waiting.getFirst().end <= received - left) {
-            taken.add(waiting.removeFirst());
+    void markConsumed(int unconsumedBytes) {
+        while (!unconsumedFrames.isEmpty()
+                && unconsumedFrames.getFirst().end <= receivedBytes - unconsumedBytes) {
+            consumedFrames.add(unconsumedFrames.removeFirst());
         }
-        while (!taken.isEmpty() && taken.getFirst().end <= taken.getLast().whole) {
-            bytes -= taken.removeFirst().cost;
+        while (!consumedFrames.isEmpty()
+                && consumedFrames.getFirst().end <= consumedFrames.getLast().lastCompleteStart) {
+            bufferedBytes -= consumedFrames.removeFirst().cost;
         }
     }
 }

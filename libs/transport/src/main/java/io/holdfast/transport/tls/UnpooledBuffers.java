@@ -10,13 +10,13 @@ import io.grpc.netty.shaded.io.netty.buffer.Unpooled;
  */
 final class UnpooledBuffers {
     /** Up to this size, a direct buffer's own objects would use about as much heap as the data. */
-    private static final int HEAP_BYTES = 512;
+    private static final int MAX_HEAP_BUFFER_BYTES = 512;
 
     private UnpooledBuffers() {}
 
     /** Returns an empty buffer with exactly this capacity. */
     static ByteBuf buffer(int bytes) {
-        return bytes <= HEAP_BYTES
+        return bytes <= MAX_HEAP_BUFFER_BYTES
                 ? Unpooled.buffer(bytes, bytes)
                 : Unpooled.directBuffer(bytes, bytes);
     }

@@ -47,9 +47,9 @@ public final class CallDeliveryTracker implements ClientInterceptor {
                                 listener) {
                             @Override
                             public void onClose(Status status, Metadata trailers) {
-                                trailers.discardAll(RpcErrors.NOT_SENT);
+                                trailers.discardAll(RpcErrors.NOT_SENT_KEY);
                                 if (!status.isOk() && !sent.get()) {
-                                    trailers.put(RpcErrors.NOT_SENT, "1");
+                                    trailers.put(RpcErrors.NOT_SENT_KEY, "1");
                                 }
                                 super.onClose(status, trailers);
                             }

@@ -36,7 +36,7 @@ public abstract sealed class RemoteException extends IOException {
         }
 
         /** Returns what the user should do next; may be empty. */
-        public String next() {
+        public String advice() {
             return next;
         }
 
@@ -46,27 +46,27 @@ public abstract sealed class RemoteException extends IOException {
         }
 
         /** True when the server has accepted a higher epoch. */
-        public boolean stale() {
+        public boolean isStaleEpoch() {
             return code == ErrorDetail.Code.STALE_EPOCH;
         }
     }
 
     /** The request had no effect, but may succeed later. Retry for a limited time. */
     public static final class Unavailable extends RemoteException {
-        private static final String NOT_SENT = "Cannot connect: ";
+        private static final String NOT_SENT_PREFIX = "Cannot connect: ";
 
         public Unavailable(String message, @Nullable Throwable cause) {
             super(message, cause);
         }
 
         /** Returns the failure for a request that never reached the server, with the transport's reason. */
-        static Unavailable notSent(String why, @Nullable Throwable cause) {
-            return new Unavailable(NOT_SENT + why, cause);
+        static Unavailable notSent(String reason, @Nullable Throwable cause) {
+            return new Unavailable(NOT_SENT_PREFIX + reason, cause);
         }
 
         /** Whether the server itself reported this, rather than being unreachable. */
         public boolean fromServer() {
-            return !String.valueOf(getMessage()).startsWith(NOT_SENT);
+            return !String.valueOf(getMessage()).startsWith(NOT_SENT_PREFIX);
         }
     }
 
@@ -84,7 +84,7 @@ public abstract sealed class RemoteException extends IOException {
         }
 
         /** Returns the server's error message; empty if its response was lost. */
-        public Optional<String> said() {
+        public Optional<String> serverMessage() {
             return Optional.ofNullable(said);
         }
     }

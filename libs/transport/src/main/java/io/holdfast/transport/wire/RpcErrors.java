@@ -40,20 +40,20 @@ import org.slf4j.LoggerFactory;
  */
 public final class RpcErrors {
     /** The error text for a roaming agent that is not connected. */
-    public static final String AWAY = "it roams, and is not connected";
+    public static final String ROAMING_DISCONNECTED = "it roams, and is not connected";
 
     /** The error text for a roaming agent that this node rejects, so waiting would not help. */
-    public static final String NOT_ADMITTED = "it roams, and this node refuses its connection";
+    public static final String ROAMING_REFUSED = "it roams, and this node refuses its connection";
 
     /** The trailer that holds an {@link ErrorDetail}. */
-    public static final Metadata.Key<byte[]> DETAIL =
+    public static final Metadata.Key<byte[]> DETAIL_KEY =
             Metadata.Key.of("holdfast-error-bin", Metadata.BINARY_BYTE_MARSHALLER);
 
     /**
      * Set by this process's channels, never by a server: the request did not leave this process.
      * Anything of this name that came over the wire is removed.
      */
-    static final Metadata.Key<String> NOT_SENT =
+    static final Metadata.Key<String> NOT_SENT_KEY =
             Metadata.Key.of("holdfast-local-not-sent", Metadata.ASCII_STRING_MARSHALLER);
 
     private static final Logger log = LoggerFactory.getLogger(RpcErrors.class);
@@ -67,20 +67,20 @@ public final class RpcErrors {
      * @param maxEpoch for STALE_EPOCH, the highest accepted epoch
      */
     public static StatusRuntimeException status(
-            ErrorDetail.Code code, String message, String next, @Nullable Epoch maxEpoch) {
+            ErrorDetail.Code code, String message, String advice, @Nullable Epoch maxEpoch) {
         ErrorDetail.Builder detail =
-                ErrorDetail.newBuilder().setCode(code).setMessage(message).setNext(next);
+                ErrorDetail.newBuilder().setCode(code).setMessage(message).setNext(advice);
         if (maxEpoch != null) {
             detail.setMaxEpoch(maxEpoch.encoded());
         }
         Metadata trailers = new Metadata();
-        trailers.put(DETAIL, detail.build().toByteArray());
+        trailers.put(DETAIL_KEY, detail.build().toByteArray());
         return statusOf(code).withDescription(message).asRuntimeException(trailers);
     }
 
     /** {@link #status} with code REFUSED. */
-    public static StatusRuntimeException refused(String message, String next) {
-        return status(ErrorDetail.Code.REFUSED, message, next, null);
+    public static StatusRuntimeException refused(String message, String advice) {
+        return status(ErrorDetail.Code.REFUSED, message, advice, null);
     }
 
     /** Maps a handler's exception to a status. An unrecognised one becomes UNKNOWN without detail, meaning an unknown outcome. */
@@ -116,7 +116,9 @@ public final class RpcErrors {
                             "Repair it from the other site: holdfast verify --heal",
                             null);
             default -> {
-                log.warn("An RPC handler failed unexpectedly; its caller sees an unknown outcome", thrown);
+                log.warn(
+                        "An RPC handler failed unexpectedly; its caller sees an unknown outcome",
+                        thrown);
                 yield Status.UNKNOWN
                         .withDescription(ErrorText.of(thrown))
                         .withCause(thrown)
@@ -152,11 +154,11 @@ public final class RpcErrors {
     /** Classifies a call's closing status and trailers as refused, unavailable or unknown. */
     public static RemoteException of(
             Status status, @Nullable Metadata trailers, @Nullable Throwable cause) {
-        byte[] encoded = trailers == null ? null : trailers.get(DETAIL);
+        byte[] encoded = trailers == null ? null : trailers.get(DETAIL_KEY);
         if (encoded != null) {
-            RemoteException told = ofDetail(encoded, cause);
-            if (told != null) {
-                return told;
+            RemoteException detailed = ofDetail(encoded, cause);
+            if (detailed != null) {
+                return detailed;
             }
         }
         RemoteException tls = ofTls(status.getCause(), cause);
@@ -164,11 +166,11 @@ public final class RpcErrors {
             return tls;
         }
         String text = describe(status);
-        if (trailers != null && trailers.containsKey(NOT_SENT)) {
+        if (trailers != null && trailers.containsKey(NOT_SENT_KEY)) {
             // gRPC passes a proxy's status on only as text.
-            return text.contains(NOT_ADMITTED)
+            return text.contains(ROAMING_REFUSED)
                     ? new RemoteException.Refused(
-                            ErrorDetail.Code.UNAUTHORIZED, NOT_ADMITTED, "", null, cause)
+                            ErrorDetail.Code.UNAUTHORIZED, ROAMING_REFUSED, "", null, cause)
                     : RemoteException.Unavailable.notSent(connectFailure(text), cause);
         }
         return switch (status.getCode()) {
@@ -194,14 +196,14 @@ public final class RpcErrors {
     }
 
     /** Reduces an untrusted peer's status, and the detail in its trailers, to single lines. */
-    public static Status inOneLine(Status status, Metadata trailers) {
-        byte[] encoded = trailers.get(DETAIL);
+    public static Status sanitize(Status status, Metadata trailers) {
+        byte[] encoded = trailers.get(DETAIL_KEY);
         if (encoded != null) {
-            trailers.discardAll(DETAIL);
+            trailers.discardAll(DETAIL_KEY);
             try {
                 ErrorDetail detail = ErrorDetail.parseFrom(encoded);
                 trailers.put(
-                        DETAIL,
+                        DETAIL_KEY,
                         detail.toBuilder()
                                 .setMessage(LogSanitizer.of(detail.getMessage()))
                                 .setNext(LogSanitizer.of(detail.getNext()))
@@ -288,8 +290,8 @@ public final class RpcErrors {
 
     /** The usual reasons why no connection is made, without the transport's internals. */
     private static String connectFailure(String text) {
-        if (text.contains(AWAY)) {
-            return AWAY;
+        if (text.contains(ROAMING_DISCONNECTED)) {
+            return ROAMING_DISCONNECTED;
         }
         return Stream.of(
                         "connection refused",

@@ -19,7 +19,7 @@ import java.util.function.Supplier;
 
 /** Converts values to and from their wire form. */
 public final class WireCodec {
-    public static final int PROTOCOL = 2;
+    public static final int PROTOCOL_VERSION = 2;
 
     /** The largest message, in bytes: a 4 MiB chunk and its seal exceed gRPC's default. */
     public static final int MAX_MESSAGE_BYTES = 8 << 20;
@@ -41,9 +41,9 @@ public final class WireCodec {
      * @param field the field's name, for the error message
      * @throws FormatException for any other length
      */
-    public static UUID uuid(ByteString bytes, String what) {
+    public static UUID uuid(ByteString bytes, String field) {
         if (bytes.size() != 16) {
-            throw new FormatException(what, bytes.size() + " bytes", 0, "the 16 bytes of a UUID");
+            throw new FormatException(field, bytes.size() + " bytes", 0, "the 16 bytes of a UUID");
         }
         ByteBuffer buffer = bytes.asReadOnlyByteBuffer();
         return new UUID(buffer.getLong(), buffer.getLong());
@@ -156,12 +156,12 @@ public final class WireCodec {
                 .setCluster(bytes(cluster))
                 .setEpoch(epoch.encoded())
                 .setOperation(bytes(operation))
-                .setProtocol(PROTOCOL)
+                .setProtocol(PROTOCOL_VERSION)
                 .build();
     }
 
     /** A context of a rehearsal, with a new operation id. */
-    public static RequestContext rehearsal(UUID cluster, Epoch epoch) {
+    public static RequestContext rehearsalContext(UUID cluster, Epoch epoch) {
         return context(cluster, epoch).toBuilder().setNamespace(EpochNamespace.DRILL).build();
     }
 

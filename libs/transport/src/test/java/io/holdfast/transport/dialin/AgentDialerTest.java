@@ -21,7 +21,7 @@ class AgentDialerTest {
         TestPki pki = new TestPki(UUID.randomUUID());
         Endpoint old = Endpoint.parse("127.0.0.9:8446");
         DialInService service = new DialInService((_, _) -> Optional.empty());
-        service.announce(List.of(old));
+        service.announceServers(List.of(old));
         BlockingQueue<List<Endpoint>> learned = new LinkedBlockingQueue<>();
         InetSocketAddress loopback = new InetSocketAddress("127.0.0.2", 0);
         try (GrpcServerHost node =
@@ -39,7 +39,7 @@ class AgentDialerTest {
             assertThat(learned.take()).containsExactly(old);
             dialer.dial(List.of(old));
 
-            service.announce(List.of(moved));
+            service.announceServers(List.of(moved));
             assertThat(learned.poll(30, TimeUnit.SECONDS)).containsExactly(moved);
         }
     }

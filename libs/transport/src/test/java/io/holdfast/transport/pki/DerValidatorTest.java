@@ -152,7 +152,7 @@ class DerValidatorTest {
     void nestingIsRefusedInAJdkHandshake() throws Exception {
         try (SSLServerSocket port =
                 (SSLServerSocket)
-                        NODE.sslContext(PeerIdentity.PRODUCTION)
+                        NODE.sslContext(PeerIdentity.PRODUCTION_ROLES)
                                 .getServerSocketFactory()
                                 .createServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
             port.setNeedClientAuth(true);
@@ -181,7 +181,7 @@ class DerValidatorTest {
         TlsMaterial thief =
                 TlsMaterial.of(new MemberCredentials(EVIL.root(), chain, EVIL.key()), EVIL.clock());
         try (var socket =
-                thief.sslContext(PeerIdentity.PRODUCTION)
+                thief.sslContext(PeerIdentity.PRODUCTION_ROLES)
                         .getSocketFactory()
                         .createSocket("127.0.0.1", port)) {
             return socket.getInputStream().read();

@@ -16,7 +16,7 @@ class EcKeysTest {
         KeyPairGenerator keys = KeyPairGenerator.getInstance("EC");
         keys.initialize(new ECGenParameterSpec("secp256r1"));
         PublicKey key = keys.generateKeyPair().getPublic();
-        assertThat(EcKeys.publicKey(EcKeys.print(key))).isEqualTo(key);
+        assertThat(EcKeys.publicKey(EcKeys.toBase64(key))).isEqualTo(key);
         byte[] beside = key.getEncoded();
         beside[beside.length - 1] ^= 1;
         assertThatThrownBy(() -> EcKeys.publicKey(Base64.getEncoder().encodeToString(beside)))

@@ -30,13 +30,13 @@ class CertifiedRightsTest {
     void aDeputyPassesOnWhatItWasGivenAndNoMore() throws Exception {
         CertificateAuthority deputy =
                 pki.local
-                        .giving(SOME)
+                        .withRights(SOME)
                         .createDeputy(IssuerIdentity.Scope.OPERATOR, "bob", begins, LIFE);
 
         assertThat(node.verifier().verify(bob(deputy), begins).rights()).isEqualTo(SOME);
         for (String more : List.of("administrator", "viewer")) {
             X509Certificate[] chain =
-                    bob(deputy.giving(Rights.parse(more))).toArray(X509Certificate[]::new);
+                    bob(deputy.withRights(Rights.parse(more))).toArray(X509Certificate[]::new);
             assertThatThrownBy(() ->
                             node.trustManager(Set.of("operator")).checkClientTrusted(chain, "EC"))
                     .hasMessageContaining("the invitation was for");
@@ -45,13 +45,13 @@ class CertifiedRightsTest {
 
     @Test
     void aRenewalKeepsTheRights() throws Exception {
-        X509Certificate old = bob(pki.local.giving(SOME)).getFirst();
+        X509Certificate old = bob(pki.local.withRights(SOME)).getFirst();
         assertThat(CertifiedRights.of(pki.local.renew(old, LIFE).getFirst())).isEqualTo(SOME);
         assertThat(CertifiedRights.of(bob(pki.local).getFirst())).isEqualTo(Rights.ADMINISTRATOR);
     }
 
     private Revocation revoke(String rights, String subject) throws CertificateException {
-        return node.revocation(
+        return node.verifyRevocation(
                 Revocation.sign(pki.operator(rights), List.of(subject), InstantSource.system())
                         .text());
     }

@@ -89,7 +89,7 @@ class ConnectionLimiterTest {
     }
 
     private static int allowedIn(int seconds) {
-        return BURST + seconds * HandshakeLimiter.PER_SECOND;
+        return BURST + seconds * HandshakeLimiter.TOKENS_PER_SECOND;
     }
 
     @Test
@@ -99,7 +99,7 @@ class ConnectionLimiterTest {
         assertThat(accept(2 * BURST, _ -> NEIGHBOUR)).hasSize(BURST);
         assertThat(process.availablePermits()).isEqualTo(OF_PROCESS - BURST);
 
-        pass(HandshakeLimiter.REPORTED);
+        pass(HandshakeLimiter.FLOOD_REPORT_TTL);
         assertThat(floods()).isEmpty();
         assertThat(accept(2 * BURST, _ -> FLOODER)).hasSize(BURST);
         assertThat(floods()).as("old failures are forgotten").isEmpty();
@@ -169,7 +169,7 @@ class ConnectionLimiterTest {
     void equalsEvictOnlyWhoHasHadTimeToAuthenticate() {
         assertThat(accept(MAX_PENDING + 5, n -> "2001:db8::" + n)).hasSize(MAX_PENDING);
         assertThat(evicted).isEmpty();
-        pass(Duration.ofSeconds(GrpcTls.HANDSHAKE_SECONDS));
+        pass(Duration.ofSeconds(GrpcTls.HANDSHAKE_TIMEOUT_SECONDS));
         assertThat(accept(NEIGHBOUR)).isNotNull();
         assertThat(evicted).containsExactly("2001:db8::0");
     }
@@ -197,17 +197,17 @@ class ConnectionLimiterTest {
 
     @Test
     void theProcessLimitFollowsFilesAndHeap() {
-        assertThat(ConnectionLimiter.maxOfProcess(1_024, 8L << 30)).isEqualTo(512);
-        assertThat(ConnectionLimiter.maxOfProcess(1 << 20, 256L << 20)).isEqualTo(4_096);
-        assertThat(ConnectionLimiter.maxOfProcess(20_000, 8L << 30)).isEqualTo(11_808);
-        assertThat(ConnectionLimiter.maxOfProcess(10, 1)).isEqualTo(64);
+        assertThat(ConnectionLimiter.processLimit(1_024, 8L << 30)).isEqualTo(512);
+        assertThat(ConnectionLimiter.processLimit(1 << 20, 256L << 20)).isEqualTo(4_096);
+        assertThat(ConnectionLimiter.processLimit(20_000, 8L << 30)).isEqualTo(11_808);
+        assertThat(ConnectionLimiter.processLimit(10, 1)).isEqualTo(64);
     }
 
     @Test
     void costlyHandshakesStopThoseThatTheirAddressHasBegun() {
         int read = 0;
         for (Connection connection : accept(200, _ -> FLOODER)) {
-            if (new HandshakeCostLimiter(connection).read(1, () -> {})) {
+            if (new HandshakeCostLimiter(connection).meterRead(1, () -> {})) {
                 connection.chargeCpu(Duration.ofSeconds(1).toNanos());
                 read++;
             }
@@ -236,18 +236,20 @@ class ConnectionLimiterTest {
                         Thread.onSpinWait();
                     }
                 };
-        assertThat(new HandshakeCostLimiter(accept(FLOODER)).read(1, works)).isTrue();
+        assertThat(new HandshakeCostLimiter(accept(FLOODER)).meterRead(1, works)).isTrue();
         assertThat(accept(BURST, _ -> FLOODER)).hasSizeLessThan(BURST - 10);
     }
 
     @Test
     void aHandshakeWithoutEndIsCut() {
         HandshakeCostLimiter meter = new HandshakeCostLimiter(accept(FLOODER));
-        assertThat(meter.read(2048, () -> {})).isTrue();
-        assertThat(meter.read(64 << 10, () -> {})).as("with the first call behind it").isTrue();
-        assertThat(meter.read(1, () -> {})).isFalse();
+        assertThat(meter.meterRead(2048, () -> {})).isTrue();
+        assertThat(meter.meterRead(64 << 10, () -> {}))
+                .as("with the first call behind it")
+                .isTrue();
+        assertThat(meter.meterRead(1, () -> {})).isFalse();
         HandshakeCostLimiter drip = new HandshakeCostLimiter(accept(FLOODER));
-        assertThat(IntStream.range(0, 1000).filter(_ -> drip.read(1, () -> {})).count())
+        assertThat(IntStream.range(0, 1000).filter(_ -> drip.meterRead(1, () -> {})).count())
                 .isBetween(100L, 300L);
     }
 }

@@ -181,7 +181,7 @@ class GrpcTlsTest {
     @Test
     void bothSitesTrustEachOthersIssuingAuthority() throws Exception {
         GrpcServerHost host = serve(pki.member(PeerIdentity.STORAGE, "s1"));
-        var dr = pki.root.createIssuing("dr", Duration.ofDays(100));
+        var dr = pki.root.createMemberIssuer("dr", Duration.ofDays(100));
         TlsMaterial drNode =
                 TlsMaterial.of(
                         dr.enrol(
@@ -237,7 +237,7 @@ class GrpcTlsTest {
         TlsMaterial node = pki.member(PeerIdentity.NODE, "l1");
         Map<String, Instant> revoked =
                 new ConcurrentHashMap<>(Map.of("issuer/local", Instant.now()));
-        node.obey(subject -> Optional.ofNullable(revoked.get(subject)));
+        node.setRevocations(subject -> Optional.ofNullable(revoked.get(subject)));
         GrpcServerHost host =
                 GrpcServerHost.builder(node)
                         .listen(new InetSocketAddress("127.0.0.1", 0))
@@ -285,7 +285,7 @@ class GrpcTlsTest {
         GrpcServerHost host = serve(pki.member(PeerIdentity.STORAGE, "s1"));
         TlsMaterial evil = pki.member(PeerIdentity.AGENT, "evil");
         List<ManagedChannel> channels = new ArrayList<>();
-        for (int i = 0; i < PeerAuthInterceptor.AGENT_CALLS; i++) {
+        for (int i = 0; i < PeerAuthInterceptor.MAX_CALLS_PER_AGENT; i++) {
             if (i % 8 == 0) {
                 // Calls made before there is a connection may fail at once.
                 ManagedChannel channel = dial(host, evil, PeerIdentity.STORAGE);
@@ -518,7 +518,7 @@ class GrpcTlsTest {
             ManagedChannel channel = cache.channel(endpoint, Set.of(PeerIdentity.STORAGE));
             assertThat(cache.channel(endpoint, Set.of(PeerIdentity.STORAGE))).isSameAs(channel);
             assertThat(cache.channel(endpoint, Set.of(PeerIdentity.AGENT))).isNotSameAs(channel);
-            cache.forget(endpoint);
+            cache.evict(endpoint);
             assertThat(channel.isShutdown()).isTrue();
         }
     }

@@ -87,7 +87,7 @@ class InboundBufferLimiterTest {
         EmbeddedChannel channel = channel();
         byte[] settings = frame(4, 0, 6);
         var _ = pass(channel, PREFACE);
-        for (int i = 0; i < InboundBufferLimiter.MOST_IDLE_FRAMES; i++) {
+        for (int i = 0; i < InboundBufferLimiter.CONTROL_FRAME_BURST; i++) {
             var _ = pass(channel, settings);
         }
         assertThat(channel.isOpen()).isTrue();
@@ -96,13 +96,13 @@ class InboundBufferLimiterTest {
         for (int i = 0; i < 1_000; i++) {
             var _ = pass(channel, frame(8, 0, 4)); // windows, for what it got
         }
-        for (int i = 0; i < 2 * InboundBufferLimiter.MOST_IDLE_FRAMES; i++) {
+        for (int i = 0; i < 2 * InboundBufferLimiter.CONTROL_FRAME_BURST; i++) {
             channel.writeOutbound(Unpooled.wrappedBuffer(frame(6, 0, 8)));
             ((ByteBuf) channel.readOutbound()).release();
             var _ = pass(channel, frame(6, 1, 8)); // the answer
         }
         assertThat(channel.isOpen()).isTrue();
-        for (int i = 0; i < 2 * InboundBufferLimiter.MOST_IDLE_FRAMES && channel.isOpen(); i++) {
+        for (int i = 0; i < 2 * InboundBufferLimiter.CONTROL_FRAME_BURST && channel.isOpen(); i++) {
             channel.writeOutbound(Unpooled.wrappedBuffer(frame(4, 1, 0)));
             ((ByteBuf) channel.readOutbound()).release();
             var _ = pass(channel, settings);
@@ -116,7 +116,9 @@ class InboundBufferLimiterTest {
             EmbeddedChannel channel = channel();
             channel.pipeline()
                     .addFirst(
-                            channel.pipeline().get(InboundBufferLimiter.class).tlsBacklog(channel));
+                            channel.pipeline()
+                                    .get(InboundBufferLimiter.class)
+                                    .newTlsBacklogLimiter(channel));
             int written = 0;
             for (; channel.isOpen() && written < 2 * TlsBacklogLimiter.MAX_RECORDS; written++) {
                 var _ =
@@ -217,7 +219,7 @@ class InboundBufferLimiterTest {
         }
         assertThat(channel.isOpen()).isFalse();
         assertThat(asked).isLessThan(40_000);
-        assertThat(kept.unread()).as("what waited is let go with the connection").isZero();
+        assertThat(kept.unreadBytes()).as("what waited is let go with the connection").isZero();
     }
 
     @Test
@@ -228,7 +230,7 @@ class InboundBufferLimiterTest {
             channel.outboundMessages().clear();
         }
         assertThat(channel.isOpen()).isTrue();
-        assertThat(kept.unread()).isZero();
+        assertThat(kept.unreadBytes()).isZero();
         var _ = channel.finishAndReleaseAll();
     }
 
@@ -248,7 +250,7 @@ class InboundBufferLimiterTest {
             sent.writeBytes(PREFACE);
             for (int i = 0; i < 40; i++) {
                 int type = random.nextInt(3) == 0 ? 0 : random.nextInt(10);
-                int most = type == 4 ? 6 * InboundBufferLimiter.MOST_SETTINGS : 2_000;
+                int most = type == 4 ? 6 * InboundBufferLimiter.MAX_SETTINGS_PER_FRAME : 2_000;
                 sent.writeBytes(frame(type, 0, random.nextInt(4) == 0 ? 0 : random.nextInt(most)));
             }
             byte[] all = sent.toByteArray();
@@ -271,7 +273,8 @@ class InboundBufferLimiterTest {
     void anAnswerHasHeadersTwiceAtMost() throws Exception {
         DefaultHttp2Connection http = new DefaultHttp2Connection(false);
         EmbeddedChannel channel =
-                new EmbeddedChannel(new InboundBufferLimiter("thief", kept, http).ofAnswers());
+                new EmbeddedChannel(
+                        new InboundBufferLimiter("thief", kept, http).limitResponseHeaders());
         http.local().createStream(0x01010101, true); // the stream of such a frame
         byte[] headers = frame(1, 4, 100);
         var _ = pass(channel, headers, headers);
@@ -285,7 +288,9 @@ class InboundBufferLimiterTest {
     void resetsEarnAPeerNothing() {
         EmbeddedChannel channel = channel();
         var _ = pass(channel, PREFACE);
-        for (int i = 0; i < 10 * InboundBufferLimiter.MOST_IDLE_FRAMES && channel.isOpen(); i++) {
+        for (int i = 0;
+                i < 10 * InboundBufferLimiter.CONTROL_FRAME_BURST && channel.isOpen();
+                i++) {
             channel.writeOutbound(Unpooled.wrappedBuffer(frame(3, 0, 4)));
             ((ByteBuf) channel.readOutbound()).release();
             var _ = pass(channel, frame(4, 0, 6));

@@ -170,7 +170,7 @@ class PortLimitsTest {
                             HandshakeLimiter.BURST / 2,
                             HandshakeLimiter.BURST
                                     + 1
-                                    + (int) (seconds * HandshakeLimiter.PER_SECOND));
+                                    + (int) (seconds * HandshakeLimiter.TOKENS_PER_SECOND));
             assertServes(host, PeerIdentity.AGENT, "victim");
         }
     }

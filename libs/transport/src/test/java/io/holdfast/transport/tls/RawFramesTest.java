@@ -154,7 +154,7 @@ class RawFramesTest {
     @Test
     void itCannotOpenStreamsWithoutEnd() throws IOException {
         SSLSocket socket = called();
-        byte[][] promises = new byte[Http2StreamLimiter.MOST][];
+        byte[][] promises = new byte[Http2StreamLimiter.MAX_STREAMS][];
         for (int i = 0; i < promises.length; i++) {
             promises[i] =
                     frame(
@@ -183,12 +183,13 @@ class RawFramesTest {
                             ":path", "/" + StorageGrpc.getPutMethod().getFullMethodName(),
                             "content-type", "application/grpc",
                             "te", "trailers");
-            for (int i = 0; i < Http2StreamLimiter.MOST; i++) {
+            for (int i = 0; i < Http2StreamLimiter.MAX_STREAMS; i++) {
                 socket.getOutputStream().write(frame(HEADERS, END_HEADERS, 1 + 2 * i, headers));
                 readUntil(socket, HEADERS);
             }
             assertThat(bears(socket)).isTrue();
-            byte[] oneMore = frame(HEADERS, END_HEADERS, 1 + 2 * Http2StreamLimiter.MOST, headers);
+            byte[] oneMore =
+                    frame(HEADERS, END_HEADERS, 1 + 2 * Http2StreamLimiter.MAX_STREAMS, headers);
             assertThat(bears(socket, oneMore)).isFalse();
         }
     }
@@ -480,7 +481,7 @@ class RawFramesTest {
     @Test
     void connectionsThatItSendsAwayAndKeepsOpenAreCut() throws IOException {
         byte[] goAway = frame(GOAWAY, 0, 0, ByteBuffer.allocate(8).putInt(FIRST_CALL).array());
-        for (int i = 0; i < BoundedTlsNegotiator.MOST_TO_AGENT + 2; i++) {
+        for (int i = 0; i < BoundedTlsNegotiator.MAX_CONNECTIONS_TO_AGENT + 2; i++) {
             assertThat(bears(called(), goAway)).isTrue();
         }
         assertThat(bears(accepted.getFirst())).isFalse();

@@ -30,14 +30,14 @@ class RefusalLoggerTest {
     void aFloodIsCountedAndNotWritten() {
         RefusalLogger refusals = new RefusalLogger(logger(), () -> now);
         for (int i = 0; i < 100_000; i++) {
-            refusals.tell("refused " + i);
+            refusals.warn("refused " + i);
         }
         assertThat(lines).hasSize(20).endsWith("refused 19");
         now += TimeUnit.SECONDS.toNanos(1);
-        refusals.tell("refused again");
+        refusals.warn("refused again");
         assertThat(lines).hasSize(21).last().isEqualTo("refused again (and 99980 more before it)");
         now += TimeUnit.SECONDS.toNanos(5);
-        refusals.tell("x".repeat(1_000_000));
+        refusals.warn("x".repeat(1_000_000));
         assertThat(lines).last().asString().hasSize(RefusalLogger.MAX_CHARS + 3);
     }
 }

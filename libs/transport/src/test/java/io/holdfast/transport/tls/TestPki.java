@@ -28,7 +28,7 @@ public final class TestPki {
         Instant then = Instant.now().minus(Duration.ofDays(30));
         this.root =
                 CertificateAuthority.createRoot(cluster, Duration.ofDays(3650), () -> then, random);
-        this.local = root.createIssuing("local", Duration.ofDays(1825));
+        this.local = root.createMemberIssuer("local", Duration.ofDays(1825));
     }
 
     public TlsMaterial member(String role, String id) {
@@ -53,7 +53,7 @@ public final class TestPki {
     /** An operator with these rights. */
     public TlsMaterial operator(String rights) {
         return material(
-                local.giving(Rights.parse(rights))
+                local.withRights(Rights.parse(rights))
                         .enrol("operator", "bob", Duration.ofDays(60), List.of()));
     }
 

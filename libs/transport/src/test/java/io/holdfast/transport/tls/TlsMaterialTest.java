@@ -57,7 +57,7 @@ class TlsMaterialTest {
                         folder.resolve("local"), InstantSource.system(), new SecureRandom());
         assertThat(root.cluster()).isEqualTo(pki.cluster);
         assertThat(local.root()).isEqualTo(pki.root.root());
-        CertificateAuthority dr = root.createIssuing("dr", Duration.ofDays(1));
+        CertificateAuthority dr = root.createMemberIssuer("dr", Duration.ofDays(1));
         for (CertificateAuthority authority : List.of(local, dr)) {
             MemberCredentials issued =
                     authority.enrol("agent", "a", Duration.ofDays(60), List.of());
@@ -68,7 +68,7 @@ class TlsMaterialTest {
                                     .role())
                     .isEqualTo("agent");
         }
-        assertThatThrownBy(() -> local.createIssuing("x", Duration.ofDays(1)))
+        assertThatThrownBy(() -> local.createMemberIssuer("x", Duration.ofDays(1)))
                 .isInstanceOf(IllegalStateException.class);
         assertThatThrownBy(() -> local.enrol("root", "x", Duration.ofDays(1), List.of()))
                 .hasMessageContaining("role");
@@ -124,7 +124,7 @@ class TlsMaterialTest {
     private static String shake(TlsMaterial server, TlsMaterial client) throws Exception {
         try (SSLServerSocket listening =
                 (SSLServerSocket)
-                        server.sslContext(PeerIdentity.PRODUCTION)
+                        server.sslContext(PeerIdentity.PRODUCTION_ROLES)
                                 .getServerSocketFactory()
                                 .createServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
             listening.setNeedClientAuth(true);
@@ -140,7 +140,7 @@ class TlsMaterialTest {
                     });
             try (SSLSocket socket =
                     (SSLSocket)
-                            client.sslContext(PeerIdentity.PRODUCTION)
+                            client.sslContext(PeerIdentity.PRODUCTION_ROLES)
                                     .getSocketFactory()
                                     .createSocket(
                                             InetAddress.getLoopbackAddress(),

@@ -15,17 +15,17 @@ class UnparsedByteTrackerTest {
     @Test
     void whatWaitsCountsAndSoDoTheLastWholeMessageAndTheNext() {
         UnparsedByteTracker stream = new UnparsedByteTracker();
-        int each = 1_000 + UnparsedByteTracker.EACH_BYTES;
+        int each = 1_000 + UnparsedByteTracker.FRAME_OVERHEAD_BYTES;
         for (int i = 0; i < 5; i++) {
             stream.add(message(1_000));
         }
-        stream.takenBut(5_000);
-        assertThat(stream.bytes()).isEqualTo(5 * each);
-        stream.takenBut(2_000);
-        assertThat(stream.bytes()).isEqualTo(3 * each);
+        stream.markConsumed(5_000);
+        assertThat(stream.bufferedBytes()).isEqualTo(5 * each);
+        stream.markConsumed(2_000);
+        assertThat(stream.bufferedBytes()).isEqualTo(3 * each);
         stream.add(message(2_000).slice(0, 1_000));
-        stream.takenBut(0);
-        assertThat(stream.bytes()).isEqualTo(2 * each);
+        stream.markConsumed(0);
+        assertThat(stream.bufferedBytes()).isEqualTo(2 * each);
     }
 
     @Test
@@ -41,9 +41,9 @@ class UnparsedByteTrackerTest {
             while (all.isReadable()) {
                 int some = random.nextBoolean() ? 1 + random.nextInt(4) : 400;
                 stream.add(all.readSlice(Math.min(some, all.readableBytes())));
-                stream.takenBut(0);
+                stream.markConsumed(0);
             }
-            assertThat(stream.bytes()).as("seed %d", seed).isBetween(2_000L, 20_000L);
+            assertThat(stream.bufferedBytes()).as("seed %d", seed).isBetween(2_000L, 20_000L);
         }
     }
 }

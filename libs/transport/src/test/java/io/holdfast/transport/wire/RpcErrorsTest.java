@@ -67,7 +67,7 @@ class RpcErrorsTest {
         assertThat(RpcErrors.of(code.toStatus().asRuntimeException())).isInstanceOf(expected);
 
         Metadata notSent = new Metadata();
-        notSent.put(RpcErrors.NOT_SENT, "1");
+        notSent.put(RpcErrors.NOT_SENT_KEY, "1");
         assertThat(RpcErrors.of(code.toStatus().asRuntimeException(notSent)))
                 .isInstanceOf(RemoteException.Unavailable.class);
     }
@@ -75,7 +75,7 @@ class RpcErrorsTest {
     @Test
     void damagedDetailIsUnknown() {
         Metadata trailers = new Metadata();
-        trailers.put(RpcErrors.DETAIL, new byte[] {1, 2, 3});
+        trailers.put(RpcErrors.DETAIL_KEY, new byte[] {1, 2, 3});
         assertThat(RpcErrors.of(Status.NOT_FOUND.asRuntimeException(trailers)))
                 .isInstanceOf(RemoteException.Unknown.class);
     }
@@ -121,7 +121,7 @@ class RpcErrorsTest {
                         e -> {
                             RemoteException.Refused refused =
                                     (RemoteException.Refused) RpcErrors.of(e);
-                            assertThat(refused.stale()).isTrue();
+                            assertThat(refused.isStaleEpoch()).isTrue();
                             assertThat(refused.maxEpoch()).contains(THREE);
                         });
         assertThat(check.acceptStale(stale).stale()).isTrue();

@@ -18,55 +18,56 @@ import io.netty.util.ReferenceCountUtil;
 
 /**
  * Limits the connections of a port that needs no client certificate. For its {@link ConnectionLimiter}, a connection has
- * authenticated once it has shown a session; until then it gets {@value #OF_STRANGER} responses, so that the limit on handshakes
+ * authenticated once it has shown a session; until then it gets {@value #MAX_ANONYMOUS_RESPONSES} responses, so that the limit on handshakes
  * also limits anonymous requests. A connection carries one request at a time and has a {@link RequestDeadlineHandler}; {@link
  * RequestHeaderLimiter} and {@link TlsRecordLimiter} limit its memory and CPU time. Thread-safe.
  */
 public final class BrowserConnectionLimiter implements NettyServerCustomizer {
-    static final int OF_STRANGER = 16;
+    static final int MAX_ANONYMOUS_RESPONSES = 16;
 
     /** Lower than on other ports, since each pending connection may hold a request in the heap. */
     private static final int MAX_PENDING = 256;
 
-    private final HandshakeMemoryLimiter sent = new HandshakeMemoryLimiter();
+    private final HandshakeMemoryLimiter handshakeLimiter = new HandshakeMemoryLimiter();
 
     /** Marks a connection that has presented a session, so that a flood of anonymous ones cannot evict it. */
-    public static void welcome(Channel channel, String who) {
-        HttpConnectionLimiter.authenticate(channel, who);
+    public static void markAuthenticated(Channel channel, String user) {
+        HttpConnectionLimiter.authenticate(channel, user);
     }
 
     @Override
     public NettyServerCustomizer specializeForChannel(Channel channel, ChannelRole role) {
-        return HttpConnectionLimiter.customizer(this, channel, role, MAX_PENDING, this::bound);
+        return HttpConnectionLimiter.customizer(
+                this, channel, role, MAX_PENDING, this::installLimits);
     }
 
-    private void bound(Channel channel) {
+    private void installLimits(Channel channel) {
         String codec = ChannelPipelineCustomizer.HANDLER_HTTP_SERVER_CODEC;
-        sent.bound(channel.pipeline());
+        handshakeLimiter.install(channel.pipeline());
         channel.pipeline()
                 .addAfter(codec, null, new RequestDeadlineHandler())
                 .addAfter(codec, null, new OneAtATime());
-        RequestHeaderLimiter.bound(channel.pipeline());
-        TlsRecordLimiter.bound(channel);
+        RequestHeaderLimiter.install(channel.pipeline());
+        TlsRecordLimiter.install(channel);
     }
 
     /** Disconnects clients that pipeline requests, or send malformed, compressed or chunked ones. */
     private static final class OneAtATime extends ChannelDuplexHandler {
-        private boolean asked;
-        private int answers;
-        private boolean last;
+        private boolean requestPending;
+        private int responseCount;
+        private boolean closeAfterResponse;
 
         @Override
         public void channelRead(ChannelHandlerContext context, Object message) {
             if (message instanceof HttpRequest request) {
-                if (asked
-                        || last
+                if (requestPending
+                        || closeAfterResponse
                         || request.decoderResult().isFailure()
                         || request.headers().contains(HttpHeaderNames.CONTENT_ENCODING)
                         || request.headers().contains(HttpHeaderNames.TRANSFER_ENCODING)) {
-                    HttpConnectionLimiter.cut(context.channel());
+                    HttpConnectionLimiter.closeImmediately(context.channel());
                 }
-                asked = true;
+                requestPending = true;
             }
             if (context.channel().isOpen()) {
                 context.fireChannelRead(message);
@@ -78,14 +79,14 @@ public final class BrowserConnectionLimiter implements NettyServerCustomizer {
         @Override
         public void write(ChannelHandlerContext context, Object message, ChannelPromise promise) {
             if (message instanceof HttpResponse response) {
-                asked = false;
-                if (!HttpConnectionLimiter.of(context.channel()).isAuthenticated()
-                        && ++answers >= OF_STRANGER) {
+                requestPending = false;
+                if (!HttpConnectionLimiter.connectionOf(context.channel()).isAuthenticated()
+                        && ++responseCount >= MAX_ANONYMOUS_RESPONSES) {
                     response.headers().set(HttpHeaderNames.CONNECTION, HttpHeaderValues.CLOSE);
-                    last = true;
+                    closeAfterResponse = true;
                 }
             }
-            if (last && message instanceof LastHttpContent) {
+            if (closeAfterResponse && message instanceof LastHttpContent) {
                 context.write(message, promise.unvoid()).addListener(ChannelFutureListener.CLOSE);
             } else {
                 var _ = context.write(message, promise);
@@ -95,7 +96,7 @@ public final class BrowserConnectionLimiter implements NettyServerCustomizer {
         /** Disconnects without logging, so that anonymous peers and certificate warnings cannot flood the log. */
         @Override
         public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
-            HttpConnectionLimiter.cut(context.channel());
+            HttpConnectionLimiter.closeImmediately(context.channel());
         }
     }
 }

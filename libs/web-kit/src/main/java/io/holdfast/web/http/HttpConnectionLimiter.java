@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Applies a {@link ConnectionLimiter} to the Netty channels of an HTTP port. */
 public final class HttpConnectionLimiter {
-    public static final int MAX_OF_PEER = 100;
+    public static final int MAX_CONNECTIONS_PER_PEER = 100;
 
     /** Set on every accepted channel. */
     public static final AttributeKey<ConnectionLimiter.Connection> CONNECTION =
@@ -22,20 +22,20 @@ public final class HttpConnectionLimiter {
 
     /** Adds an {@link Acceptor} to a listener, and calls {@code installer} once a connection's pipeline is built. */
     public static NettyServerCustomizer customizer(
-            NettyServerCustomizer all,
+            NettyServerCustomizer parent,
             Channel channel,
             ChannelRole role,
             int maxPending,
-            Consumer<Channel> bound) {
+            Consumer<Channel> installer) {
         if (role == ChannelRole.LISTENER) {
             channel.pipeline().addFirst(new Acceptor(maxPending));
         }
         return role != ChannelRole.CONNECTION
-                ? all
+                ? parent
                 : new NettyServerCustomizer() {
                     @Override
                     public void onInitialPipelineBuilt() {
-                        bound.accept(channel);
+                        installer.accept(channel);
                     }
                 };
     }
@@ -52,16 +52,16 @@ public final class HttpConnectionLimiter {
         @Override
         public void channelRead(ChannelHandlerContext context, Object accepted) {
             if (limiter == null) {
-                ConnectionLimiter made =
+                ConnectionLimiter created =
                         ConnectionLimiter.of(context.channel().localAddress(), maxPending);
-                var _ = context.channel().closeFuture().addListener(_ -> made.close());
-                limiter = made;
+                var _ = context.channel().closeFuture().addListener(_ -> created.close());
+                limiter = created;
             }
             Channel channel = (Channel) accepted;
             ConnectionLimiter.Connection connection =
                     limiter.accept(
                             channel.remoteAddress(),
-                            () -> channel.eventLoop().execute(() -> cut(channel)));
+                            () -> channel.eventLoop().execute(() -> closeImmediately(channel)));
             if (connection == null) {
                 channel.unsafe().closeForcibly();
                 return;
@@ -72,19 +72,19 @@ public final class HttpConnectionLimiter {
         }
     }
 
-    public static ConnectionLimiter.Connection of(Channel channel) {
+    public static ConnectionLimiter.Connection connectionOf(Channel channel) {
         return channel.attr(CONNECTION).get();
     }
 
     /** Records that the peer presented a session or an invitation. Disconnects it if it has too many connections. */
-    public static void authenticate(Channel channel, String who) {
-        if (!of(channel).authenticate(who, MAX_OF_PEER)) {
-            cut(channel);
+    public static void authenticate(Channel channel, String peer) {
+        if (!connectionOf(channel).authenticate(peer, MAX_CONNECTIONS_PER_PEER)) {
+            closeImmediately(channel);
         }
     }
 
     /** Closes the socket directly. {@code channel.close()} goes through TLS, which would wait for an unresponsive peer. */
-    public static void cut(Channel channel) {
+    public static void closeImmediately(Channel channel) {
         ChannelHandlerContext first = channel.pipeline().firstContext();
         var _ = first == null ? channel.close() : first.close();
     }

@@ -9,10 +9,10 @@ import java.util.concurrent.Semaphore;
 
 /** Limits each user's concurrent requests whose responses may take many megabytes of heap. Thread-safe. */
 public final class LargeResponseLimiter {
-    public static final int EACH = 3;
+    public static final int MAX_REQUESTS_PER_USER = 3;
 
-    private final Duration patience;
-    private final Map<String, Semaphore> free =
+    private final Duration timeout;
+    private final Map<String, Semaphore> permitsByUser =
             CacheBuilder.newBuilder().weakValues().<String, Semaphore>build().asMap();
 
     /** Must be closed exactly once, when the response has been built. */
@@ -21,8 +21,8 @@ public final class LargeResponseLimiter {
         void close();
     }
 
-    public LargeResponseLimiter(Duration patience) {
-        this.patience = patience;
+    public LargeResponseLimiter(Duration timeout) {
+        this.timeout = timeout;
     }
 
     /**
@@ -30,14 +30,18 @@ public final class LargeResponseLimiter {
      *
      * @throws ApiException UNAVAILABLE on timeout
      */
-    public Permit take(String person) {
-        Semaphore own = free.computeIfAbsent(person, _ -> new Semaphore(EACH, true));
-        if (!Uninterruptibles.tryAcquireUninterruptibly(own, patience)) {
+    public Permit acquire(String user) {
+        Semaphore permits =
+                permitsByUser.computeIfAbsent(
+                        user, _ -> new Semaphore(MAX_REQUESTS_PER_USER, true));
+        if (!Uninterruptibles.tryAcquireUninterruptibly(permits, timeout)) {
             throw new ApiException(
                     ApiException.Kind.UNAVAILABLE,
-                    "This node is still processing " + EACH + " other requests of yours.",
+                    "This node is still processing "
+                            + MAX_REQUESTS_PER_USER
+                            + " other requests of yours.",
                     "Try again in a moment.");
         }
-        return own::release;
+        return permits::release;
     }
 }

@@ -11,33 +11,33 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Closes an HTTP/1.1 connection on which no whole request came within {@value #SECONDS} s, counted from
+ * Closes an HTTP/1.1 connection on which no whole request came within {@value #TIMEOUT_SECONDS} s, counted from
  * its beginning or the end of the last answer, even if the peer keeps sending bytes. Responses have no deadline.
  */
 public final class RequestDeadlineHandler extends ChannelDuplexHandler {
     /** Longer than the JDK client's idle timeout (30 s), so that it never reuses a connection that was closed here. */
-    static final int SECONDS = 60;
+    static final int TIMEOUT_SECONDS = 60;
 
     /** The number of fully received requests that have no response yet. */
-    private int unanswered;
+    private int pendingRequests;
 
     private @Nullable Future<?> deadline;
 
     @Override
     public void handlerAdded(ChannelHandlerContext context) {
-        judge(context);
+        updateDeadline(context);
     }
 
     @Override
     public void handlerRemoved(ChannelHandlerContext context) {
-        stop();
+        cancelDeadline();
     }
 
     @Override
     public void channelRead(ChannelHandlerContext context, Object message) {
         if (message instanceof LastHttpContent) {
-            unanswered++;
-            judge(context);
+            pendingRequests++;
+            updateDeadline(context);
         }
         context.fireChannelRead(message);
     }
@@ -45,8 +45,8 @@ public final class RequestDeadlineHandler extends ChannelDuplexHandler {
     @Override
     public void write(ChannelHandlerContext context, Object message, ChannelPromise promise) {
         if (message instanceof LastHttpContent && !isInterim(message)) {
-            unanswered--;
-            judge(context);
+            pendingRequests--;
+            updateDeadline(context);
         }
         var _ = context.write(message, promise);
     }
@@ -57,9 +57,9 @@ public final class RequestDeadlineHandler extends ChannelDuplexHandler {
                 && response.status().codeClass() == HttpStatusClass.INFORMATIONAL;
     }
 
-    private void judge(ChannelHandlerContext context) {
-        if (unanswered > 0) {
-            stop();
+    private void updateDeadline(ChannelHandlerContext context) {
+        if (pendingRequests > 0) {
+            cancelDeadline();
         } else if (deadline == null) {
             deadline =
                     context.executor()
@@ -67,12 +67,12 @@ public final class RequestDeadlineHandler extends ChannelDuplexHandler {
                                     () -> {
                                         var _ = context.close();
                                     },
-                                    SECONDS,
+                                    TIMEOUT_SECONDS,
                                     TimeUnit.SECONDS);
         }
     }
 
-    private void stop() {
+    private void cancelDeadline() {
         if (deadline != null) {
             deadline.cancel(false);
             deadline = null;

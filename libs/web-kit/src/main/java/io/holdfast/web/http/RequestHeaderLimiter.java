@@ -9,22 +9,22 @@ import io.netty.handler.codec.http.HttpServerCodec;
 import io.netty.handler.codec.http.HttpUtil;
 
 /**
- * Closes a connection whose request head has more than {@value #MOST} parts: headers, cookies, media types, query fields. Each
+ * Closes a connection whose request head has more than {@value #MAX_HEAD_PARTS} parts: headers, cookies, media types, query fields. Each
  * takes at least a hundred bytes of heap, so a byte limit does not bound memory. Counts ahead of the HTTP codec, which buffers
  * incomplete heads. One instance per connection.
  */
 public final class RequestHeaderLimiter extends ChannelInboundHandlerAdapter {
     /** A browser sends about 50 parts, and a form in the query string about as many again. */
-    private static final int MOST = 400;
+    private static final int MAX_HEAD_PARTS = 400;
 
-    private int parts;
+    private int partCount;
 
-    private long body;
+    private long remainingBodyBytes;
 
     private RequestHeaderLimiter() {}
 
     /** Installs the limiter's handlers before and after the HTTP codec. */
-    public static void bound(ChannelPipeline pipeline) {
+    public static void install(ChannelPipeline pipeline) {
         String codec = pipeline.context(HttpServerCodec.class).name();
         RequestHeaderLimiter head = new RequestHeaderLimiter();
         pipeline.addBefore(codec, null, head).addAfter(codec, null, head.new End());
@@ -33,34 +33,34 @@ public final class RequestHeaderLimiter extends ChannelInboundHandlerAdapter {
     /** Forwards the request head line by line, so that the codec can signal exactly where it ends. */
     @Override
     public void channelRead(ChannelHandlerContext context, Object message) {
-        ByteBuf read = (ByteBuf) message;
+        ByteBuf buffer = (ByteBuf) message;
         try {
-            while (read.isReadable() && context.channel().isOpen()) {
-                int bytes = body > 0 ? ofBody(read) : ofLine(read);
-                if (parts > MOST) {
-                    HttpConnectionLimiter.cut(context.channel());
+            while (buffer.isReadable() && context.channel().isOpen()) {
+                int bytes = remainingBodyBytes > 0 ? consumeBodyBytes(buffer) : scanLine(buffer);
+                if (partCount > MAX_HEAD_PARTS) {
+                    HttpConnectionLimiter.closeImmediately(context.channel());
                     return;
                 }
-                context.fireChannelRead(read.readRetainedSlice(bytes));
+                context.fireChannelRead(buffer.readRetainedSlice(bytes));
             }
         } finally {
-            read.release();
+            buffer.release();
         }
     }
 
-    private int ofBody(ByteBuf read) {
-        int bytes = (int) Math.min(body, read.readableBytes());
-        body -= bytes;
+    private int consumeBodyBytes(ByteBuf buffer) {
+        int bytes = (int) Math.min(remainingBodyBytes, buffer.readableBytes());
+        remainingBodyBytes -= bytes;
         return bytes;
     }
 
-    private int ofLine(ByteBuf read) {
+    private int scanLine(ByteBuf buffer) {
         int bytes = 0;
         byte last = 0;
-        while (last != '\n' && bytes < read.readableBytes()) {
-            last = read.getByte(read.readerIndex() + bytes++);
+        while (last != '\n' && bytes < buffer.readableBytes()) {
+            last = buffer.getByte(buffer.readerIndex() + bytes++);
             if (last == '\n' || last == '&' || last == ';' || last == ',') {
-                parts++;
+                partCount++;
             }
         }
         return bytes;
@@ -71,8 +71,8 @@ public final class RequestHeaderLimiter extends ChannelInboundHandlerAdapter {
         @Override
         public void channelRead(ChannelHandlerContext context, Object message) {
             if (message instanceof HttpRequest request && request.decoderResult().isSuccess()) {
-                parts = 0;
-                body = HttpUtil.getContentLength(request, 0L);
+                partCount = 0;
+                remainingBodyBytes = HttpUtil.getContentLength(request, 0L);
             }
             context.fireChannelRead(message);
         }

@@ -28,28 +28,28 @@ public final class TlsRecordLimiter extends ChannelInboundHandlerAdapter {
     private static final long PENALTY_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
     private static final int HEADER_BYTES = 5;
-    private static final int FIRST_TYPE = 20;
-    private static final int LAST_TYPE = 23;
-    private static final int VERSION = 3;
+    private static final int MIN_CONTENT_TYPE = 20;
+    private static final int MAX_CONTENT_TYPE = 23;
+    private static final int TLS_MAJOR_VERSION = 3;
 
     private final SslHandler tls;
     private final ConnectionLimiter.Connection connection;
     private final ByteBuffer header = ByteBuffer.allocate(HEADER_BYTES);
 
     /** Valid once the current record's header is complete. */
-    private int left;
+    private int remainingRecordBytes;
 
-    private long record = 1;
+    private long recordNumber = 1;
     private int emptyBytes;
-    private boolean content;
+    private boolean hasContent;
 
     private TlsRecordLimiter(Channel channel) {
         this.tls = channel.pipeline().get(SslHandler.class);
-        this.connection = HttpConnectionLimiter.of(channel);
+        this.connection = HttpConnectionLimiter.connectionOf(channel);
     }
 
     /** Installs the handlers before and behind the TLS of a connection. */
-    public static void bound(Channel channel) {
+    public static void install(Channel channel) {
         String tls = channel.pipeline().context(SslHandler.class).name();
         TlsRecordLimiter records = new TlsRecordLimiter(channel);
         channel.pipeline().addBefore(tls, null, records).addAfter(tls, null, records.new Content());
@@ -57,68 +57,70 @@ public final class TlsRecordLimiter extends ChannelInboundHandlerAdapter {
 
     @Override
     public void channelRead(ChannelHandlerContext context, Object message) {
-        ByteBuf read = (ByteBuf) message;
+        ByteBuf buffer = (ByteBuf) message;
         try {
-            while (read.isReadable() && context.channel().isOpen()) {
-                pass(context, read);
+            while (buffer.isReadable() && context.channel().isOpen()) {
+                forwardRecord(context, buffer);
             }
         } finally {
-            read.release();
+            buffer.release();
         }
     }
 
     /** Forwards the available bytes of the current record, and no more. */
-    private void pass(ChannelHandlerContext context, ByteBuf read) {
+    private void forwardRecord(ChannelHandlerContext context, ByteBuf buffer) {
         int bytes = 0;
-        while (header.hasRemaining() && bytes < read.readableBytes()) {
-            header.put(read.getByte(read.readerIndex() + bytes++));
-            left = header.hasRemaining() ? 0 : length();
+        while (header.hasRemaining() && bytes < buffer.readableBytes()) {
+            header.put(buffer.getByte(buffer.readerIndex() + bytes++));
+            remainingRecordBytes = header.hasRemaining() ? 0 : recordLength();
         }
-        if (!header.hasRemaining() && !mayGoOn()) {
-            HttpConnectionLimiter.cut(context.channel());
+        if (!header.hasRemaining() && !isRecordAllowed()) {
+            HttpConnectionLimiter.closeImmediately(context.channel());
             return;
         }
-        int some = Math.min(left, read.readableBytes() - bytes);
-        left -= some;
-        context.fireChannelRead(read.readRetainedSlice(bytes + some));
-        if (!header.hasRemaining() && left == 0) {
-            ended(context.channel());
+        int some = Math.min(remainingRecordBytes, buffer.readableBytes() - bytes);
+        remainingRecordBytes -= some;
+        context.fireChannelRead(buffer.readRetainedSlice(bytes + some));
+        if (!header.hasRemaining() && remainingRecordBytes == 0) {
+            onRecordEnd(context.channel());
         }
     }
 
-    private int length() {
+    private int recordLength() {
         return header.getChar(3);
     }
 
-    private boolean mayGoOn() {
+    private boolean isRecordAllowed() {
         // Reject other record types and versions, which Netty would frame differently from this
         // class.
-        if (header.get(0) < FIRST_TYPE || header.get(0) > LAST_TYPE || header.get(1) != VERSION) {
+        if (header.get(0) < MIN_CONTENT_TYPE
+                || header.get(0) > MAX_CONTENT_TYPE
+                || header.get(1) != TLS_MAJOR_VERSION) {
             return false;
         }
         return connection.isAuthenticated()
-                || (record <= MAX_ANONYMOUS_RECORDS && connection.mayRead());
+                || (recordNumber <= MAX_ANONYMOUS_RECORDS && connection.mayRead());
     }
 
     /** The record that ends the handshake counts, too: KeyUpdates may follow in it, even if the handshake then fails. */
-    private void ended(Channel channel) {
-        if (!content && record > 1 && tls.handshakeFuture().isDone()) {
-            emptyBytes += Math.max(MIN_EMPTY_BYTES, length());
+    private void onRecordEnd(Channel channel) {
+        if (!hasContent && recordNumber > 1 && tls.handshakeFuture().isDone()) {
+            emptyBytes += Math.max(MIN_EMPTY_BYTES, recordLength());
             if (emptyBytes > MAX_EMPTY_BYTES) {
                 connection.chargeCpu(PENALTY_NANOS);
-                HttpConnectionLimiter.cut(channel);
+                HttpConnectionLimiter.closeImmediately(channel);
             }
         }
         header.clear();
-        content = false;
-        record++;
+        hasContent = false;
+        recordNumber++;
     }
 
     /** Notes whether TLS has found content in the current record. */
     private final class Content extends ChannelInboundHandlerAdapter {
         @Override
         public void channelRead(ChannelHandlerContext context, Object message) {
-            content |= message instanceof ByteBuf plain && plain.isReadable();
+            hasContent |= message instanceof ByteBuf plain && plain.isReadable();
             context.fireChannelRead(message);
         }
     }

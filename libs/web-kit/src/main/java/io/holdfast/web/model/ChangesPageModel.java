@@ -25,10 +25,10 @@ public record ChangesPageModel(
         String path,
         int skip,
         BrowseApi.ChangeList list) {
-    private static final int MOST_OFFERED = 200;
+    private static final int MAX_OFFERED_BACKUPS = 200;
 
     /** Compares {@code newer} with the backup whose id is {@code since}, or with its predecessor if that is empty. */
-    public static ChangesPageModel ask(
+    public static ChangesPageModel fetch(
             NodeApi api, PieceView newer, String since, String folder, int skip) {
         String path = folder.isEmpty() ? newer.root() : folder;
         RestorePointChoices choices =
@@ -36,14 +36,14 @@ public record ChangesPageModel(
                         api::listPieces,
                         new Requests.PieceFilter(
                                 newer.client().toString(),
-                                MOST_OFFERED,
+                                MAX_OFFERED_BACKUPS,
                                 true,
                                 newer.backupTime().micros() - 1),
                         BackupQuery.at(newer.backupTime().micros()).containing(path).whole());
         List<PieceView> earlier = choices.offered();
         PieceView older =
                 (since.isEmpty()
-                                ? choices.shown()
+                                ? choices.initialBackup()
                                 : earlier.stream()
                                         .filter(backup -> backup.piece().toString().equals(since))
                                         .findFirst())
@@ -70,11 +70,11 @@ public record ChangesPageModel(
         return list.totals().isEmpty()
                 ? "Nothing has changed."
                 : list.totals().stream()
-                        .map(ChangesPageModel::words)
+                        .map(ChangesPageModel::describeTotal)
                         .collect(Collectors.joining(", ", "", "."));
     }
 
-    private static String words(BrowseApi.ChangeTotal total) {
+    private static String describeTotal(BrowseApi.ChangeTotal total) {
         return String.format(Locale.ROOT, "%,d ", total.count())
                 + switch (total.kind()) {
                     case "metadata" -> "with only another time, owner or mode";
@@ -84,11 +84,11 @@ public record ChangesPageModel(
     }
 
     /** Returns the backup to restore a changed entry from: the older one, unless the entry was added. */
-    public PieceView having(BrowseApi.PathChange change) {
+    public PieceView restoreSource(BrowseApi.PathChange change) {
         return change.kind().equals("added") ? newer : older;
     }
 
-    public String next(String address) {
+    public String nextPageLink(String address) {
         return PageLinks.to(
                 address,
                 "point",

@@ -10,7 +10,7 @@ public final class DailyStatusChart {
     public static final int DAYS = 28;
 
     /** The horizontal distance between the starts of two bars, in SVG units. */
-    public static final int STEP = 6;
+    public static final int BAR_PITCH = 6;
 
     private DailyStatusChart() {}
 
@@ -23,33 +23,33 @@ public final class DailyStatusChart {
         NONE('n', "f-none", " 16h4v2h-4z", "none planned");
 
         private final char letter;
-        private final String look;
-        private final String shape;
-        private final String words;
+        private final String cssClass;
+        private final String svgShape;
+        private final String description;
 
-        Day(char letter, String look, String shape, String words) {
+        Day(char letter, String cssClass, String svgShape, String description) {
             this.letter = letter;
-            this.look = look;
-            this.shape = shape;
-            this.words = words;
+            this.cssClass = cssClass;
+            this.svgShape = svgShape;
+            this.description = description;
         }
 
-        public String look() {
-            return look;
+        public String cssClass() {
+            return cssClass;
         }
 
         /** Draws all days of this kind as one SVG path, which keeps a page with 50 charts small. */
-        public String path(String days) {
+        public String svgPath(String days) {
             StringBuilder path = new StringBuilder();
             for (int i = days.indexOf(letter); i >= 0; i = days.indexOf(letter, i + 1)) {
-                path.append('M').append(i * STEP).append(shape);
+                path.append('M').append(i * BAR_PITCH).append(svgShape);
             }
             return path.toString();
         }
     }
 
     /** Returns the last {@value #DAYS} days of a string with one letter per day. */
-    public static String recent(String days) {
+    public static String recentDays(String days) {
         return days.substring(Math.max(0, days.length() - DAYS));
     }
 
@@ -57,7 +57,7 @@ public final class DailyStatusChart {
     public static String label(String days) {
         return Stream.of(Day.values())
                 .filter(day -> days.indexOf(day.letter) >= 0)
-                .map(day -> CharMatcher.is(day.letter).countIn(days) + " " + day.words)
+                .map(day -> CharMatcher.is(day.letter).countIn(days) + " " + day.description)
                 .collect(Collectors.joining(", ", "Last " + days.length() + " days: ", ""));
     }
 }

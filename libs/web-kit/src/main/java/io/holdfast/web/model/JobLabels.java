@@ -6,11 +6,11 @@ import io.holdfast.web.page.PageFormat;
 
 /** The texts that lists and pages show for a job. Pure. */
 public final class JobLabels {
-    private static final int BRIEF = 90;
+    private static final int MAX_NOTE_CHARS = 90;
 
     private JobLabels() {}
 
-    public static boolean runs(Row job) {
+    public static boolean isRunning(Row job) {
         return job.outcome().equals("running");
     }
 
@@ -20,7 +20,7 @@ public final class JobLabels {
     }
 
     /** Returns the CSS class that colours the job's badge. */
-    public static String tone(Row job) {
+    public static String badgeClass(Row job) {
         return switch (job.outcome()) {
             case "running" -> "live";
             case "failed" -> "bad";
@@ -31,7 +31,7 @@ public final class JobLabels {
         };
     }
 
-    public static String outcome(Row job) {
+    public static String badgeText(Row job) {
         return switch (job.outcome()) {
             case "both-sites" -> "copied to both sites";
             case "one-site" -> "at one site only";
@@ -62,26 +62,26 @@ public final class JobLabels {
 
     /** Returns the progress of a running job, otherwise the start of its message or its warning count. */
     public static String note(Row job) {
-        if (runs(job)) {
-            return howFar(job);
+        if (isRunning(job)) {
+            return progressText(job);
         }
         if (job.message().isEmpty()) {
             return job.warnings() == 0 ? "" : PageFormat.count(job.warnings(), "warning");
         }
-        return brief(job.message());
+        return abbreviate(job.message());
     }
 
-    public static String brief(String text) {
-        return text.length() > BRIEF ? text.substring(0, BRIEF) + "…" : text;
+    public static String abbreviate(String text) {
+        return text.length() > MAX_NOTE_CHARS ? text.substring(0, MAX_NOTE_CHARS) + "…" : text;
     }
 
-    private static String howFar(Row job) {
+    private static String progressText(Row job) {
         JobView.Progress progress = job.progress();
         if (progress == null) {
             return "No progress reported yet";
         }
         if (progress.phase().startsWith(JobView.Progress.WAITS)) {
-            return "It " + brief(progress.phase());
+            return "It " + abbreviate(progress.phase());
         }
         Double part = job.part();
         if (part == null || part < 0.02) {
@@ -90,7 +90,7 @@ public final class JobLabels {
         return "About "
                 + (int) (part * 100)
                 + " %, "
-                + PageFormat.span(Math.ceil(progress.seconds() * (1 - part) / part))
+                + PageFormat.duration(Math.ceil(progress.seconds() * (1 - part) / part))
                 + " left";
     }
 }

@@ -25,9 +25,9 @@ public record RestoreJobPageModel(
         boolean needsPassphrase,
         long expectedBytes,
         @Nullable ApiException error) {
-    public static final int ROWS = 50;
+    public static final int ROWS_PER_PAGE = 50;
 
-    private static final Pattern COUNTED =
+    private static final Pattern DRY_RUN_MESSAGE_PATTERN =
             Pattern.compile(
                     "Would restore # files of # bytes: # new, # in place of what is there; # stay as they are\\. Nothing was written(?:\\. # bytes are free there)?(?:\\. )?(.*)"
                             .replace("#", "(\\d{1,3}(?:,\\d{3}){0,5})"));
@@ -41,8 +41,9 @@ public record RestoreJobPageModel(
     public record Counted(
             long files, long bytes, long replaced, long kept, long free, String caution) {
         /** Parses the job's message, the only place that stores these numbers. Empty if the agent words it differently. */
-        static Optional<Counted> in(String message) {
-            return COUNTED.matcher(message)
+        static Optional<Counted> parse(String message) {
+            return DRY_RUN_MESSAGE_PATTERN
+                    .matcher(message)
                     .results()
                     .findFirst()
                     .map(m ->
@@ -61,20 +62,20 @@ public record RestoreJobPageModel(
     }
 
     public boolean isDryRun() {
-        return RestorePlan.output(job).has("dry-run");
+        return RestorePlan.outputIdentifier(job).has("dry-run");
     }
 
     public boolean isRunning() {
         return job.state() == JobView.State.OPEN;
     }
 
-    public Optional<Counted> counted() {
-        return Counted.in(job.message());
+    public Optional<Counted> dryRunCounts() {
+        return Counted.parse(job.message());
     }
 
     /** Whether the restore would overwrite files. Without dry-run counts, whether its mode allows that. */
-    public boolean replaces() {
-        return counted().map(c -> c.replaced > 0).orElse(plan.overwrite().replaces());
+    public boolean overwritesFiles() {
+        return dryRunCounts().map(c -> c.replaced > 0).orElse(plan.overwrite().replaces());
     }
 
     /**
@@ -84,14 +85,14 @@ public record RestoreJobPageModel(
      * @param confirmed whether the user typed the cluster's name
      * @throws ApiException USAGE if the restore overwrites files and is not confirmed
      */
-    public RestorePlan agreed(boolean confirmed) {
-        if (replaces() && !confirmed) {
+    public RestorePlan confirmedPlan(boolean confirmed) {
+        if (overwritesFiles() && !confirmed) {
             throw new ApiException(
                     ApiException.Kind.USAGE,
                     "This restore overwrites files.",
                     "Type the cluster's name to continue.");
         }
-        return plan.overwrite().replaces() && !replaces()
+        return plan.overwrite().replaces() && !overwritesFiles()
                 ? new RestorePlan(plan.selection(), plan.client(), plan.target(), Overwrite.NEVER)
                 : plan;
     }
@@ -112,11 +113,11 @@ public record RestoreJobPageModel(
                                     : " was stopped");
         }
         if (isDryRun()) {
-            return counted()
+            return dryRunCounts()
                     .filter(c -> c.replaced > 0)
                     .map(c -> "This would overwrite " + PageFormat.count(c.replaced, "file"))
                     .orElse(
-                            counted().filter(c -> c.free >= 0 && c.free < c.bytes).isPresent()
+                            dryRunCounts().filter(c -> c.free >= 0 && c.free < c.bytes).isPresent()
                                     ? "There may not be enough free space"
                                     : "Ready to restore");
         }
@@ -128,9 +129,9 @@ public record RestoreJobPageModel(
                         : "");
     }
 
-    public String button() {
+    public String buttonLabel() {
         return "Restore"
-                + counted()
+                + dryRunCounts()
                         .map(c ->
                                 " "
                                         + PageFormat.count(c.files, "file")
@@ -141,11 +142,11 @@ public record RestoreJobPageModel(
     }
 
     /** The first lines of the log that are about a file. */
-    public List<JobView.LogLine> files() {
+    public List<JobView.LogLine> fileLogLines() {
         return job.log().stream()
                 .filter(line -> !line.path().isEmpty())
                 .sorted(Comparator.comparing(line -> line.level().equals("INFO")))
-                .limit(ROWS)
+                .limit(ROWS_PER_PAGE)
                 .toList();
     }
 }

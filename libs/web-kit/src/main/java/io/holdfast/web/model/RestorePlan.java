@@ -22,7 +22,7 @@ public record RestorePlan(
         RestoreSelection selection, String client, String target, Overwrite overwrite) {
     /** Rebuilds the plan from a job rather than from the link, so that the review starts exactly what the dry run tested. */
     public static RestorePlan of(JobView job, PieceView piece) {
-        Identifier output = output(job);
+        Identifier output = outputIdentifier(job);
         return new RestorePlan(
                 RestoreSelection.of(piece, output),
                 job.clientName(),
@@ -30,21 +30,21 @@ public record RestorePlan(
                 Overwrite.of(output));
     }
 
-    static Identifier output(JobView job) {
+    static Identifier outputIdentifier(JobView job) {
         return Identifier.parse(job.identifiers().getFirst().output().logical());
     }
 
-    private String from() {
-        return RestoreSelection.below(selection.piece().root(), selection.folder());
+    private String relativeFolder() {
+        return RestoreSelection.relativize(selection.piece().root(), selection.folder());
     }
 
-    public Requests.Restore request(boolean dryRun, @Nullable UUID job, @Nullable String grant) {
+    public Requests.Restore toRequest(boolean dryRun, @Nullable UUID job, @Nullable String grant) {
         return new Requests.Restore(
                 selection.piece().piece(),
                 client,
                 target,
-                from(),
-                selection.paths(),
+                relativeFolder(),
+                selection.absolutePaths(),
                 overwrite.word(),
                 dryRun,
                 false,
@@ -59,12 +59,15 @@ public record RestorePlan(
                 new ArrayList<>(
                         List.of(
                                 "restore",
-                                piece.piece() + (from().isEmpty() ? "" : ":" + selection.folder()),
+                                piece.piece()
+                                        + (relativeFolder().isEmpty()
+                                                ? ""
+                                                : ":" + selection.folder()),
                                 "--to",
                                 client,
                                 "--target",
                                 target));
-        selection.paths().forEach(path -> words.addAll(List.of("--include", path)));
+        selection.absolutePaths().forEach(path -> words.addAll(List.of("--include", path)));
         if (overwrite != Overwrite.REFUSE) {
             words.addAll(List.of("--overwrite", overwrite.word()));
         }

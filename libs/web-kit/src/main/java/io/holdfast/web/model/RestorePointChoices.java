@@ -52,12 +52,12 @@ public record RestorePointChoices(
     }
 
     /** The backup on which a page opens. If none may be preselected, it shows the newest with its label. */
-    public Optional<PieceView> shown() {
+    public Optional<PieceView> initialBackup() {
         return preselected.or(() -> offered.stream().findFirst());
     }
 
     /** The offered backups, and one that the user has named if it is not among them. */
-    public List<PieceView> including(PieceView named) {
+    public List<PieceView> offeredIncluding(PieceView named) {
         return offered.stream().anyMatch(backup -> backup.piece().equals(named.piece()))
                 ? offered
                 : Stream.concat(offered.stream(), Stream.of(named)).toList();
@@ -65,7 +65,7 @@ public record RestorePointChoices(
 
     /** Formats a backup for a selection list: time, size and labels. */
     public static String label(PieceView backup) {
-        return PageFormat.exact(backup.backupTime()) + ", " + details(backup);
+        return PageFormat.timestamp(backup.backupTime()) + ", " + details(backup);
     }
 
     /** The size and labels of a backup, and whether a stand-in made it. */

@@ -20,7 +20,7 @@ import java.util.stream.Collectors;
  * @param names paths below that folder; none for all of it
  */
 public record RestoreSelection(PieceView piece, String folder, List<String> names) {
-    private static final DateTimeFormatter STAMP =
+    private static final DateTimeFormatter TIMESTAMP_FORMAT =
             DateTimeFormatter.ofPattern("uuuuMMdd-HHmmss", Locale.ROOT)
                     .withZone(ZoneId.systemDefault());
 
@@ -47,7 +47,7 @@ public record RestoreSelection(PieceView piece, String folder, List<String> name
                         .filter(param ->
                                 param instanceof Identifier.Param.KeyValue pair
                                         && pair.key().equals("include"))
-                        .map(param -> below(folder, join(piece.root(), param.value())))
+                        .map(param -> relativize(folder, join(piece.root(), param.value())))
                         .toList());
     }
 
@@ -59,12 +59,12 @@ public record RestoreSelection(PieceView piece, String folder, List<String> name
         return path.substring(0, Math.max(1, path.lastIndexOf('/')));
     }
 
-    public static String name(String path) {
+    public static String baseName(String path) {
         return path.equals("/") ? path : path.substring(path.lastIndexOf('/') + 1);
     }
 
     /** Returns {@code path} relative to {@code folder}; empty if it is not below it. */
-    public static String below(String folder, String path) {
+    public static String relativize(String folder, String path) {
         String above = join(folder, "");
         return path.startsWith(above) ? path.substring(above.length()) : "";
     }
@@ -74,36 +74,36 @@ public record RestoreSelection(PieceView piece, String folder, List<String> name
         return names.size() == 1 ? join(folder, names.getFirst()) : folder;
     }
 
-    public String what() {
+    public String description() {
         return names.size() > 1 ? names.size() + " items of " + folder : path();
     }
 
     /** Suggests a new, timestamped target folder next to the original. */
-    public String beside(Instant now) {
-        RestoreSelection near = inPlace();
-        String fresh = "restored-" + STAMP.format(now);
+    public String suggestedTarget(Instant now) {
+        RestoreSelection near = forInPlaceRestore();
+        String fresh = "restored-" + TIMESTAMP_FORMAT.format(now);
         return near.names.isEmpty() && !near.folder.equals("/")
                 ? near.folder + "-" + fresh
                 : join(near.folder, fresh);
     }
 
     /** Rebases the selection on the nearest folder without escaped bytes, because a restore target must be plain text. */
-    public RestoreSelection inPlace() {
-        if (PathEscaper.readings(below(piece.root(), folder)).size() == 1) {
+    public RestoreSelection forInPlaceRestore() {
+        if (PathEscaper.readings(relativize(piece.root(), folder)).size() == 1) {
             return this;
         }
-        String own = name(folder);
+        String own = baseName(folder);
         return new RestoreSelection(
                         piece,
                         parent(folder),
                         names.isEmpty()
                                 ? List.of(own)
                                 : names.stream().map(name -> join(own, name)).toList())
-                .inPlace();
+                .forInPlaceRestore();
     }
 
     /** Returns an empty list if the whole folder is selected. */
-    List<String> paths() {
+    List<String> absolutePaths() {
         return names.stream().map(name -> join(folder, name)).toList();
     }
 
@@ -113,12 +113,12 @@ public record RestoreSelection(PieceView piece, String folder, List<String> name
     }
 
     /** Links to the destination page, or to the browse page if the backup's root may be a file, which only the agent knows. */
-    public String whereLink() {
+    public String destinationLink() {
         return path().equals(piece.root()) && "1".equals(piece.optional().get("files"))
                 ? browseLink()
                 : PageLinks.to("/restore/where", "piece", piece.piece(), "folder", folder)
                         + names.stream()
-                                .map(name -> "&name=" + PageLinks.part(name))
+                                .map(name -> "&name=" + PageLinks.urlEncode(name))
                                 .collect(Collectors.joining());
     }
 }

@@ -11,7 +11,7 @@ import java.util.List;
 /** Summarizes the roles of all nodes for a user. Pure. */
 public record SiteStatusSummary(StandingView view) {
     /** A site that is unreachable for less than this may just be restarting or electing a leader. */
-    public static final Duration LOST = Duration.ofSeconds(30);
+    public static final Duration SITE_LOST_AFTER = Duration.ofSeconds(30);
 
     /** The overall state of the cluster. The first constant that applies is used. */
     public enum Phase {
@@ -20,48 +20,48 @@ public record SiteStatusSummary(StandingView view) {
         /** No node of the active site answers. */
         ACTIVE_SILENT,
         /** The site that was active does not know whether it still is. */
-        WAITS,
+        AWAITING_CONFIRMATION,
         /** There is no leader: nodes are starting, holding an election, or lack a quorum. */
         NO_LEADER,
         /** There is no other site. */
         ONE_SITE,
         /** No node of the passive site answers. */
-        ALONE,
+        PASSIVE_SILENT,
         /** The formerly active site has returned, and is handing over data that only it had. */
         RETURNING,
         /** The returned site had changes that an operator must review and sign off. */
-        UNSIGNED,
+        AWAITING_SIGN_OFF,
         /** The passive site answers, and is behind. */
         CATCHING_UP,
         /** The passive site is in sync and acknowledges each write. */
-        LEVEL
+        IN_SYNC
     }
 
     public Phase phase() {
-        if (has(active(), "DRAINING") || takesOver(active()) || takesOver(passive())) {
+        if (hasAnyRole(active(), "DRAINING") || isTakingOver(active()) || isTakingOver(passive())) {
             return Phase.MOVING;
         }
         if (isSilent(active())) {
             return Phase.ACTIVE_SILENT;
         }
         if (!hasLeader()) {
-            return isSilent(passive()) && has(active(), "AWAIT_CONFIRM")
-                    ? Phase.WAITS
+            return isSilent(passive()) && hasAnyRole(active(), "AWAIT_CONFIRM")
+                    ? Phase.AWAITING_CONFIRMATION
                     : Phase.NO_LEADER;
         }
         if (hasOneSite()) {
             return Phase.ONE_SITE;
         }
         if (isSilent(passive())) {
-            return Phase.ALONE;
+            return Phase.PASSIVE_SILENT;
         }
-        if (has(passive(), "FENCED", "RECONCILING", "AWAIT_CONFIRM", "ACTIVE")) {
+        if (hasAnyRole(passive(), "FENCED", "RECONCILING", "AWAIT_CONFIRM", "ACTIVE")) {
             return Phase.RETURNING;
         }
         if (view.needsSignature()) {
-            return Phase.UNSIGNED;
+            return Phase.AWAITING_SIGN_OFF;
         }
-        return inSync() ? Phase.LEVEL : Phase.CATCHING_UP;
+        return inSync() ? Phase.IN_SYNC : Phase.CATCHING_UP;
     }
 
     public Side active() {
@@ -73,15 +73,15 @@ public record SiteStatusSummary(StandingView view) {
     }
 
     /** Returns the site of the node that serves this page. */
-    public Side here() {
+    public Side thisSite() {
         return view.site().equals(active().site()) ? active() : passive();
     }
 
-    public Side there() {
+    public Side otherSite() {
         return view.site().equals(active().site()) ? passive() : active();
     }
 
-    public boolean atDr() {
+    public boolean isDrActive() {
         return active().site().equals("dr");
     }
 
@@ -96,27 +96,30 @@ public record SiteStatusSummary(StandingView view) {
 
     /** Whether the passive site acknowledges each write. Also checks its role, because the cluster state may be stale. */
     public boolean inSync() {
-        return view.inSync() && has(passive(), "STANDBY");
+        return view.inSync() && hasAnyRole(passive(), "STANDBY");
     }
 
-    public boolean linked() {
+    public boolean areBothReachable() {
         return !hasOneSite() && !isSilent(active()) && !isSilent(passive());
     }
 
     /** Whether the last change of the active site was a failover rather than a planned switchover. */
-    public boolean tookOver() {
+    public boolean hasFailedOver() {
         StandingView.Change change = view.change();
         return change != null && !change.kind().equals("PLANNED");
     }
 
     /** Whether this site is on standby, there is no leader, and the other site has been silent for {@link #SITE_LOST_AFTER}. */
     public boolean isTimeToTakeOver() {
-        return has(here(), "STANDBY") && !hasLeader() && silentSeconds(there()) >= LOST.toSeconds();
+        return hasAnyRole(thisSite(), "STANDBY")
+                && !hasLeader()
+                && silentSeconds(otherSite()) >= SITE_LOST_AFTER.toSeconds();
     }
 
     /** Formats how long a site has been unreachable, with "at least" if it has not answered since this node started. */
-    public String silence(Side side) {
-        return (side.heard() ? "" : "at least ") + PageFormat.span((double) silentSeconds(side));
+    public String outageDuration(Side side) {
+        return (side.heard() ? "" : "at least ")
+                + PageFormat.duration((double) silentSeconds(side));
     }
 
     private long silentSeconds(Side side) {
@@ -124,35 +127,37 @@ public record SiteStatusSummary(StandingView view) {
         return since == null ? 0 : (view.now().micros() - since.micros()) / 1_000_000;
     }
 
-    public String is(Side side) {
-        boolean owns = side.equals(active());
+    public String statusLabel(Side side) {
+        boolean isActive = side.equals(active());
         if (isSilent(side)) {
-            return owns ? "silent" : view.abandoned() ? "given up" : tookOver() ? "lost" : "silent";
+            return isActive
+                    ? "silent"
+                    : view.abandoned() ? "given up" : hasFailedOver() ? "lost" : "silent";
         }
-        if (takesOver(side)) {
+        if (isTakingOver(side)) {
             return "taking over";
         }
-        if (has(side, "DRAINING")) {
+        if (hasAnyRole(side, "DRAINING")) {
             return "handing over";
         }
-        if (owns && hasLeader()) {
+        if (isActive && hasLeader()) {
             return "active";
         }
-        if (has(side, "FENCED", "RECONCILING")) {
+        if (hasAnyRole(side, "FENCED", "RECONCILING")) {
             return "fenced";
         }
-        if (owns) {
-            return phase() == Phase.WAITS ? "waiting" : "without a leader";
+        if (isActive) {
+            return phase() == Phase.AWAITING_CONFIRMATION ? "waiting" : "without a leader";
         }
-        if (!has(side, "STANDBY")) {
+        if (!hasAnyRole(side, "STANDBY")) {
             return "starting";
         }
         return !hasLeader() ? "standing by" : view.inSync() ? "in sync" : "catching up";
     }
 
     /** Returns the CSS class that colours {@link #statusLabel}. */
-    public String tone(Side side) {
-        return switch (is(side)) {
+    public String statusClass(Side side) {
+        return switch (statusLabel(side)) {
             case "active" -> "live";
             case "in sync" -> "good";
             default -> isSilent(side) ? "bad" : "warn";
@@ -164,11 +169,11 @@ public record SiteStatusSummary(StandingView view) {
         return side.silentSince() != null;
     }
 
-    public static boolean takesOver(Side side) {
-        return has(side, "SEALING", "PROMOTING");
+    public static boolean isTakingOver(Side side) {
+        return hasAnyRole(side, "SEALING", "PROMOTING");
     }
 
-    private static boolean has(Side side, String... roles) {
+    private static boolean hasAnyRole(Side side, String... roles) {
         return side.nodes().stream()
                 .anyMatch(n -> n.role() != null && List.of(roles).contains(n.role()));
     }
@@ -178,17 +183,17 @@ public record SiteStatusSummary(StandingView view) {
         return side.site().equals("dr") ? "DR" : "local";
     }
 
-    public static String title(Side side) {
+    public static String capitalizedName(Side side) {
         return side.site().equals("dr") ? "DR" : "Local";
     }
 
     /** A page in the console of the node whose REST API has this address. */
-    public static String console(String address, String path) {
-        return "https://" + console(Endpoint.parse(address)) + path;
+    public static String consoleUrl(String address, String path) {
+        return "https://" + consoleEndpoint(Endpoint.parse(address)) + path;
     }
 
     /** Where a node serves the console: one port above its REST API. */
-    public static Endpoint console(Endpoint rest) {
+    public static Endpoint consoleEndpoint(Endpoint rest) {
         return Endpoint.of(rest.host(), rest.requirePort() + 1);
     }
 }

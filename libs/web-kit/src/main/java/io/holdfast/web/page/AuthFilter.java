@@ -24,21 +24,21 @@ import org.jspecify.annotations.Nullable;
  * declare a subclass of this and of its nested classes as beans.
  */
 public abstract class AuthFilter<E extends WebExchange> {
-    private static final String ATTRIBUTE = "holdfast.exchange";
+    private static final String EXCHANGE_ATTRIBUTE = "holdfast.exchange";
 
-    private final Class<E> type;
+    private final Class<E> exchangeType;
 
-    protected AuthFilter(Class<E> type) {
-        this.type = type;
+    protected AuthFilter(Class<E> exchangeType) {
+        this.exchangeType = exchangeType;
     }
 
     /** Returns the exchange of a request that has reached the filter. */
     public static <E extends WebExchange> Optional<E> exchange(
-            HttpRequest<?> request, Class<E> type) {
-        return request.getAttribute(ATTRIBUTE, type);
+            HttpRequest<?> request, Class<E> exchangeType) {
+        return request.getAttribute(EXCHANGE_ATTRIBUTE, exchangeType);
     }
 
-    protected abstract E begin(HttpRequest<?> request);
+    protected abstract E createExchange(HttpRequest<?> request);
 
     /** Returns a refusal, or empty if the body may be read. */
     protected abstract Optional<HttpResponse<?>> admit(E exchange);
@@ -56,9 +56,9 @@ public abstract class AuthFilter<E extends WebExchange> {
     @Order(1)
     @ExecuteOn(TaskExecutors.BLOCKING)
     public Optional<HttpResponse<?>> checkHeaders(HttpRequest<?> request) {
-        E exchange = begin(request);
-        request.setAttribute(ATTRIBUTE, exchange);
-        return exchange.isForged() ? Optional.of(exchange.refuseForged()) : admit(exchange);
+        E exchange = createExchange(request);
+        request.setAttribute(EXCHANGE_ATTRIBUTE, exchange);
+        return exchange.isCrossSite() ? Optional.of(exchange.rejectCrossSite()) : admit(exchange);
     }
 
     /** Reads the form and checks its CSRF token. */
@@ -67,19 +67,19 @@ public abstract class AuthFilter<E extends WebExchange> {
     @ExecuteOn(TaskExecutors.BLOCKING)
     public Optional<HttpResponse<?>> checkBody(
             HttpRequest<?> request, @Body byte @Nullable [] body) {
-        E exchange = exchange(request, type).orElseThrow();
-        exchange.read(body == null ? new byte[0] : body);
-        if (exchange.isOpen()) {
+        E exchange = exchange(request, exchangeType).orElseThrow();
+        exchange.parseBody(body == null ? new byte[0] : body);
+        if (exchange.isPublicRoute()) {
             return Optional.empty();
         }
-        return exchange.reads() ? redirect(exchange) : exchange.stopWithoutToken();
+        return exchange.isReadOnly() ? redirect(exchange) : exchange.checkCsrfToken();
     }
 
     @ResponseFilter
     @Order(0)
-    public void seal(HttpRequest<?> request, MutableHttpResponse<?> response) {
-        exchange(request, type).ifPresent(this::finish);
-        WebExchange.seal(response);
+    public void addSecurityHeaders(HttpRequest<?> request, MutableHttpResponse<?> response) {
+        exchange(request, exchangeType).ifPresent(this::finish);
+        WebExchange.addSecurityHeaders(response);
     }
 
     /** Passes the exchange to controller methods. */

@@ -19,17 +19,17 @@ import org.slf4j.LoggerFactory;
 /** Passes a download from a node on to a browser. A failure cuts the connection, so the browser shows the download as failed. */
 public final class DownloadResponse extends InputStream {
     private static final Logger LOG = LoggerFactory.getLogger(DownloadResponse.class);
-    private static final Escaper RFC_8187 = new PercentEscaper("-._", false);
+    private static final Escaper FILENAME_ESCAPER = new PercentEscaper("-._", false);
 
     private final BrowseApi api;
-    private final UUID id;
+    private final UUID downloadId;
     private ByteArrayInputStream block = new ByteArrayInputStream(new byte[0]);
-    private long fetched;
-    private boolean last;
+    private long fetchedBytes;
+    private boolean isLastBlock;
 
-    private DownloadResponse(BrowseApi api, UUID id) {
+    private DownloadResponse(BrowseApi api, UUID downloadId) {
         this.api = api;
-        this.id = id;
+        this.downloadId = downloadId;
     }
 
     /**
@@ -48,7 +48,7 @@ public final class DownloadResponse extends InputStream {
     public static HttpResponse<?> of(BrowseApi api, UUID piece, String path) {
         BrowseApi.Download download = api.startDownload(new BrowseApi.DownloadRequest(piece, path));
         DownloadResponse body = new DownloadResponse(api, download.id());
-        body.fetch(); // fetch now, so that an early failure can still show an error page
+        body.fetchNextBlock(); // fetch now, so that an early failure can still show an error page
         return HttpResponse.ok(
                         new StreamedFile(
                                 body,
@@ -59,35 +59,36 @@ public final class DownloadResponse extends InputStream {
                 .header("Cache-Control", "no-store")
                 .header(
                         "Content-Disposition",
-                        "attachment; filename*=UTF-8''" + RFC_8187.escape(download.name()));
+                        "attachment; filename*=UTF-8''" + FILENAME_ESCAPER.escape(download.name()));
     }
 
-    private void fetch() {
-        BrowseApi.Block next = api.readDownload(new BrowseApi.BlockRequest(id, fetched));
+    private void fetchNextBlock() {
+        BrowseApi.Block next =
+                api.readDownload(new BrowseApi.BlockRequest(downloadId, fetchedBytes));
         block = new ByteArrayInputStream(Base64.getDecoder().decode(next.data()));
-        fetched += block.available();
-        last = next.last();
+        fetchedBytes += block.available();
+        isLastBlock = next.last();
     }
 
-    private ByteArrayInputStream filled() throws IOException {
+    private ByteArrayInputStream currentBlock() throws IOException {
         try {
-            while (block.available() == 0 && !last) {
-                fetch();
+            while (block.available() == 0 && !isLastBlock) {
+                fetchNextBlock();
             }
             return block;
         } catch (ApiException e) {
-            LOG.warn("Download failed after {} bytes: {}", fetched, e.getMessage());
+            LOG.warn("Download failed after {} bytes: {}", fetchedBytes, e.getMessage());
             throw new IOException(e.getMessage(), e);
         }
     }
 
     @Override
     public int read() throws IOException {
-        return filled().read();
+        return currentBlock().read();
     }
 
     @Override
     public int read(byte[] into, int offset, int length) throws IOException {
-        return filled().read(into, offset, length);
+        return currentBlock().read(into, offset, length);
     }
 }

@@ -43,17 +43,18 @@ public final class ErrorPages {
      *
      * @param server the server whose log has the details of a bug, such as {@code node l1}
      */
-    public static HttpResponse<?> answer(WebExchange visit, Throwable thrown, String server) {
+    public static HttpResponse<?> forException(
+            WebExchange request, Throwable thrown, String server) {
         for (Throwable cause : Throwables.getCausalChain(thrown)) {
             if (cause instanceof ApiException e) {
-                return visit.problem(
+                return request.errorPage(
                         HttpStatus.valueOf(e.httpStatus()),
                         title(e),
                         String.valueOf(e.getMessage()),
                         e.next());
             }
             if (cause instanceof FormatException || cause instanceof HttpException) {
-                return visit.problem(
+                return request.errorPage(
                         cause instanceof HttpStatusException e
                                 ? e.getStatus()
                                 : HttpStatus.BAD_REQUEST,
@@ -62,25 +63,25 @@ public final class ErrorPages {
                         "Go back and correct it.");
             }
             if (cause instanceof ConversionErrorException) {
-                return notFound(visit);
+                return notFound(request);
             }
         }
         // Debug level for anonymous requests, so that they cannot flood the log.
-        (visit.isSignedIn() ? LOG.atError() : LOG.atDebug())
+        (request.isSignedIn() ? LOG.atError() : LOG.atDebug())
                 .setCause(thrown)
-                .log("Page {} has failed", visit.request().getUri().getRawPath());
-        return visit.problem(
+                .log("Page {} has failed", request.httpRequest().getUri().getRawPath());
+        return request.errorPage(
                 HttpStatus.INTERNAL_SERVER_ERROR,
                 "This page has failed",
                 "This is a bug in Holdfast. What you asked for may have been done.",
                 "The log of " + server + " has the details.");
     }
 
-    public static HttpResponse<?> notFound(WebExchange visit) {
-        return visit.problem(
+    public static HttpResponse<?> notFound(WebExchange request) {
+        return request.errorPage(
                 HttpStatus.NOT_FOUND,
                 "Not found",
-                "There is no page at " + visit.request().getPath() + ".",
+                "There is no page at " + request.httpRequest().getPath() + ".",
                 "It may have been removed, or have expired.");
     }
 }

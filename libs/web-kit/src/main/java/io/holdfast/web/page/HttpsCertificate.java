@@ -32,7 +32,7 @@ public record HttpsCertificate(SslContext tls) {
      * @param folder may hold {@code cert.pem}, followed by its issuers, and an unencrypted {@code key.pem}
      * @param warnings receives the reason if the company's certificate is not usable
      */
-    public static HttpsCertificate of(Path folder, TlsMaterial own, Consumer<String> problem)
+    public static HttpsCertificate of(Path folder, TlsMaterial fallback, Consumer<String> warnings)
             throws IOException {
         Path chain = folder.resolve("cert.pem");
         Path key = folder.resolve("key.pem");
@@ -40,10 +40,10 @@ public record HttpsCertificate(SslContext tls) {
             try {
                 List<X509Certificate> certificates = Pem.readCertificates(chain);
                 PrivateKey secret = Pem.readKey(key);
-                requirePair(secret, certificates.getFirst());
+                requireMatchingKey(secret, certificates.getFirst());
                 return of(SslContextBuilder.forServer(secret, certificates));
             } catch (IOException | GeneralSecurityException e) {
-                problem.accept(
+                warnings.accept(
                         "The console shows the node's own certificate because the one in "
                                 + folder
                                 + " cannot be used: "
@@ -51,14 +51,14 @@ public record HttpsCertificate(SslContext tls) {
                                 + ". Put cert.pem and its key.pem (PKCS #8) there, and restart the node");
             }
         }
-        return of(SslContextBuilder.forServer(own.keyManager()));
+        return of(SslContextBuilder.forServer(fallback.keyManager()));
     }
 
     private static HttpsCertificate of(SslContextBuilder builder) throws IOException {
         return new HttpsCertificate(builder.protocols("TLSv1.3").sessionCacheSize(64).build());
     }
 
-    private static void requirePair(PrivateKey key, X509Certificate certificate)
+    private static void requireMatchingKey(PrivateKey key, X509Certificate certificate)
             throws GeneralSecurityException {
         Signature signature =
                 Signature.getInstance(

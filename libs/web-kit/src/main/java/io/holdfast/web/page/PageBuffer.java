@@ -11,19 +11,19 @@ import java.nio.charset.StandardCharsets;
 
 /**
  * The bounded buffer that a page is rendered into. Pages repeat and escape client-supplied text, so their total size is capped at
- * {@value #MOST_BYTES} bytes.
+ * {@value #MAX_BYTES} bytes.
  */
 public final class PageBuffer extends OutputStream {
-    static final int MOST_BYTES = 8 << 20;
+    static final int MAX_BYTES = 8 << 20;
 
-    private final ByteArrayOutputStream kept = new ByteArrayOutputStream();
-    private long written;
+    private final ByteArrayOutputStream buffer = new ByteArrayOutputStream();
+    private long bytesWritten;
 
     private PageBuffer() {}
 
     /** A template with its values. */
     public interface Rendering {
-        void to(Writer out) throws IOException;
+        void writeTo(Writer out) throws IOException;
     }
 
     /**
@@ -31,20 +31,20 @@ public final class PageBuffer extends OutputStream {
      *
      * @throws ApiException REFUSED if it is too large
      */
-    static byte[] of(Rendering rendering) {
+    static byte[] render(Rendering rendering) {
         PageBuffer page = new PageBuffer();
         try (Writer out = new OutputStreamWriter(page, StandardCharsets.UTF_8)) {
-            rendering.to(out);
+            rendering.writeTo(out);
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
-        if (page.written > MOST_BYTES) {
+        if (page.bytesWritten > MAX_BYTES) {
             throw new ApiException(
                     ApiException.Kind.REFUSED,
                     "This page is too large to be shown.",
                     "Use the holdfast command instead.");
         }
-        return page.kept.toByteArray();
+        return page.buffer.toByteArray();
     }
 
     @Override
@@ -54,9 +54,9 @@ public final class PageBuffer extends OutputStream {
 
     @Override
     public void write(byte[] bytes, int offset, int length) {
-        written += length;
-        if (written <= MOST_BYTES) {
-            kept.write(bytes, offset, length);
+        bytesWritten += length;
+        if (bytesWritten <= MAX_BYTES) {
+            buffer.write(bytes, offset, length);
         }
     }
 }

@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Builds page URLs and command lines. Pure. */
 public final class PageLinks {
-    private static final Pattern LOCAL = Pattern.compile("/(?!/)[!-~&&[^\\\\]]*");
+    private static final Pattern LOCAL_PATH_PATTERN = Pattern.compile("/(?!/)[!-~&&[^\\\\]]*");
 
     private PageLinks() {}
 
@@ -26,29 +26,29 @@ public final class PageLinks {
         for (int i = 0; i < pairs.length; i += 2) {
             String value = Objects.toString(pairs[i + 1], "");
             if (!value.isEmpty()) {
-                query.add(pairs[i] + "=" + part(value));
+                query.add(pairs[i] + "=" + urlEncode(value));
             }
         }
         return path + query;
     }
 
-    public static String part(String text) {
+    public static String urlEncode(String text) {
         return URLEncoder.encode(text, StandardCharsets.UTF_8).replace("+", "%20");
     }
 
-    public static String client(String name) {
-        return "/clients/" + part(name);
+    public static String clientPage(String name) {
+        return "/clients/" + urlEncode(name);
     }
 
     /** Returns the path if it stays on this server, otherwise {@code /}. Prevents open redirects. */
-    public static String local(String path) {
-        return LOCAL.matcher(path).matches() ? path : "/";
+    public static String safeLocalPath(String path) {
+        return LOCAL_PATH_PATTERN.matcher(path).matches() ? path : "/";
     }
 
     /** Builds a {@code holdfast} command line that is safe to paste into a shell. */
-    public static String command(String... words) {
-        return Stream.of(words)
-                .map(TerminalEscaper::quoted)
+    public static String command(String... args) {
+        return Stream.of(args)
+                .map(TerminalEscaper::shellQuote)
                 .collect(Collectors.joining(" ", "holdfast ", ""));
     }
 }

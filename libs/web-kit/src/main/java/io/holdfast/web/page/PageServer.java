@@ -30,33 +30,35 @@ public final class PageServer implements AutoCloseable {
      * @param enablingProperty the property that activates its page beans
      * @param startupError the message prefix if the server cannot start, as when the port is in use
      */
-    public static PageServer serve(String enabled, String taken, Endpoint at, Object... beans)
+    public static PageServer start(
+            String enablingProperty, String startupError, Endpoint endpoint, Object... beans)
             throws IOException {
         ApplicationContext context =
                 ApplicationContext.builder()
                         .deduceEnvironment(false)
                         .banner(false)
                         .singletons(beans)
-                        .properties(settings(enabled, at))
+                        .properties(settings(enablingProperty, endpoint))
                         .build();
         try {
             return new PageServer(context.start().getBean(EmbeddedServer.class).start());
         } catch (ServerStartupException | BeanInstantiationException e) {
             context.close();
-            throw new IOException(taken + ": " + ErrorText.of(Throwables.getRootCause(e)), e);
+            throw new IOException(
+                    startupError + ": " + ErrorText.of(Throwables.getRootCause(e)), e);
         }
     }
 
-    private static Map<String, Object> settings(String enabled, Endpoint at) {
+    private static Map<String, Object> settings(String enablingProperty, Endpoint endpoint) {
         return Map.ofEntries(
-                Map.entry(enabled, true),
+                Map.entry(enablingProperty, true),
                 // AuthFilter checks origins; Micronaut's own check would refuse every form at a
                 // loopback address.
                 Map.entry("micronaut.server.cors.localhost-pass-through", true),
-                Map.entry("micronaut.server.host", at.host()),
+                Map.entry("micronaut.server.host", endpoint.host()),
                 Map.entry("micronaut.server.ssl.enabled", true),
-                Map.entry("micronaut.server.ssl.port", at.requirePort()),
-                Map.entry("micronaut.server.max-request-size", RequestBodyLimiter.LARGEST),
+                Map.entry("micronaut.server.ssl.port", endpoint.requirePort()),
+                Map.entry("micronaut.server.max-request-size", RequestBodyLimiter.MAX_BODY_BYTES),
                 Map.entry("micronaut.server.netty.max-initial-line-length", MAX_HEAD_BYTES),
                 Map.entry("micronaut.server.netty.max-header-size", MAX_HEAD_BYTES),
                 // No compression: the length of a compressed page leaks the secrets in it (BREACH).
@@ -69,7 +71,7 @@ public final class PageServer implements AutoCloseable {
     }
 
     /** Lists the routes that require a session, sorted, as in {@code POST /jobs/{id}/cancel}. */
-    public List<String> routes() {
+    public List<String> protectedRoutes() {
         return server.getApplicationContext()
                 .getBean(Router.class)
                 .uriRoutes()

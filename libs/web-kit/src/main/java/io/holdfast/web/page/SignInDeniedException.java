@@ -16,7 +16,7 @@ public final class SignInDeniedException extends Exception {
     }
 
     /** Whether the credentials were not even checked, because there were too many attempts. */
-    public boolean isEarly() {
+    public boolean isRateLimited() {
         return early;
     }
 

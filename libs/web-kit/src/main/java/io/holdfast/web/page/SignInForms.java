@@ -11,21 +11,21 @@ public final class SignInForms {
     private SignInForms() {}
 
     /** The value of a cookie; empty without it. */
-    public static String cookie(HttpRequest<?> request, String name) {
+    public static String cookieValue(HttpRequest<?> request, String name) {
         return request.getCookies().findCookie(name).map(Cookie::getValue).orElse("");
     }
 
     /** Uses SameSite=Lax, so that links from mail and SSO redirects carry the cookie. Forms have a CSRF token. */
-    public static Cookie cookie(String name, String value) {
+    public static Cookie secureCookie(String name, String value) {
         return Cookie.of(name, value).path("/").secure(true).httpOnly(true).sameSite(SameSite.Lax);
     }
 
     /** Returns the form's new password, after checking that both entries match. */
-    public static String chosen(WebExchange visit) throws SignInDeniedException {
-        if (!visit.field("new").equals(visit.field("again"))) {
+    public static String newPassword(WebExchange request) throws SignInDeniedException {
+        if (!request.field("new").equals(request.field("again"))) {
             throw new SignInDeniedException("The two new passwords differ.");
         }
-        return visit.field("new");
+        return request.field("new");
     }
 
     /** The QR code for enrolling a second factor; {@code error} may be empty. */
@@ -35,7 +35,7 @@ public final class SignInForms {
         }
 
         /** Returns the QR code's dark modules as an SVG path. */
-        public String path() {
+        public String svgPath() {
             StringBuilder path = new StringBuilder();
             for (int y = 0; y < code.size; y++) {
                 for (int x = 0; x < code.size; x++) {

@@ -11,24 +11,25 @@ import java.util.Objects;
 /** Serves stylesheets and scripts. URLs contain a content hash, so browsers cache them until an upgrade. */
 public final class StaticAssets {
     private static final String WEBJARS = "/META-INF/resources/webjars/";
-    private static final String CSS = "text/css; charset=utf-8";
-    private static final String SCRIPT = "text/javascript; charset=utf-8";
-    private static final Map<String, Asset> ALL =
+    private static final String CSS_TYPE = "text/css; charset=utf-8";
+    private static final String SCRIPT_TYPE = "text/javascript; charset=utf-8";
+    private static final Map<String, Asset> ASSETS_BY_NAME =
             Map.of(
-                    "holdfast.css", new Asset("holdfast.css", CSS),
-                    "holdfast.js", new Asset("holdfast.js", SCRIPT),
-                    "live.js", new Asset("live.js", SCRIPT),
+                    "holdfast.css", new Asset("holdfast.css", CSS_TYPE),
+                    "holdfast.js", new Asset("holdfast.js", SCRIPT_TYPE),
+                    "live.js", new Asset("live.js", SCRIPT_TYPE),
                     "logo.svg", new Asset("logo.svg", "image/svg+xml"),
-                    "htmx.js", new Asset(WEBJARS + "htmx.org/2.0.4/dist/htmx.min.js", SCRIPT),
-                    "uplot.js", new Asset(WEBJARS + "uplot/1.6.30/dist/uPlot.iife.min.js", SCRIPT),
-                    "uplot.css", new Asset(WEBJARS + "uplot/1.6.30/dist/uPlot.min.css", CSS));
+                    "htmx.js", new Asset(WEBJARS + "htmx.org/2.0.4/dist/htmx.min.js", SCRIPT_TYPE),
+                    "uplot.js",
+                            new Asset(WEBJARS + "uplot/1.6.30/dist/uPlot.iife.min.js", SCRIPT_TYPE),
+                    "uplot.css", new Asset(WEBJARS + "uplot/1.6.30/dist/uPlot.min.css", CSS_TYPE));
 
     private static final class Asset {
         final byte[] bytes;
-        final String type;
-        final String sum;
+        final String contentType;
+        final String contentHash;
 
-        Asset(String resource, String type) {
+        Asset(String resource, String contentType) {
             try (InputStream in =
                     Objects.requireNonNull(
                             StaticAssets.class.getResourceAsStream(resource), resource)) {
@@ -36,23 +37,26 @@ public final class StaticAssets {
             } catch (IOException e) {
                 throw new UncheckedIOException(e);
             }
-            this.type = type;
-            this.sum = Integer.toHexString(Arrays.hashCode(bytes));
+            this.contentType = contentType;
+            this.contentHash = Integer.toHexString(Arrays.hashCode(bytes));
         }
     }
 
-    public static String of(String name) {
-        return "/assets/" + name + "?" + Objects.requireNonNull(ALL.get(name), name).sum;
+    public static String url(String name) {
+        return "/assets/"
+                + name
+                + "?"
+                + Objects.requireNonNull(ASSETS_BY_NAME.get(name), name).contentHash;
     }
 
     private StaticAssets() {}
 
-    public static HttpResponse<?> answer(String name) {
-        Asset asset = ALL.get(name);
+    public static HttpResponse<?> serve(String name) {
+        Asset asset = ASSETS_BY_NAME.get(name);
         return asset == null
                 ? HttpResponse.notFound()
                 : HttpResponse.ok(asset.bytes)
-                        .contentType(asset.type)
+                        .contentType(asset.contentType)
                         .header("Cache-Control", "max-age=31536000, immutable");
     }
 }

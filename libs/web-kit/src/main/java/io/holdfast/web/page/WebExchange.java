@@ -28,11 +28,11 @@ import java.util.Optional;
 
 /** One browser request at the console or the portal: its input, whether to trust it, and the ways to respond. Not thread-safe. */
 public abstract class WebExchange {
-    private static final String TOAST = "__Host-toast";
-    private static final int MAX_TOAST = 300;
+    private static final String TOAST_COOKIE = "__Host-toast";
+    private static final int MAX_TOAST_CHARS = 300;
     private static final int MAX_FIELDS = 10_000;
-    private static final int STRANGERS_FIELDS = 50;
-    private static final String POLICY =
+    private static final int MAX_ANONYMOUS_FIELDS = 50;
+    private static final String CONTENT_SECURITY_POLICY =
             "default-src 'self'; base-uri 'none'; form-action 'self'; frame-ancestors 'none'; object-src 'none'";
 
     private final HttpRequest<?> request;
@@ -47,27 +47,27 @@ public abstract class WebExchange {
     public abstract boolean isSignedIn();
 
     /** Returns the token that each form must send back in its {@code csrf} field. */
-    public abstract String csrf();
+    public abstract String csrfToken();
 
     public abstract Instant now();
 
     /** A page that says what went wrong, and what to do next. */
-    public abstract MutableHttpResponse<?> problem(
+    public abstract MutableHttpResponse<?> errorPage(
             HttpStatus code, String title, String what, String next);
 
-    public boolean reads() {
+    public boolean isReadOnly() {
         return request.getMethod() == HttpMethod.GET || request.getMethod() == HttpMethod.HEAD;
     }
 
-    public boolean isOpen() {
+    public boolean isPublicRoute() {
         return RouteAttributes.getRouteInfo(request)
                 .filter(route -> route.getAnnotationMetadata().hasAnnotation(PublicRoute.class))
                 .isPresent();
     }
 
     /** Whether this is a cross-site form submission. Browsers report that; other clients have no cookies to abuse. */
-    public boolean isForged() {
-        if (reads()) {
+    public boolean isCrossSite() {
+        if (isReadOnly()) {
             return false;
         }
         String site = request.getHeaders().get("Sec-Fetch-Site");
@@ -78,8 +78,8 @@ public abstract class WebExchange {
         return origin != null && !origin.equals("https://" + request.getHeaders().get("Host"));
     }
 
-    public HttpResponse<?> refuseForged() {
-        return problem(
+    public HttpResponse<?> rejectCrossSite() {
+        return errorPage(
                 HttpStatus.FORBIDDEN,
                 "Nothing was done",
                 "This form was submitted from another website.",
@@ -87,38 +87,40 @@ public abstract class WebExchange {
     }
 
     /** Marks the connection as authenticated for this user, so that anonymous floods cannot evict it. */
-    public void welcome(String who) {
+    public void markAuthenticated(String user) {
         if (request instanceof NettyHttpRequest<?> netty) {
-            BrowserConnectionLimiter.welcome(netty.getChannelHandlerContext().channel(), who);
+            BrowserConnectionLimiter.markAuthenticated(
+                    netty.getChannelHandlerContext().channel(), user);
         }
     }
 
     /** The response for a request without a session; empty if it may proceed. */
-    public Optional<HttpResponse<?>> stopStranger() {
-        if (!isOpen()) {
-            return Optional.of(go(PageLinks.to("/login", "back", reads() ? address() : null)));
+    public Optional<HttpResponse<?>> checkAnonymousAccess() {
+        if (!isPublicRoute()) {
+            return Optional.of(
+                    redirect(PageLinks.to("/login", "back", isReadOnly() ? pathAndQuery() : null)));
         }
-        return request.getContentLength() > RequestBodyLimiter.SMALL
+        return request.getContentLength() > RequestBodyLimiter.SMALL_BODY_BYTES
                 ? Optional.of(HttpResponse.status(HttpStatus.REQUEST_ENTITY_TOO_LARGE))
                 : Optional.empty();
     }
 
     /** Returns a 403 response if the form lacks its session's CSRF token; otherwise empty. */
-    public Optional<HttpResponse<?>> stopWithoutToken() {
+    public Optional<HttpResponse<?>> checkCsrfToken() {
         return MessageDigest.isEqual(
-                        csrf().getBytes(StandardCharsets.UTF_8),
+                        csrfToken().getBytes(StandardCharsets.UTF_8),
                         field("csrf").getBytes(StandardCharsets.UTF_8))
                 ? Optional.empty()
                 : Optional.of(
-                        problem(
+                        errorPage(
                                 HttpStatus.FORBIDDEN,
                                 "Nothing was done",
                                 "This form belongs to another session.",
                                 "Go back, load the page again, and repeat it."));
     }
 
-    public static void seal(MutableHttpResponse<?> response) {
-        response.header("Content-Security-Policy", POLICY)
+    public static void addSecurityHeaders(MutableHttpResponse<?> response) {
+        response.header("Content-Security-Policy", CONTENT_SECURITY_POLICY)
                 .header("X-Content-Type-Options", "nosniff")
                 .header("Referrer-Policy", "same-origin")
                 .header("Cross-Origin-Resource-Policy", "same-origin");
@@ -128,21 +130,21 @@ public abstract class WebExchange {
     }
 
     /** Stores the body and parses the query and form fields. */
-    public void read(byte[] sent) {
-        body = sent;
-        decode(Objects.requireNonNullElse(request.getUri().getRawQuery(), ""));
+    public void parseBody(byte[] content) {
+        body = content;
+        parseFields(Objects.requireNonNullElse(request.getUri().getRawQuery(), ""));
         if (String.valueOf(request.getHeaders().get("Content-Type"))
                 .startsWith(MediaType.APPLICATION_FORM_URLENCODED)) {
-            decode(new String(sent, StandardCharsets.UTF_8));
+            parseFields(new String(content, StandardCharsets.UTF_8));
         }
     }
 
-    private void decode(String text) {
-        int most = isSignedIn() ? MAX_FIELDS : STRANGERS_FIELDS;
-        if (text.chars().filter(c -> c == '&').count() >= most) {
+    private void parseFields(String text) {
+        int maxFields = isSignedIn() ? MAX_FIELDS : MAX_ANONYMOUS_FIELDS;
+        if (text.chars().filter(c -> c == '&').count() >= maxFields) {
             throw new ApiException(
                     ApiException.Kind.USAGE,
-                    "The form has more than " + most + " fields.",
+                    "The form has more than " + maxFields + " fields.",
                     "Choose fewer things at once.");
         }
         try {
@@ -155,7 +157,7 @@ public abstract class WebExchange {
         }
     }
 
-    public HttpRequest<?> request() {
+    public HttpRequest<?> httpRequest() {
         return request;
     }
 
@@ -164,7 +166,7 @@ public abstract class WebExchange {
         return body;
     }
 
-    public String address() {
+    public String pathAndQuery() {
         URI uri = request.getUri();
         return uri.getRawPath() + (uri.getRawQuery() == null ? "" : "?" + uri.getRawQuery());
     }
@@ -190,7 +192,7 @@ public abstract class WebExchange {
             return isRefresh()
                     ? ""
                     : request.getCookies()
-                            .findCookie(TOAST)
+                            .findCookie(TOAST_COOKIE)
                             .map(c -> URLDecoder.decode(c.getValue(), StandardCharsets.UTF_8))
                             .orElse("");
         } catch (IllegalArgumentException e) {
@@ -200,26 +202,30 @@ public abstract class WebExchange {
 
     /** Renders a full page, and clears the toast cookie once its message is shown. */
     protected MutableHttpResponse<?> html(PageBuffer.Rendering page) {
-        MutableHttpResponse<?> answer =
-                HttpResponse.ok(PageBuffer.of(page)).contentType("text/html; charset=utf-8");
-        return toast().isEmpty() ? answer : answer.cookie(toastCookie("", 0));
+        MutableHttpResponse<?> response =
+                HttpResponse.ok(PageBuffer.render(page)).contentType("text/html; charset=utf-8");
+        return toast().isEmpty() ? response : response.cookie(toastCookie("", 0));
     }
 
     /** Redirects to a page of this server, or to the home page if the path leads elsewhere. */
-    public MutableHttpResponse<?> go(String path) {
+    public MutableHttpResponse<?> redirect(String path) {
         return request.getHeaders().contains("HX-Request")
-                ? HttpResponse.ok().header("HX-Redirect", PageLinks.local(path))
+                ? HttpResponse.ok().header("HX-Redirect", PageLinks.safeLocalPath(path))
                 : HttpResponse.status(HttpStatus.SEE_OTHER)
-                        .header("Location", PageLinks.local(path));
+                        .header("Location", PageLinks.safeLocalPath(path));
     }
 
-    public MutableHttpResponse<?> done(String path, String toast) {
-        String brief = toast.length() > MAX_TOAST ? toast.substring(0, MAX_TOAST) + "…" : toast;
-        return go(path).cookie(toastCookie(URLEncoder.encode(brief, StandardCharsets.UTF_8), 60));
+    public MutableHttpResponse<?> redirectWithToast(String path, String toast) {
+        String brief =
+                toast.length() > MAX_TOAST_CHARS
+                        ? toast.substring(0, MAX_TOAST_CHARS) + "…"
+                        : toast;
+        return redirect(path)
+                .cookie(toastCookie(URLEncoder.encode(brief, StandardCharsets.UTF_8), 60));
     }
 
     private static Cookie toastCookie(String value, int seconds) {
-        return Cookie.of(TOAST, value)
+        return Cookie.of(TOAST_COOKIE, value)
                 .path("/")
                 .secure(true)
                 .httpOnly(true)

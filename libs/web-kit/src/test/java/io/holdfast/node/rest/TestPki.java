@@ -24,7 +24,7 @@ public final class TestPki {
         issuing =
                 CertificateAuthority.createRoot(
                                 cluster, YEAR, InstantSource.system(), new SecureRandom())
-                        .createIssuing("local", YEAR);
+                        .createMemberIssuer("local", YEAR);
     }
 
     public CertificateAuthority issuing() {
@@ -63,7 +63,7 @@ public final class TestPki {
     /** An operator with these rights. */
     public TlsMaterial operator(String name, String rights) {
         return material(
-                issuing.giving(Rights.parse(rights)).enrol("operator", name, YEAR, List.of()));
+                issuing.withRights(Rights.parse(rights)).enrol("operator", name, YEAR, List.of()));
     }
 
     private static TlsMaterial material(MemberCredentials credentials) {

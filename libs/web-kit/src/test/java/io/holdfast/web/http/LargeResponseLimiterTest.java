@@ -12,10 +12,12 @@ class LargeResponseLimiterTest {
     void whoAsksTooMuchAtOnceHoldsUpNobodyElse() {
         LargeResponseLimiter turns = new LargeResponseLimiter(Duration.ZERO);
         List<LargeResponseLimiter.Permit> held =
-                Stream.generate(() -> turns.take("ada")).limit(LargeResponseLimiter.EACH).toList();
-        assertThatThrownBy(() -> turns.take("ada")).hasMessageContaining("requests of yours");
-        turns.take("bob").close();
+                Stream.generate(() -> turns.acquire("ada"))
+                        .limit(LargeResponseLimiter.MAX_REQUESTS_PER_USER)
+                        .toList();
+        assertThatThrownBy(() -> turns.acquire("ada")).hasMessageContaining("requests of yours");
+        turns.acquire("bob").close();
         held.getFirst().close();
-        turns.take("ada").close();
+        turns.acquire("ada").close();
     }
 }

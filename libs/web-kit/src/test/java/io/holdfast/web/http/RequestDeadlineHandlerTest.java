@@ -41,7 +41,7 @@ class RequestDeadlineHandlerTest {
 
     @Test
     void aSilentConnectionIsClosed() {
-        pass(RequestDeadlineHandler.SECONDS - 1);
+        pass(RequestDeadlineHandler.TIMEOUT_SECONDS - 1);
         assertThat(connection.isOpen()).isTrue();
         pass(1);
         assertThat(connection.isOpen()).isFalse();
@@ -50,7 +50,7 @@ class RequestDeadlineHandlerTest {
     @Test
     void aRequestThatTricklesIsCutAllTheSame() {
         begin();
-        for (int i = 0; i < RequestDeadlineHandler.SECONDS; i++) {
+        for (int i = 0; i < RequestDeadlineHandler.TIMEOUT_SECONDS; i++) {
             assertThat(connection.isOpen()).isTrue();
             connection.writeInbound(new DefaultHttpContent(Unpooled.wrappedBuffer(new byte[1])));
             pass(1);
@@ -65,7 +65,7 @@ class RequestDeadlineHandlerTest {
         connection.writeInbound(LastHttpContent.EMPTY_LAST_CONTENT);
         pass(TimeUnit.HOURS.toSeconds(2));
         answer(HttpResponseStatus.OK);
-        pass(RequestDeadlineHandler.SECONDS - 1);
+        pass(RequestDeadlineHandler.TIMEOUT_SECONDS - 1);
         assertThat(connection.isOpen()).isTrue();
         pass(1);
         assertThat(connection.isOpen()).isFalse();
@@ -75,9 +75,9 @@ class RequestDeadlineHandlerTest {
     void aRequestThatIsRefusedBeforeItsEndGivesNoTime() {
         begin();
         answer(HttpResponseStatus.REQUEST_ENTITY_TOO_LARGE);
-        pass(RequestDeadlineHandler.SECONDS / 2);
+        pass(RequestDeadlineHandler.TIMEOUT_SECONDS / 2);
         connection.writeInbound(LastHttpContent.EMPTY_LAST_CONTENT);
-        pass(RequestDeadlineHandler.SECONDS / 2);
+        pass(RequestDeadlineHandler.TIMEOUT_SECONDS / 2);
         assertThat(connection.isOpen()).isFalse();
     }
 }

@@ -33,7 +33,7 @@ class TlsRecordLimiterTest {
         /** @param step bytes that the server reads at once */
         Line(boolean stranger, int step) {
             this.step = step;
-            TlsRecordLimiter.bound(server);
+            TlsRecordLimiter.install(server);
             if (!stranger) {
                 HttpConnectionLimiter.authenticate(server, "ada");
             }
@@ -101,7 +101,7 @@ class TlsRecordLimiterTest {
     void anAddressDeepInDebtIsReadOnlyWithASession() {
         Line stranger = new Line(true, 1 << 16);
         Line known = new Line(false, 1 << 16);
-        HttpConnectionLimiter.of(stranger.server).chargeCpu(TimeUnit.HOURS.toNanos(1));
+        HttpConnectionLimiter.connectionOf(stranger.server).chargeCpu(TimeUnit.HOURS.toNanos(1));
         assertThat(stranger.carries(1)).isFalse();
         assertThat(known.carries(1)).isTrue();
     }

@@ -9,10 +9,11 @@ import org.junit.jupiter.api.Test;
 class PageBufferTest {
     @Test
     void aPageIsWholeOrRefused() {
-        String most = "ä".repeat(PageBuffer.MOST_BYTES / 2);
+        String most = "ä".repeat(PageBuffer.MAX_BYTES / 2);
 
-        assertThat(PageBuffer.of(out -> out.write(most)).length).isEqualTo(PageBuffer.MOST_BYTES);
-        assertThatThrownBy(() -> PageBuffer.of(out -> out.append(most).append('!')))
+        assertThat(PageBuffer.render(out -> out.write(most)).length)
+                .isEqualTo(PageBuffer.MAX_BYTES);
+        assertThatThrownBy(() -> PageBuffer.render(out -> out.append(most).append('!')))
                 .isInstanceOf(ApiException.class)
                 .hasMessageContaining("too large");
     }

@@ -20,14 +20,15 @@ class PageFormatTest {
         "172800, 2 days"
     })
     void formatsDurations(double seconds, String said) {
-        assertThat(PageFormat.span(seconds)).isEqualTo(said);
+        assertThat(PageFormat.duration(seconds)).isEqualTo(said);
     }
 
     @Test
     void timesAreRelativeWithinADay() {
         Instant now = Instant.ofEpochSecond(1_000_000);
-        assertThat(PageFormat.when(Moment.of(999_400_000_000L), now)).isEqualTo("10 min ago");
-        assertThat(PageFormat.when(Moment.of(1_003_600_000_000L), now)).isEqualTo("in 1 h");
-        assertThat(PageFormat.when(Moment.of(500_000_000_000L), now)).contains("Jan 1970");
+        assertThat(PageFormat.relativeTime(Moment.of(999_400_000_000L), now))
+                .isEqualTo("10 min ago");
+        assertThat(PageFormat.relativeTime(Moment.of(1_003_600_000_000L), now)).isEqualTo("in 1 h");
+        assertThat(PageFormat.relativeTime(Moment.of(500_000_000_000L), now)).contains("Jan 1970");
     }
 }

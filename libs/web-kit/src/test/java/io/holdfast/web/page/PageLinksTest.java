@@ -19,12 +19,12 @@ class PageLinksTest {
                 "javascript:a()"
             })
     void noWayBackLeadsOutOfTheConsole(String back) {
-        assertThat(PageLinks.local(back)).isEqualTo("/");
+        assertThat(PageLinks.safeLocalPath(back)).isEqualTo("/");
     }
 
     @Test
     void anyTextStaysOneValueAndOneWord() {
-        assertThat(PageLinks.local(PageLinks.to("/restore", "q", "a&b c", "at", null)))
+        assertThat(PageLinks.safeLocalPath(PageLinks.to("/restore", "q", "a&b c", "at", null)))
                 .isEqualTo("/restore?q=a%26b%20c");
         assertThat(PageLinks.command("find", "it's $(id)", ""))
                 .isEqualTo("holdfast find 'it'\\''s $(id)' ''");

@@ -84,7 +84,7 @@ final class AlertOutbox {
     void sendDue(Resource resource, PendingAlerts pending, Duration now) {
         checkConfig(resource);
         deferred.retryIfDue(resource, now);
-        SentAlerts shared = pending.state.alertBook(alertId);
+        SentAlerts shared = pending.state.sentAlerts(alertId);
         if (!unconfirmedRecords.isEmpty()
                 && shared.messages() >= unconfirmedRecords.getLast().messages()) {
             unconfirmedRecords = List.of();
@@ -101,7 +101,7 @@ final class AlertOutbox {
 
     private void sendProblems(Resource resource, PendingAlerts pending, Duration now) {
         AlertResource alert = AlertResource.of(resource);
-        SentAlerts shared = pending.state.alertBook(alertId);
+        SentAlerts shared = pending.state.sentAlerts(alertId);
         Map<String, Long> reported = new TreeMap<>(localSentAlerts.sentAlerts().open());
         if (pending.isLeader()) {
             reported.putAll(shared.open());
@@ -166,7 +166,7 @@ final class AlertOutbox {
     private void sendReport(Resource resource, PendingAlerts pending, Duration now) {
         AlertResource alert = AlertResource.of(resource);
         AlertTimes times = AlertTimes.of(resource);
-        SentAlerts sent = pending.state.alertBook(alertId);
+        SentAlerts sent = pending.state.sentAlerts(alertId);
         Optional<String> key = ReportPeriods.dueKey(times, sent, pending.now());
         if (key.isEmpty()) {
             reportRateLimiter.clearPending();
@@ -263,7 +263,7 @@ final class AlertOutbox {
         List<Object> parts =
                 List.of(
                         alertId,
-                        pending.state.alertBook(alertId).messages(),
+                        pending.state.sentAlerts(alertId).messages(),
                         personal
                                 ? pending.nodeId + " " + localSentAlerts.sentAlerts().messages()
                                 : "",
@@ -298,7 +298,7 @@ final class AlertOutbox {
         }
         unconfirmedRecords =
                 recordCommands(
-                        pending.state.alertBook(alertId).messages(),
+                        pending.state.sentAlerts(alertId).messages(),
                         epoch,
                         keys(newProblems, n -> !n.isNodeLocal() && !n.isEvent()),
                         keys(ended, n -> !n.isNodeLocal()),

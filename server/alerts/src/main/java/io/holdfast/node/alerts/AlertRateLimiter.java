@@ -26,7 +26,7 @@ final class AlertRateLimiter {
     private @Nullable Duration pendingSince;
     private long nowNanos;
     private final Bucket tokenBucket =
-            TokenBucketFactory.full(BURST, REFILL_INTERVAL, () -> nowNanos);
+            TokenBucketFactory.newFullBucket(BURST, REFILL_INTERVAL, () -> nowNanos);
     private Duration retryAt = Duration.ZERO;
     private int failures;
     private final Duration initialRetryDelay;

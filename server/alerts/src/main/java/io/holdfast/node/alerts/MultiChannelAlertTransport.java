@@ -75,7 +75,7 @@ final class MultiChannelAlertTransport implements AlertTransport {
         var _ = secret(alert);
         Optional<String> program = AlertResource.of(alert).program();
         if (program.isPresent()) {
-            hooks.requireOwn(program.get());
+            hooks.requireAllowed(program.get());
         }
     }
 
@@ -87,7 +87,7 @@ final class MultiChannelAlertTransport implements AlertTransport {
                 .orElseThrow(() ->
                         new IOException(
                                 "its password or URL was not encrypted for this node. Set it: "
-                                        + AlertSecretCipher.advice(alert.name())));
+                                        + AlertSecretCipher.setSecretCommand(alert.name())));
     }
 
     @Override

@@ -63,7 +63,7 @@ final class PendingAlerts {
         this.nowMicros = ChronoUnit.MICROS.between(Instant.EPOCH, now);
         this.clientsWithOpenJobs =
                 state.openJobs().stream()
-                        .filter(job -> !job.isLog())
+                        .filter(job -> !job.isLogShipping())
                         .map(JobRecord::client)
                         .collect(Collectors.toSet());
         StateQueries queries = StateQueries.of(state);
@@ -109,7 +109,8 @@ final class PendingAlerts {
 
     /** Whether this node reports for the whole cluster. False during a switchover, when it could not record what it sent. */
     boolean isLeader() {
-        return snapshot.leader() == HealthSnapshot.Leader.SELF && state.draining().isEmpty();
+        return snapshot.leader() == HealthSnapshot.Leader.SELF
+                && state.pendingSwitchover().isEmpty();
     }
 
     Instant now() {
@@ -163,7 +164,7 @@ final class PendingAlerts {
             StateCommand.EpochChange change = record.change();
             Site site = change.epoch().site();
             if (isLeader() && site != before && change.epoch().compareTo(known) > 0) {
-                boolean lost = change.kind().losesASite();
+                boolean lost = change.kind().isFailover();
                 moves.add(
                         new AlertLine(
                                 lost ? AlertLine.FAILOVER : AlertLine.SWITCHOVER,
@@ -206,7 +207,7 @@ final class PendingAlerts {
             boolean tries =
                     client != null
                             && clientsWithOpenJobs.contains(client.id())
-                            && state.backedMicros(client.id()).orElse(0L) < reportedMicros;
+                            && state.lastGoodBackupMicros(client.id()).orElse(0L) < reportedMicros;
             return !tries
                     && NO_BACKUP_KINDS.stream()
                             .noneMatch(kind ->
@@ -221,7 +222,8 @@ final class PendingAlerts {
             // Alarms are lost on restart, so their absence proves nothing.
             case AlertLine.ALARM -> nowMicros - reportedMicros > TimeUnit.DAYS.toMicros(1);
             case "not-shipped", "rpo" ->
-                    state.repl().mode() == ReplicationStatus.Mode.SYNC || state.hasOneSite();
+                    state.replicationStatus().mode() == ReplicationStatus.Mode.SYNC
+                            || state.hasOneSite();
             case "no-answer" -> answers;
             case "disk", "clock", "alert-fails", "bucket", "flood" -> learnt && answers;
             case "damage",

@@ -50,7 +50,7 @@ public final class SentAlertsFile {
 
     /** Records a sent message. If the disk is full, the record is kept only in memory, so alerts continue. */
     void recordSent(StateCommand.AlertTold command, long nowMicros) {
-        sentAlerts = sentAlerts.after(command, nowMicros);
+        sentAlerts = sentAlerts.withSent(command, nowMicros);
         Json.Builder open = Json.object();
         sentAlerts.open().forEach((key, at) -> open.put(key, at.longValue()));
         Json json =

@@ -83,7 +83,7 @@ class AlertDispatcherTest {
     private static Resource alert(String name, Map<String, String> more) {
         Map<String, String> words = new HashMap<>(more);
         words.put("via", "webhook");
-        return EditableResourceType.ALERT.resource(
+        return EditableResourceType.ALERT.toResource(
                 new UUID(7, name.hashCode()), name, words, "", Optional.empty());
     }
 
@@ -224,7 +224,7 @@ class AlertDispatcherTest {
         during(30);
         assertThat(reports).extracting(ReportMessage::id).hasSize(3).doesNotHaveDuplicates();
         assertThat(asked).containsOnly(new AdminReportReader.Scope(1, null, null));
-        assertThat(cluster.state().alertBook(alert("ops", Map.of()).id()).open()).hasSize(1);
+        assertThat(cluster.state().sentAlerts(alert("ops", Map.of()).id()).open()).hasSize(1);
     }
 
     @Test
@@ -342,7 +342,7 @@ class AlertDispatcherTest {
     void tenThousandProblemsMakeOneShortMessage() {
         assertThat(during(3, missed(10_000))).hasSize(1);
         assertThat(sent.getLast().text()).contains("And more: 9940 missed-backup");
-        assertThat(cluster.reread().state().alertBook(alert("ops", Map.of()).id()).open())
+        assertThat(cluster.reread().state().sentAlerts(alert("ops", Map.of()).id()).open())
                 .hasSize(10_000);
     }
 
@@ -357,7 +357,7 @@ class AlertDispatcherTest {
                             throw new AssertionError("looked");
                         },
                         now);
-        assertThat(cluster.state().alertBook(id)).isEqualTo(SentAlerts.EMPTY);
+        assertThat(cluster.state().sentAlerts(id)).isEqualTo(SentAlerts.EMPTY);
     }
 
     @Test
@@ -552,7 +552,7 @@ class AlertDispatcherTest {
             cluster =
                     TestCluster.create()
                             .put(
-                                    EditableResourceType.ALERT.resource(
+                                    EditableResourceType.ALERT.toResource(
                                             new UUID(7, 7), "ops", mail, "", Optional.empty()));
             transport =
                     new MultiChannelAlertTransport(

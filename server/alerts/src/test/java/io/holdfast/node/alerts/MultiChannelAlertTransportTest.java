@@ -118,7 +118,7 @@ class MultiChannelAlertTransportTest {
     }
 
     private static Resource alert(Map<String, String> words) {
-        return EditableResourceType.ALERT.resource(
+        return EditableResourceType.ALERT.toResource(
                 new UUID(7, 7), "ops", words, "", Optional.empty());
     }
 
@@ -300,7 +300,8 @@ class MultiChannelAlertTransportTest {
                         Optional.empty(),
                         moved),
                 "--secret-file");
-        assertThat(AlertSecretCipher.isMissing(with(alert, "smtp", "evil.example:25"))).isTrue();
+        assertThat(AlertSecretCipher.isSecretMissing(with(alert, "smtp", "evil.example:25")))
+                .isTrue();
         assertThatThrownBy(() -> AlertSecretCipher.Hook.parse("https://x/ " + SECRET))
                 .isInstanceOf(FormatException.class)
                 .hasMessageNotContaining(SECRET);
@@ -527,15 +528,15 @@ class MultiChannelAlertTransportTest {
         fails(sealed(alert, SECRET), "HTTP status 401 invalid_client AADSTS7000215");
         fails(sealed(with(alert, "user", "bob"), SECRET + "+"), "535 5.7.3");
         assertThat(
-                        AlertSecretCipher.isMissing(
+                        AlertSecretCipher.isSecretMissing(
                                 with(alert, "oauthTokenUrl", "https://other.example/")))
                 .isTrue();
         assertThat(
-                        AlertSecretCipher.isMissing(
+                        AlertSecretCipher.isSecretMissing(
                                 with(with(alert, "oauthTokenUrl", ""), "oauthClientId", "")))
                 .isTrue();
         assertThatThrownBy(() ->
-                        AlertSecretCipher.isMissing(
+                        AlertSecretCipher.isSecretMissing(
                                 with(alert, "oauthTokenUrl", "http://other.example/")))
                 .hasMessageContaining("https://");
     }

@@ -16,51 +16,54 @@ import java.util.regex.Pattern;
  * @param page where the user can resolve it
  */
 public record ActionItem(String text, String button, String page) {
-    private static final String CLIENT = "client ";
-    private static final Pattern TIME =
+    private static final String CLIENT_PREFIX = "client ";
+    private static final Pattern TIMESTAMP_PATTERN =
             Pattern.compile("\\d{4}-\\d\\d-\\d\\dT\\d\\d:\\d\\d:\\d\\dZ");
-    private static final Pattern JOB = Pattern.compile("holdfast jobs [0-9a-f-]{36}");
+    private static final Pattern JOB_COMMAND_PATTERN =
+            Pattern.compile("holdfast jobs [0-9a-f-]{36}");
 
     /** Patterns of command-line wording, each with its replacement on a page. */
-    private static final List<Map.Entry<Pattern, String>> WORDS =
+    private static final List<Map.Entry<Pattern, String>> REPLACEMENTS =
             List.of(
-                    say(" \\((holdfast[a-z ]+|--[a-z-]+)\\)", ""),
-                    say("^RPO AT RISK", "Not safe at both sites"),
-                    say("replication is [A-Z_]+, ", ""),
-                    say("data piece", "backup"),
-                    say(
+                    replacement(" \\((holdfast[a-z ]+|--[a-z-]+)\\)", ""),
+                    replacement("^RPO AT RISK", "Not safe at both sites"),
+                    replacement("replication is [A-Z_]+, ", ""),
+                    replacement("data piece", "backup"),
+                    replacement(
                             "ack policy protection: writes are refused",
                             "changes are refused until both sites have them"),
-                    say(
+                    replacement(
                             "was fenced by (?:epoch|failover) \\S+:",
                             "was replaced by the other site:"),
-                    say("has reconciled", "has caught up"),
-                    say(" FAILED\\b", " failed"),
-                    say(" (CANCELLED|CHECKPOINTED)\\b", " was stopped"),
-                    say(" COMPLETE(_WITH_WARNINGS)?\\b", " is incomplete"),
-                    say("^ALARM", "Alarm about"));
+                    replacement("has reconciled", "has caught up"),
+                    replacement(" FAILED\\b", " failed"),
+                    replacement(" (CANCELLED|CHECKPOINTED)\\b", " was stopped"),
+                    replacement(" COMPLETE(_WITH_WARNINGS)?\\b", " is incomplete"),
+                    replacement("^ALARM", "Alarm about"));
 
-    private static Map.Entry<Pattern, String> say(String terminal, String page) {
-        return Map.entry(Pattern.compile(terminal), page);
+    private static Map.Entry<Pattern, String> replacement(String regex, String pageText) {
+        return Map.entry(Pattern.compile(regex), pageText);
     }
 
     public static ActionItem of(Need need) {
-        String text = plain(need.what());
-        if (JOB.matcher(need.next()).matches()) {
-            return new ActionItem(text, "See why", "/jobs/" + last(need.next()));
+        String text = toPageText(need.what());
+        if (JOB_COMMAND_PATTERN.matcher(need.next()).matches()) {
+            return new ActionItem(text, "See why", "/jobs/" + lastWord(need.next()));
         }
         if (need.kind().matches("not-certified|owner-asks")) {
             return new ActionItem(
                     text,
                     "Read and answer",
                     PageLinks.to(
-                            "/do/owner/messages", "0", need.subject().substring(CLIENT.length())));
+                            "/do/owner/messages",
+                            "0",
+                            need.subject().substring(CLIENT_PREFIX.length())));
         }
-        if (need.subject().startsWith(CLIENT)) {
+        if (need.subject().startsWith(CLIENT_PREFIX)) {
             return new ActionItem(
                     text,
                     "See the client",
-                    PageLinks.client(need.subject().substring(CLIENT.length())));
+                    PageLinks.clientPage(need.subject().substring(CLIENT_PREFIX.length())));
         }
         return switch (need.kind()) {
             case "active-silent", "waits" -> new ActionItem(text, "Go to takeover", "/takeover");
@@ -83,26 +86,31 @@ public record ActionItem(String text, String button, String page) {
             case "certificate" -> new ActionItem(text, "See the certificates", "/keys");
             case "approval" ->
                     new ActionItem(
-                            text, "Decide", "/approvals/" + PageLinks.part(last(need.subject())));
+                            text,
+                            "Decide",
+                            "/approvals/" + PageLinks.urlEncode(lastWord(need.subject())));
             default -> new ActionItem(text, "Look", "/alerts");
         };
     }
 
-    private static String last(String words) {
-        return words.substring(words.lastIndexOf(' ') + 1);
+    private static String lastWord(String text) {
+        return text.substring(text.lastIndexOf(' ') + 1);
     }
 
     /** Rewords a status line for a page. Text from the first quotation mark on is user input, and stays unchanged. */
-    public static String plain(String line) {
+    public static String toPageText(String line) {
         int quote = line.contains("\"") ? line.indexOf('"') : line.length();
-        String ours = TIME.matcher(line.substring(0, quote)).replaceAll(time -> date(time.group()));
-        for (Map.Entry<Pattern, String> word : WORDS) {
-            ours = word.getKey().matcher(ours).replaceAll(word.getValue());
+        String unquoted =
+                TIMESTAMP_PATTERN
+                        .matcher(line.substring(0, quote))
+                        .replaceAll(time -> formatDate(time.group()));
+        for (Map.Entry<Pattern, String> word : REPLACEMENTS) {
+            unquoted = word.getKey().matcher(unquoted).replaceAll(word.getValue());
         }
-        return ours + line.substring(quote);
+        return unquoted + line.substring(quote);
     }
 
-    private static String date(String time) {
+    private static String formatDate(String time) {
         try {
             return PageFormat.date(Moment.of(Instant.parse(time).toEpochMilli() * 1000));
         } catch (DateTimeParseException e) {

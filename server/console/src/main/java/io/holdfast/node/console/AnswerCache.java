@@ -22,26 +22,26 @@ import org.jspecify.annotations.Nullable;
 @Singleton
 final class AnswerCache {
     /** How far past its maximum age an answer may be, and still be shown without a long wait for a new one. */
-    static final Duration USELESS = Duration.ofMinutes(1);
+    static final Duration MAX_STALENESS = Duration.ofMinutes(1);
 
     /** The maximum age of an answer whose inputs are unchanged, since periods such as "the last 24 hours" still move. */
-    static final Duration KEPT = Duration.ofMinutes(1);
+    static final Duration UNCHANGED_TTL = Duration.ofMinutes(1);
 
     /** How long a change of the cluster state takes to reach the catalogs. */
-    static final Duration SETTLES = Duration.ofSeconds(5);
+    static final Duration CATALOG_DELAY = Duration.ofSeconds(5);
 
     /** Caps the pause between background reloads while the cluster state keeps changing: 300 times the query's duration. */
-    static final Duration LONGEST_PAUSE = KEPT;
+    static final Duration MAX_RELOAD_INTERVAL = UNCHANGED_TTL;
 
-    private static final Duration FIRST = Duration.ofSeconds(15);
-    private static final int MOST = 128;
+    private static final Duration FIRST_LOAD_TIMEOUT = Duration.ofSeconds(15);
+    private static final int MAX_ENTRIES = 128;
 
-    private record Key(String person, String question) {}
+    private record Key(String userKey, String queryKey) {}
 
     private final InstantSource clock;
     private final Map<Key, Slot> slots =
             CacheBuilder.newBuilder()
-                    .maximumSize(MOST)
+                    .maximumSize(MAX_ENTRIES)
                     .expireAfterAccess(Duration.ofMinutes(10))
                     .<Key, Slot>build()
                     .asMap();
@@ -58,18 +58,25 @@ final class AnswerCache {
      */
     @SuppressWarnings("unchecked")
     <T> CachedAnswer<T> get(
-            String person, String question, Duration fresh, Duration patience, Supplier<T> ask) {
-        Slot slot = slots.computeIfAbsent(new Key(person, question), _ -> new Slot());
-        CachedAnswer<?> last = slot.last;
-        if (last != null && isYounger(last, fresh)) {
-            return (CachedAnswer<T>) last;
+            String userKey,
+            String queryKey,
+            Duration maxAge,
+            Duration maxWait,
+            Supplier<T> loader) {
+        Slot slot = slots.computeIfAbsent(new Key(userKey, queryKey), _ -> new Slot());
+        CachedAnswer<?> lastAnswer = slot.lastAnswer;
+        if (lastAnswer != null && isYoungerThan(lastAnswer, maxAge)) {
+            return (CachedAnswer<T>) lastAnswer;
         }
-        CachedAnswer<?> usable = last != null && isYounger(last, fresh.plus(USELESS)) ? last : null;
+        CachedAnswer<?> usable =
+                lastAnswer != null && isYoungerThan(lastAnswer, maxAge.plus(MAX_STALENESS))
+                        ? lastAnswer
+                        : null;
         try {
             return (CachedAnswer<T>)
-                    slot.ask(ask)
+                    slot.load(loader)
                             .get(
-                                    (usable == null ? FIRST : patience).toMillis(),
+                                    (usable == null ? FIRST_LOAD_TIMEOUT : maxWait).toMillis(),
                                     TimeUnit.MILLISECONDS);
         } catch (ExecutionException e) {
             throw e.getCause() instanceof RuntimeException cause
@@ -78,8 +85,8 @@ final class AnswerCache {
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         } catch (TimeoutException e) {
-            if (last != null) {
-                return (CachedAnswer<T>) last;
+            if (lastAnswer != null) {
+                return (CachedAnswer<T>) lastAnswer;
             }
         }
         throw new ApiException(
@@ -94,7 +101,7 @@ final class AnswerCache {
      * @param maxAge the age at which the query is repeated
      * @param changedAt when the query's inputs last changed; an earlier answer is outdated
      */
-    record Wanted(Duration fresh, Instant changed) {}
+    record Wanted(Duration maxAge, Instant changedAt) {}
 
     /**
      * Returns how fresh an answer must be, for a query whose result changes only with its inputs.
@@ -102,55 +109,59 @@ final class AnswerCache {
      * @param inputs the current value of those inputs
      * @param urgent whether a user is waiting for the page
      */
-    Wanted wanted(String person, String question, Object basis, boolean urgent) {
-        Slot slot = slots.computeIfAbsent(new Key(person, question), _ -> new Slot());
-        Instant changed = slot.changed(basis);
-        CachedAnswer<?> last = slot.last;
-        if (last == null || last.at().isBefore(changed)) {
-            Duration pause = Comparators.min(slot.took.multipliedBy(300), LONGEST_PAUSE);
-            return new Wanted(urgent ? Duration.ZERO : pause, changed);
+    Wanted requiredFreshness(String userKey, String queryKey, Object inputs, boolean urgent) {
+        Slot slot = slots.computeIfAbsent(new Key(userKey, queryKey), _ -> new Slot());
+        Instant changedAt = slot.updateInputs(inputs);
+        CachedAnswer<?> lastAnswer = slot.lastAnswer;
+        if (lastAnswer == null || lastAnswer.requestedAt().isBefore(changedAt)) {
+            Duration pause = Comparators.min(slot.loadTime.multipliedBy(300), MAX_RELOAD_INTERVAL);
+            return new Wanted(urgent ? Duration.ZERO : pause, changedAt);
         }
-        return new Wanted(last.at().isBefore(changed.plus(SETTLES)) ? SETTLES : KEPT, changed);
+        return new Wanted(
+                lastAnswer.requestedAt().isBefore(changedAt.plus(CATALOG_DELAY))
+                        ? CATALOG_DELAY
+                        : UNCHANGED_TTL,
+                changedAt);
     }
 
-    private boolean isYounger(CachedAnswer<?> answer, Duration than) {
-        return Duration.between(answer.at(), clock.instant()).abs().compareTo(than) < 0;
+    private boolean isYoungerThan(CachedAnswer<?> answer, Duration maxAge) {
+        return Duration.between(answer.requestedAt(), clock.instant()).abs().compareTo(maxAge) < 0;
     }
 
     /** Drops a user's cached answers, so that the user sees a change just made. */
-    void forget(String person) {
-        slots.keySet().removeIf(key -> key.person().equals(person));
+    void invalidate(String userKey) {
+        slots.keySet().removeIf(key -> key.userKey().equals(userKey));
     }
 
     private final class Slot {
-        volatile @Nullable CachedAnswer<?> last;
-        volatile Duration took = Duration.ZERO;
-        private @Nullable CompletableFuture<CachedAnswer<?>> asked;
-        private @Nullable CachedAnswer<Object> basis;
+        volatile @Nullable CachedAnswer<?> lastAnswer;
+        volatile Duration loadTime = Duration.ZERO;
+        private @Nullable CompletableFuture<CachedAnswer<?>> pendingLoad;
+        private @Nullable CachedAnswer<Object> inputs;
 
         /** Records the current inputs, and returns when they last changed. */
-        synchronized Instant changed(Object now) {
-            if (basis == null || !basis.value().equals(now)) {
-                basis = new CachedAnswer<>(now, clock.instant());
+        synchronized Instant updateInputs(Object current) {
+            if (inputs == null || !inputs.value().equals(current)) {
+                inputs = new CachedAnswer<>(current, clock.instant());
             }
-            return basis.at();
+            return inputs.requestedAt();
         }
 
-        synchronized CompletableFuture<CachedAnswer<?>> ask(Supplier<?> question) {
-            if (asked == null || asked.isDone()) {
+        synchronized CompletableFuture<CachedAnswer<?>> load(Supplier<?> loader) {
+            if (pendingLoad == null || pendingLoad.isDone()) {
                 Instant at = clock.instant();
-                asked =
+                pendingLoad =
                         CompletableFuture.supplyAsync(
                                 () -> {
                                     CachedAnswer<?> answer =
-                                            new CachedAnswer<Object>(question.get(), at);
-                                    took = Duration.between(at, clock.instant());
-                                    last = answer;
+                                            new CachedAnswer<Object>(loader.get(), at);
+                                    loadTime = Duration.between(at, clock.instant());
+                                    lastAnswer = answer;
                                     return answer;
                                 },
                                 Thread::startVirtualThread);
             }
-            return asked;
+            return pendingLoad;
         }
     }
 }

@@ -24,8 +24,8 @@ import org.slf4j.LoggerFactory;
 
 /** A running or finished command of a console user. Retains no entered secrets. Thread-safe. */
 public final class CommandRun {
-    private static final int RESULT_CHARS = 4 << 20;
-    private static final int NOTE_CHARS = 1 << 20;
+    private static final int MAX_STDOUT_CHARS = 4 << 20;
+    private static final int MAX_STDERR_CHARS = 1 << 20;
 
     public enum State {
         RUNNING("live", "running"),
@@ -43,23 +43,23 @@ public final class CommandRun {
         FAILED("bad", "failed");
 
         private final String tone;
-        private final String words;
+        private final String label;
 
-        State(String tone, String words) {
+        State(String tone, String label) {
             this.tone = tone;
-            this.words = words;
+            this.label = label;
         }
 
         public String tone() {
             return tone;
         }
 
-        public String words() {
-            return words;
+        public String label() {
+            return label;
         }
 
         /** Whether the command's form is shown again in this state. */
-        public boolean asksAgain() {
+        public boolean showsFormAgain() {
             return this == UNCONFIRMED || this == REFUSED || this == FAILED;
         }
 
@@ -83,11 +83,11 @@ public final class CommandRun {
 
     private final String id = UUID.randomUUID().toString();
     private final Caller owner;
-    private final CommandFormSpec command;
-    private final String line;
-    private final Map<String, String> values;
-    private final CommandTranscript out = new CommandTranscript(RESULT_CHARS);
-    private final CommandTranscript err = new CommandTranscript(NOTE_CHARS);
+    private final CommandFormSpec spec;
+    private final String commandLine;
+    private final Map<String, String> formValues;
+    private final CommandTranscript out = new CommandTranscript(MAX_STDOUT_CHARS);
+    private final CommandTranscript err = new CommandTranscript(MAX_STDERR_CHARS);
     private final CountDownLatch ended = new CountDownLatch(1);
     private volatile State state = State.RUNNING;
     private volatile boolean stopped;
@@ -95,9 +95,9 @@ public final class CommandRun {
 
     CommandRun(Caller owner, FilledCommandForm invocation) {
         this.owner = owner;
-        this.command = invocation.spec();
-        this.line = invocation.shellCommand();
-        this.values = invocation.values();
+        this.spec = invocation.spec();
+        this.commandLine = invocation.shellCommand();
+        this.formValues = invocation.values();
     }
 
     void start(Work work) {
@@ -108,15 +108,15 @@ public final class CommandRun {
 
     private void perform(Work work) {
         State end = State.UNKNOWN;
-        PrintWriter notes = new PrintWriter(err);
+        PrintWriter stderr = new PrintWriter(err);
         try {
-            end = work.run(new PrintWriter(out), notes);
+            end = work.run(new PrintWriter(out), stderr);
         } catch (IOException | RuntimeException e) {
-            LOG.error("Command {} has failed in the console", command.commandName(), e);
-            notes.println("The command could not be completed. The node's log has the details.");
+            LOG.error("Command {} has failed in the console", spec.commandName(), e);
+            stderr.println("The command could not be completed. The node's log has the details.");
         } finally {
             if (stopped && end != State.DONE) {
-                notes.println(
+                stderr.println(
                         "The command was stopped. Work that it started in the cluster continues.");
                 end = State.UNKNOWN;
             }
@@ -135,59 +135,59 @@ public final class CommandRun {
     }
 
     /** Waits until the run ends or the time is up, and returns its state. */
-    public State await(Duration patience) {
-        var _ = Uninterruptibles.awaitUninterruptibly(ended, patience);
+    public State await(Duration timeout) {
+        var _ = Uninterruptibles.awaitUninterruptibly(ended, timeout);
         return state;
     }
 
     /** Whether the user started this run with the same rights as now: output must not outlive the right to see it. */
-    boolean isOf(Caller person) {
-        return owner.id().equals(person.id()) && owner.rights().equals(person.rights());
+    boolean isOwnedBy(Caller user) {
+        return owner.id().equals(user.id()) && owner.rights().equals(user.rights());
     }
 
-    int chars() {
+    int retainedChars() {
         return out.length()
                 + err.length()
-                + line.length()
-                + values.values().stream().mapToInt(String::length).sum();
+                + commandLine.length()
+                + formValues.values().stream().mapToInt(String::length).sum();
     }
 
     public String id() {
         return id;
     }
 
-    public CommandFormSpec offer() {
-        return command;
+    public CommandFormSpec spec() {
+        return spec;
     }
 
-    public String line() {
-        return line;
+    public String commandLine() {
+        return commandLine;
     }
 
-    public Map<String, String> values() {
-        return values;
+    public Map<String, String> formValues() {
+        return formValues;
     }
 
     public State state() {
         return state;
     }
 
-    public String result() {
+    public String stdout() {
         return out.toString();
     }
 
     /** Returns the command's messages and progress. */
-    public String notes() {
+    public String stderr() {
         return err.toString();
     }
 
-    public boolean isCut() {
-        return out.isCut() || err.isCut();
+    public boolean isTruncated() {
+        return out.isTruncated() || err.isTruncated();
     }
 
     /** Returns the URL of this run's page, which has a button to {@code returnPath} unless that is empty. */
-    public String address(String back) {
-        return PageLinks.to(CommandRunner.path(command), "run", id, "back", back);
+    public String url(String returnPath) {
+        return PageLinks.to(CommandRunner.formPath(spec), "run", id, "back", returnPath);
     }
 
     /**
@@ -195,23 +195,23 @@ public final class CommandRun {
      *
      * @throws ApiException the error that the command printed; UNKNOWN while it runs
      */
-    public <T> T json(Class<T> type) {
+    public <T> T parseJson(Class<T> type) {
         State now = state;
         try {
-            if (now != State.RUNNING && !result().isBlank()) {
-                JsonNode json = (JsonNode) ApiJson.read(result(), JsonNode.class);
+            if (now != State.RUNNING && !stdout().isBlank()) {
+                JsonNode json = (JsonNode) ApiJson.read(stdout(), JsonNode.class);
                 if (now != State.DONE && json.has("error")) {
                     throw new ApiException(
-                            (ErrorView) ApiJson.read(result(), ErrorView.class), null);
+                            (ErrorView) ApiJson.read(stdout(), ErrorView.class), null);
                 }
-                return type.cast(ApiJson.read(result(), type));
+                return type.cast(ApiJson.read(stdout(), type));
             }
         } catch (JsonProcessingException _) {
             // The parser's message is dropped, because it quotes the output.
         }
         throw new ApiException(
                 ApiException.Kind.UNKNOWN,
-                "Command " + command.commandName() + " has given no result so far.",
+                "Command " + spec.commandName() + " has given no result so far.",
                 "Look at it under All commands before you repeat it.");
     }
 }

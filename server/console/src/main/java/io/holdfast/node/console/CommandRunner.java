@@ -23,37 +23,39 @@ import java.util.concurrent.TimeUnit;
  */
 @Singleton
 public final class CommandRunner {
-    static final int MOST_RUNNING = 8;
-    static final int MOST_RUNNING_EACH = 3;
-    static final int MOST_KEPT_EACH = 10;
-    private static final int MOST_KEPT = 200;
-    private static final int MOST_CHARS = 8 << 20;
-    private static final Duration LONGEST = Duration.ofHours(1);
-    private static final Duration KEPT = Duration.ofMinutes(30);
+    static final int MAX_RUNNING = 8;
+    static final int MAX_RUNNING_PER_USER = 3;
+    static final int MAX_RETAINED_PER_USER = 10;
+    private static final int MAX_RETAINED = 200;
+    private static final int MAX_RETAINED_CHARS = 8 << 20;
+    private static final Duration RUN_TIMEOUT = Duration.ofHours(1);
+    private static final Duration OUTPUT_TTL = Duration.ofMinutes(30);
 
     /** Most commands end within this time, so their page need not be loaded twice. */
-    private static final Duration QUICK = Duration.ofSeconds(3);
+    private static final Duration PAGE_WAIT = Duration.ofSeconds(3);
 
-    private static final Duration PATIENCE = Duration.ofMinutes(1);
+    private static final Duration JSON_TIMEOUT = Duration.ofMinutes(1);
 
     /** Running and retained runs, oldest first. Guarded by {@code this}. */
     private final List<CommandRun> runs = new ArrayList<>();
 
-    public static String path(CommandFormSpec command) {
+    public static String formPath(CommandFormSpec command) {
         return "/do/" + command.commandName().replace(' ', '/');
     }
 
     /** Whether the named command is offered to the user. The node still authorizes each of its calls. */
-    public static boolean may(ConsoleRequest visit, String words) {
-        return CommandFormSpec.find(words).filter(o -> o.isAvailableTo(visit.rights())).isPresent();
+    public static boolean canRun(ConsoleRequest request, String commandName) {
+        return CommandFormSpec.find(commandName)
+                .filter(o -> o.isAvailableTo(request.rights()))
+                .isPresent();
     }
 
     /** Throws a forbidden error unless the user may run the command. */
-    public static void require(ConsoleRequest visit, CommandFormSpec command) {
-        if (!may(visit, command.commandName())) {
+    public static void requirePermission(ConsoleRequest request, CommandFormSpec command) {
+        if (!canRun(request, command.commandName())) {
             throw ApiException.forbidden(
                     "As "
-                            + visit.rights().title()
+                            + request.rights().title()
                             + " you may not "
                             + command.permission().deed()
                             + ".",
@@ -68,9 +70,12 @@ public final class CommandRunner {
      *     it
      * @param returnPath the target of that page's back button
      */
-    public HttpResponse<?> show(
-            ConsoleRequest visit, FilledCommandForm invocation, String typed, String back) {
-        return visit.go(run(visit, invocation, typed, false).address(back));
+    public HttpResponse<?> runAndRedirect(
+            ConsoleRequest request,
+            FilledCommandForm invocation,
+            String confirmation,
+            String returnPath) {
+        return request.redirect(run(request, invocation, confirmation, false).url(returnPath));
     }
 
     /**
@@ -78,9 +83,12 @@ public final class CommandRunner {
      *
      * @throws ApiException the error that the command printed
      */
-    public <T> T json(
-            ConsoleRequest visit, FilledCommandForm invocation, String typed, Class<T> type) {
-        return run(visit, invocation, typed, true).json(type);
+    public <T> T runForJson(
+            ConsoleRequest request,
+            FilledCommandForm invocation,
+            String confirmation,
+            Class<T> type) {
+        return run(request, invocation, confirmation, true).parseJson(type);
     }
 
     /**
@@ -89,19 +97,22 @@ public final class CommandRunner {
      * @throws ApiException if it is not started: the user lacks the right, a value is invalid, or too many commands are running
      */
     public CommandRun run(
-            ConsoleRequest visit, FilledCommandForm invocation, String typed, boolean json) {
-        require(visit, invocation.spec());
+            ConsoleRequest request,
+            FilledCommandForm invocation,
+            String confirmation,
+            boolean json) {
+        requirePermission(request, invocation.spec());
         invocation.validate();
-        Origin origin = Origin.of(visit.request().getRemoteAddress());
-        Path context = visit.person().context();
+        Origin origin = Origin.of(request.httpRequest().getRemoteAddress());
+        Path context = request.user().contextFile();
         CommandRun run =
                 start(
-                        visit.person().caller(),
+                        request.user().caller(),
                         invocation,
-                        LONGEST,
+                        RUN_TIMEOUT,
                         (out, err) -> {
                             try (InServerCommandRunner sandbox =
-                                    new InServerCommandRunner(invocation, context, typed)) {
+                                    new InServerCommandRunner(invocation, context, confirmation)) {
                                 int code = origin.during(() -> sandbox.run(out, err, json));
                                 if (sandbox.isUnconfirmed()) {
                                     return CommandRun.State.UNCONFIRMED;
@@ -111,16 +122,16 @@ public final class CommandRunner {
                                         : CommandRun.State.of(code);
                             }
                         });
-        run.await(json ? PATIENCE : QUICK);
+        run.await(json ? JSON_TIMEOUT : PAGE_WAIT);
         return run;
     }
 
     synchronized CommandRun start(
-            Caller person, FilledCommandForm invocation, Duration longest, CommandRun.Work work) {
+            Caller user, FilledCommandForm invocation, Duration timeout, CommandRun.Work work) {
         List<CommandRun> running =
                 runs.stream().filter(r -> r.state() == CommandRun.State.RUNNING).toList();
-        long own = running.stream().filter(r -> r.isOf(person)).count();
-        if (running.size() >= MOST_RUNNING || own >= MOST_RUNNING_EACH) {
+        long own = running.stream().filter(r -> r.isOwnedBy(user)).count();
+        if (running.size() >= MAX_RUNNING || own >= MAX_RUNNING_PER_USER) {
             throw new ApiException(
                     ApiException.Kind.UNAVAILABLE,
                     "This node runs "
@@ -130,55 +141,57 @@ public final class CommandRunner {
                             + " of them yours; nothing was done.",
                     "Wait for one, or stop one under All commands.");
         }
-        runs.removeIf(asked ->
-                asked.isOf(person)
-                        && asked.state() == CommandRun.State.UNCONFIRMED
-                        && asked.offer().equals(invocation.spec())); // superseded by this run
-        makeRoom(person);
-        CommandRun run = new CommandRun(person, invocation);
+        runs.removeIf(earlier ->
+                earlier.isOwnedBy(user)
+                        && earlier.state() == CommandRun.State.UNCONFIRMED
+                        && earlier.spec().equals(invocation.spec())); // superseded by this run
+        evictOldRuns(user);
+        CommandRun run = new CommandRun(user, invocation);
         runs.add(run);
         run.start(work);
-        Thread.startVirtualThread(() -> watch(run, longest));
+        Thread.startVirtualThread(() -> enforceTimeouts(run, timeout));
         return run;
     }
 
-    private void makeRoom(Caller person) {
-        int own = of(person).size();
-        long chars = runs.stream().mapToLong(CommandRun::chars).sum();
+    private void evictOldRuns(Caller user) {
+        int own = runsOf(user).size();
+        long chars = runs.stream().mapToLong(CommandRun::retainedChars).sum();
         for (CommandRun old : List.copyOf(runs)) {
             if (old.state() != CommandRun.State.RUNNING
-                    && (chars > MOST_CHARS
-                            || runs.size() >= MOST_KEPT
-                            || (old.isOf(person) && own >= MOST_KEPT_EACH))) {
+                    && (chars > MAX_RETAINED_CHARS
+                            || runs.size() >= MAX_RETAINED
+                            || (old.isOwnedBy(user) && own >= MAX_RETAINED_PER_USER))) {
                 runs.remove(old);
-                chars -= old.chars();
-                own -= old.isOf(person) ? 1 : 0;
+                chars -= old.retainedChars();
+                own -= old.isOwnedBy(user) ? 1 : 0;
             }
         }
     }
 
-    private void watch(CommandRun run, Duration longest) {
-        for (Duration time = longest; run.await(time) == CommandRun.State.RUNNING; time = QUICK) {
+    private void enforceTimeouts(CommandRun run, Duration timeout) {
+        for (Duration time = timeout;
+                run.await(time) == CommandRun.State.RUNNING;
+                time = PAGE_WAIT) {
             run.stop();
         }
         String id = run.id(); // the timer must not retain an evicted run
-        CompletableFuture.delayedExecutor(KEPT.toSeconds(), TimeUnit.SECONDS)
-                .execute(() -> forget(id));
+        CompletableFuture.delayedExecutor(OUTPUT_TTL.toSeconds(), TimeUnit.SECONDS)
+                .execute(() -> removeRun(id));
     }
 
-    private synchronized void forget(String id) {
+    private synchronized void removeRun(String id) {
         runs.removeIf(run -> run.id().equals(id));
     }
 
     /** Returns a user's runs, newest first. */
-    public synchronized List<CommandRun> of(Caller person) {
-        return runs.reversed().stream().filter(run -> run.isOf(person)).toList();
+    public synchronized List<CommandRun> runsOf(Caller user) {
+        return runs.reversed().stream().filter(run -> run.isOwnedBy(user)).toList();
     }
 
     /** Returns the run named by the request's {@code run} field, if it is the user's own and still retained. */
-    public Optional<CommandRun> named(ConsoleRequest visit) {
-        return of(visit.person().caller()).stream()
-                .filter(run -> run.id().equals(visit.field("run")))
+    public Optional<CommandRun> findRequestedRun(ConsoleRequest request) {
+        return runsOf(request.user().caller()).stream()
+                .filter(run -> run.id().equals(request.field("run")))
                 .findFirst();
     }
 

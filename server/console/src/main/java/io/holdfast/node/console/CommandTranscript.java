@@ -4,31 +4,31 @@ import java.io.Writer;
 
 /** A command's output as a terminal would show it, up to a limit. Thread-safe. */
 final class CommandTranscript extends Writer {
-    private static final String ERASE = "\u001b[K";
+    private static final String ANSI_ERASE_LINE = "\u001b[K";
 
-    private final int mostChars;
+    private final int maxChars;
     private final StringBuilder text = new StringBuilder();
-    private boolean cut;
+    private boolean truncated;
 
-    CommandTranscript(int mostChars) {
-        this.mostChars = mostChars;
+    CommandTranscript(int maxChars) {
+        this.maxChars = maxChars;
     }
 
     @Override
     public synchronized void write(char[] chars, int offset, int length) {
-        for (int i = offset; i < offset + length && !cut; i++) {
+        for (int i = offset; i < offset + length && !truncated; i++) {
             if (chars[i] == '\r') {
                 text.setLength(text.lastIndexOf("\n") + 1);
-            } else if (text.length() < mostChars) {
+            } else if (text.length() < maxChars) {
                 text.append(chars[i]);
             } else {
-                cut = true;
+                truncated = true;
             }
         }
     }
 
-    synchronized boolean isCut() {
-        return cut;
+    synchronized boolean isTruncated() {
+        return truncated;
     }
 
     synchronized int length() {
@@ -37,7 +37,7 @@ final class CommandTranscript extends Writer {
 
     @Override
     public synchronized String toString() {
-        return text.toString().replace(ERASE, "");
+        return text.toString().replace(ANSI_ERASE_LINE, "");
     }
 
     @Override

@@ -7,23 +7,23 @@ import java.io.IOException;
 /** Starts the console on a {@link PageServer}. */
 public final class ConsoleApp {
     /** Property that the beans of the console require. */
-    static final String ENABLED = "holdfast.console";
+    static final String ENABLED_PROPERTY = "holdfast.console";
 
     private ConsoleApp() {}
 
     /**
      * Starts the server.
      *
-     * @param at the listen address
+     * @param address the listen address
      * @param beans the beans that pages can inject: at least a {@link ConsoleNodeInfo}, an {@code HttpsCertificate}, {@link PageReloadNotifier},
      *     {@link SessionResolver}, an {@code InstantSource}, and the {@link NodeApi} that checks rights
      * @throws IOException when the port is taken
      */
-    public static PageServer start(Endpoint at, Object... beans) throws IOException {
-        return PageServer.serve(
-                ENABLED,
-                "The console cannot listen at " + at + ", one port above the REST API",
-                at,
+    public static PageServer start(Endpoint address, Object... beans) throws IOException {
+        return PageServer.start(
+                ENABLED_PROPERTY,
+                "The console cannot listen at " + address + ", one port above the REST API",
+                address,
                 beans);
     }
 }

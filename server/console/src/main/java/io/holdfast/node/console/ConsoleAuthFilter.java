@@ -21,64 +21,66 @@ final class ConsoleAuthFilter extends AuthFilter<ConsoleRequest> {
 
     private final SessionResolver sessions;
     private final ConsoleContext context;
-    private final RequestBodyLimiter allowance = new RequestBodyLimiter();
-    private final List<PageRedirectRule> detours;
+    private final RequestBodyLimiter bodyLimiter = new RequestBodyLimiter();
+    private final List<PageRedirectRule> redirectRules;
 
     ConsoleAuthFilter(
-            SessionResolver sessions, ConsoleContext context, List<PageRedirectRule> detours) {
+            SessionResolver sessions,
+            ConsoleContext context,
+            List<PageRedirectRule> redirectRules) {
         super(ConsoleRequest.class);
         this.sessions = sessions;
         this.context = context;
-        this.detours = detours;
+        this.redirectRules = redirectRules;
     }
 
     @Override
-    protected ConsoleRequest begin(HttpRequest<?> request) {
-        return new ConsoleRequest(context, request, sessions.find(request));
+    protected ConsoleRequest createExchange(HttpRequest<?> httpRequest) {
+        return new ConsoleRequest(context, httpRequest, sessions.find(httpRequest));
     }
 
     @Override
-    protected Optional<HttpResponse<?>> admit(ConsoleRequest visit) {
-        HttpRequest<?> request = visit.request();
-        if (visit.isForApi() && !visit.isOpen()) {
+    protected Optional<HttpResponse<?>> admit(ConsoleRequest request) {
+        HttpRequest<?> httpRequest = request.httpRequest();
+        if (request.isForApi() && !request.isPublicRoute()) {
             HttpResponse<?> error =
-                    visit.problem(
+                    request.errorPage(
                             HttpStatus.NOT_FOUND,
                             "Not found",
                             "The API has no call "
-                                    + request.getMethodName()
+                                    + httpRequest.getMethodName()
                                     + " "
-                                    + request.getPath()
+                                    + httpRequest.getPath()
                                     + ".",
                             "The API is described at /api/v1/openapi.yml.");
-            return Optional.of(ErrorPageHandler.keep(request, error));
+            return Optional.of(ErrorPageHandler.preserveResponse(httpRequest, error));
         }
-        if (visit.isSignedIn()) {
-            visit.welcome(visit.name());
-            return allowance.take(visit.name(), request.getContentLength())
+        if (request.isSignedIn()) {
+            request.markAuthenticated(request.userName());
+            return bodyLimiter.tryAcquire(request.userName(), httpRequest.getContentLength())
                     ? Optional.empty()
                     : Optional.of(
-                            visit.problem(
+                            request.errorPage(
                                     HttpStatus.TOO_MANY_REQUESTS,
                                     "Nothing was done",
                                     "You have sent this node too many large requests.",
                                     "Try again in a minute, or in a shell."));
         }
-        return visit.stopStranger();
+        return request.checkAnonymousAccess();
     }
 
     @Override
-    protected Optional<HttpResponse<?>> redirect(ConsoleRequest visit) {
-        return detours.stream()
-                .flatMap(redirect -> redirect.instead(visit).stream())
+    protected Optional<HttpResponse<?>> redirect(ConsoleRequest request) {
+        return redirectRules.stream()
+                .flatMap(redirect -> redirect.redirectPath(request).stream())
                 .findFirst()
-                .map(visit::go);
+                .map(request::redirect);
     }
 
     @Override
-    protected void finish(ConsoleRequest visit) {
-        if (!visit.reads() && visit.isSignedIn()) {
-            context.recent().forget(visit.asker());
+    protected void finish(ConsoleRequest request) {
+        if (!request.isReadOnly() && request.isSignedIn()) {
+            context.answerCache().invalidate(request.userCacheKey());
         }
     }
 

@@ -13,10 +13,10 @@ import java.util.Map;
 /** The state that all console requests share. Thread-safe. */
 @Singleton
 record ConsoleContext(
-        ConsoleNodeInfo place,
+        ConsoleNodeInfo nodeInfo,
         NodeApi node,
-        AnswerCache recent,
-        ParsedClientCache clients,
+        AnswerCache answerCache,
+        ParsedClientCache clientCache,
         InstantSource clock,
         HtmlJteViewsRenderer<Map<String, Object>> views) {
 
@@ -26,16 +26,16 @@ record ConsoleContext(
      *
      * @param origin the browser's address
      */
-    NodeApi as(ConsoleUser person, Origin from) {
+    NodeApi apiFor(ConsoleUser user, Origin origin) {
         return Apis.answering(call ->
-                from.during(() ->
-                        ScopedValue.where(Caller.CURRENT, person.caller())
-                                .call(() -> send(person, call))));
+                origin.during(() ->
+                        ScopedValue.where(Caller.CURRENT, user.caller())
+                                .call(() -> send(user, call))));
     }
 
-    private Object send(ConsoleUser person, Apis.Call call) {
+    private Object send(ConsoleUser user, Apis.Call call) {
         return call.route().startsWith("GET ")
                 ? Glance.at(() -> call.on(node))
-                : call.on(person.client(place.rest()).api());
+                : call.on(user.restClient(nodeInfo.restEndpoint()).api());
     }
 }

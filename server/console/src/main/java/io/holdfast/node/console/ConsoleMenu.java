@@ -13,7 +13,7 @@ public final class ConsoleMenu {
      */
     public record Item(String heading, String path, String icon, String name) {
         /** Whether a path is this page's, or below it. */
-        public boolean has(String other) {
+        public boolean matchesPath(String other) {
             return other.equals(path) || other.startsWith(path + "/");
         }
     }
@@ -43,11 +43,11 @@ public final class ConsoleMenu {
     private ConsoleMenu() {}
 
     /** Returns the entries of the pages that these rights allow. */
-    public static List<Item> of(Rights rights) {
+    public static List<Item> itemsFor(Rights rights) {
         return ITEMS.stream()
                 .filter(item ->
                         rights.may(Permission.AUDIT)
-                                || !(item.has("/audit") || item.has("/access")))
+                                || !(item.matchesPath("/audit") || item.matchesPath("/access")))
                 .toList();
     }
 }

@@ -10,4 +10,4 @@ import io.holdfast.standard.Endpoint;
  * @param site {@code local} or {@code dr}
  * @param restEndpoint where this process reaches the node's own REST API
  */
-public record ConsoleNodeInfo(String cluster, String node, String site, Endpoint rest) {}
+public record ConsoleNodeInfo(String cluster, String node, String site, Endpoint restEndpoint) {}

@@ -25,29 +25,29 @@ import org.jspecify.annotations.Nullable;
 
 /** One request for a console page: the user, and the node as that user sees it. Not thread-safe. */
 public final class ConsoleRequest extends WebExchange {
-    private static final Duration FRESH = Duration.ofSeconds(1);
-    private static final Duration PERSON_WAITS = Duration.ofMillis(30);
-    private static final Duration SCRIPT_WAITS = Duration.ofMillis(1_500);
+    private static final Duration STATUS_TTL = Duration.ofSeconds(1);
+    private static final Duration PAGE_LOAD_WAIT = Duration.ofMillis(30);
+    private static final Duration REFRESH_WAIT = Duration.ofMillis(1_500);
 
-    private final long began = System.nanoTime();
+    private final long startNanos = System.nanoTime();
     private final ConsoleContext context;
-    private final Optional<ConsoleUser> person;
+    private final Optional<ConsoleUser> user;
     private @Nullable StatusView status;
     private @Nullable SiteStatusSummary sites;
-    private @Nullable Instant behind;
+    private @Nullable Instant oldestStaleTime;
 
-    ConsoleRequest(ConsoleContext context, HttpRequest<?> request, Optional<ConsoleUser> person) {
+    ConsoleRequest(ConsoleContext context, HttpRequest<?> request, Optional<ConsoleUser> user) {
         super(request);
         this.context = context;
-        this.person = person;
+        this.user = user;
     }
 
-    public ConsoleNodeInfo place() {
-        return context.place();
+    public ConsoleNodeInfo nodeInfo() {
+        return context.nodeInfo();
     }
 
-    public ParsedClientCache clients() {
-        return context.clients();
+    public ParsedClientCache clientCache() {
+        return context.clientCache();
     }
 
     @Override
@@ -57,35 +57,35 @@ public final class ConsoleRequest extends WebExchange {
 
     @Override
     public boolean isSignedIn() {
-        return person.isPresent();
+        return user.isPresent();
     }
 
-    public ConsoleUser person() {
-        return person.orElseThrow();
+    public ConsoleUser user() {
+        return user.orElseThrow();
     }
 
-    public String name() {
-        return person().caller().id();
+    public String userName() {
+        return user().caller().id();
     }
 
     /** The user's permissions. Pages offer nothing beyond them, and the node enforces them regardless. */
     public Rights rights() {
-        return person().caller().rights();
+        return user().caller().rights();
     }
 
     /** The user's cache key. It includes the permissions, so that results cached under older ones are not shown. */
-    String asker() {
-        return name() + " " + rights();
+    String userCacheKey() {
+        return userName() + " " + rights();
     }
 
     @Override
-    public String csrf() {
-        return person.map(ConsoleUser::csrf).orElse("");
+    public String csrfToken() {
+        return user.map(ConsoleUser::csrfToken).orElse("");
     }
 
     /** Returns this node's API, acting as the user. May be used by other threads, and after the response is sent. */
     public NodeApi api() {
-        return context.as(person(), Origin.of(request().getRemoteAddress()));
+        return context.apiFor(user(), Origin.of(httpRequest().getRemoteAddress()));
     }
 
     /** The status of both sites; available immediately, and constant within a request. */
@@ -99,7 +99,7 @@ public final class ConsoleRequest extends WebExchange {
     /** Returns the cluster's status as this node sees it; constant within a request. */
     public StatusView status() {
         if (status == null) {
-            status = recent("status", FRESH, NodeApi::status).value();
+            status = cached("status", STATUS_TTL, NodeApi::status).value();
         }
         return status;
     }
@@ -110,48 +110,52 @@ public final class ConsoleRequest extends WebExchange {
      *
      * @param queryKey identifies the query and its parameters
      */
-    public <T> CachedAnswer<T> recent(String question, Duration fresh, Function<NodeApi, T> ask) {
+    public <T> CachedAnswer<T> cached(
+            String queryKey, Duration maxAge, Function<NodeApi, T> query) {
         NodeApi api = api();
-        Instant wanted = now().minus(fresh);
+        Instant freshSince = now().minus(maxAge);
         CachedAnswer<T> answer =
-                context.recent()
+                context.answerCache()
                         .get(
-                                asker(),
-                                question,
-                                fresh,
-                                (isRefresh() ? SCRIPT_WAITS : PERSON_WAITS)
-                                        .minusNanos(System.nanoTime() - began),
-                                () -> ask.apply(api));
-        return noted(answer, wanted);
+                                userCacheKey(),
+                                queryKey,
+                                maxAge,
+                                (isRefresh() ? REFRESH_WAIT : PAGE_LOAD_WAIT)
+                                        .minusNanos(System.nanoTime() - startNanos),
+                                () -> query.apply(api));
+        return trackStaleness(answer, freshSince);
     }
 
     /**
      * Returns a slow query's result, cached until the cluster state, the open problems or a catalog change. A page that uses an
      * outdated one shows its age.
      */
-    public <T> CachedAnswer<T> kept(String question, Function<NodeApi, T> ask) {
+    public <T> CachedAnswer<T> cachedUntilChange(String queryKey, Function<NodeApi, T> query) {
         StatusView now = status();
-        Object basis =
+        Object inputs =
                 List.of(
                         now.lineage(),
                         now.appliedIndex(),
                         now.protectedIndex(),
                         now.catalogs(),
                         now.needs().stream().map(need -> need.kind() + need.subject()).toList());
-        AnswerCache.Wanted wanted = context.recent().wanted(asker(), question, basis, !isRefresh());
-        return noted(recent(question, wanted.fresh(), ask), wanted.changed());
+        AnswerCache.Wanted wanted =
+                context.answerCache()
+                        .requiredFreshness(userCacheKey(), queryKey, inputs, !isRefresh());
+        return trackStaleness(cached(queryKey, wanted.maxAge(), query), wanted.changedAt());
     }
 
-    private <T> CachedAnswer<T> noted(CachedAnswer<T> answer, Instant wanted) {
-        if (answer.at().isBefore(wanted) && (behind == null || answer.at().isBefore(behind))) {
-            behind = answer.at();
+    private <T> CachedAnswer<T> trackStaleness(CachedAnswer<T> answer, Instant freshSince) {
+        if (answer.requestedAt().isBefore(freshSince)
+                && (oldestStaleTime == null || answer.requestedAt().isBefore(oldestStaleTime))) {
+            oldestStaleTime = answer.requestedAt();
         }
         return answer;
     }
 
     /** Returns the time of the oldest outdated result on this page; empty if all are fresh. */
-    public Optional<Instant> behind() {
-        return Optional.ofNullable(behind);
+    public Optional<Instant> oldestStaleTime() {
+        return Optional.ofNullable(oldestStaleTime);
     }
 
     /**
@@ -159,14 +163,19 @@ public final class ConsoleRequest extends WebExchange {
      *
      * @param template below {@code src/main/jte}, without its extension
      */
-    public MutableHttpResponse<?> page(String template, Object model) {
+    public MutableHttpResponse<?> render(String template, Object model) {
         return html(
-                context.views().render(template, Map.of("visit", this, "model", model), request())
+                context.views()
+                                .render(
+                                        template,
+                                        Map.of("visit", this, "model", model),
+                                        httpRequest())
                         ::writeTo);
     }
 
     @Override
-    public MutableHttpResponse<?> problem(HttpStatus code, String title, String what, String next) {
+    public MutableHttpResponse<?> errorPage(
+            HttpStatus code, String title, String message, String advice) {
         if (isForApi()) {
             ApiException.Kind kind =
                     code == HttpStatus.NOT_FOUND
@@ -174,21 +183,23 @@ public final class ConsoleRequest extends WebExchange {
                             : code.getCode() < 500
                                     ? ApiException.Kind.USAGE
                                     : ApiException.Kind.FAILED;
-            String error = ApiJson.print(new ApiException(kind, what, next).view());
+            String error = ApiJson.print(new ApiException(kind, message, advice).view());
             return HttpResponse.status(code)
                     .body(error.getBytes(StandardCharsets.UTF_8))
                     .contentType(MediaType.APPLICATION_JSON);
         }
-        return page("kit/problem", new ErrorPages.Shown(title, what, next, hasFrame()))
+        return render(
+                        "kit/problem",
+                        new ErrorPages.Shown(title, message, advice, canRenderLayout()))
                 .status(code);
     }
 
     /** Whether the request is for the API, whose callers need errors as JSON and cannot use the sign-in page. */
     boolean isForApi() {
-        return (request().getPath() + "/").startsWith("/api/");
+        return (httpRequest().getPath() + "/").startsWith("/api/");
     }
 
-    private boolean hasFrame() {
+    private boolean canRenderLayout() {
         try {
             return isSignedIn() && !status().node().isEmpty();
         } catch (ApiException e) {

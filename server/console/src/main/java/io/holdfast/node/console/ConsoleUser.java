@@ -11,14 +11,14 @@ public interface ConsoleUser {
     Caller caller();
 
     /** Returns the {@code context.json} of the user's operator folder, which is held in memory for the session. */
-    Path context();
+    Path contextFile();
 
     /**
      * Returns a client that presents the user's certificate and signs with the user's key. Its connections last for the
      * session.
      */
-    RestClient client(Endpoint rest);
+    RestClient restClient(Endpoint endpoint);
 
     /** The secret that each form of this session sends back; the same at every node. */
-    String csrf();
+    String csrfToken();
 }

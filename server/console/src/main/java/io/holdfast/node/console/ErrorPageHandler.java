@@ -11,25 +11,27 @@ import io.micronaut.http.annotation.Error;
 /** Renders the error page for an exception from another page. */
 @PageController
 public class ErrorPageHandler {
-    private static final String KEPT = "holdfast.answer";
+    private static final String RESPONSE_ATTRIBUTE = "holdfast.answer";
 
     @Error(global = true)
-    HttpResponse<?> thrown(HttpRequest<?> request, Throwable thrown) {
+    HttpResponse<?> handleException(HttpRequest<?> request, Throwable thrown) {
         return AuthFilter.exchange(request, ConsoleRequest.class)
-                .<HttpResponse<?>>map(
-                        visit -> ErrorPages.answer(visit, thrown, "node " + visit.place().node()))
+                .<HttpResponse<?>>map(exchange ->
+                        ErrorPages.forException(
+                                exchange, thrown, "node " + exchange.nodeInfo().node()))
                 .orElse(HttpResponse.badRequest());
     }
 
     /** Marks a response to be sent unchanged. Micronaut would otherwise replace a 404 with the generic not-found page. */
-    public static HttpResponse<?> keep(HttpRequest<?> request, HttpResponse<?> answer) {
-        request.setAttribute(KEPT, answer);
-        return answer;
+    public static HttpResponse<?> preserveResponse(
+            HttpRequest<?> request, HttpResponse<?> response) {
+        request.setAttribute(RESPONSE_ATTRIBUTE, response);
+        return response;
     }
 
     @Error(global = true, status = HttpStatus.NOT_FOUND)
-    HttpResponse<?> missing(HttpRequest<?> request) {
-        if (request.getAttribute(KEPT).orElse(null) instanceof HttpResponse<?> kept) {
+    HttpResponse<?> handleNotFound(HttpRequest<?> request) {
+        if (request.getAttribute(RESPONSE_ATTRIBUTE).orElse(null) instanceof HttpResponse<?> kept) {
             return kept;
         }
         return AuthFilter.exchange(request, ConsoleRequest.class)

@@ -20,26 +20,26 @@ import reactor.core.publisher.Flux;
 @PageController
 class LayoutController {
     /** After this time the browser reconnects, so its session is checked again. */
-    private static final Duration STREAM = Duration.ofMinutes(2);
+    private static final Duration MAX_STREAM_DURATION = Duration.ofMinutes(2);
 
-    private static final int FOUND = 8;
+    private static final int MAX_SEARCH_RESULTS = 8;
 
-    private final PageReloadNotifier changes;
+    private final PageReloadNotifier reloadNotifier;
 
-    LayoutController(PageReloadNotifier changes) {
-        this.changes = changes;
+    LayoutController(PageReloadNotifier reloadNotifier) {
+        this.reloadNotifier = reloadNotifier;
     }
 
     /** Public, because an event stream cannot be redirected to the sign-in page; without a session it just ends. */
     @PublicRoute
     @Get(value = "/events", produces = MediaType.TEXT_EVENT_STREAM)
-    HttpResponse<Flux<Event<String>>> events(ConsoleRequest visit) {
+    HttpResponse<Flux<Event<String>>> streamEvents(ConsoleRequest request) {
         Flux<Event<String>> events =
-                visit.isSignedIn()
-                        ? changes.stream()
+                request.isSignedIn()
+                        ? reloadNotifier.stream()
                                 .startWith("open")
                                 .onBackpressureLatest()
-                                .take(STREAM)
+                                .take(MAX_STREAM_DURATION)
                                 .map(Event::of)
                         : Flux.empty();
         return HttpResponse.ok(events).contentType(MediaType.TEXT_EVENT_STREAM_TYPE);
@@ -47,26 +47,26 @@ class LayoutController {
 
     /** Renders only the layout, to refresh pages that have no other live content. */
     @Get("/frame")
-    HttpResponse<?> frame(ConsoleRequest visit) {
-        return visit.page("kit/frame", "");
+    HttpResponse<?> showLayout(ConsoleRequest request) {
+        return request.render("kit/frame", "");
     }
 
     @Get("/palette")
-    HttpResponse<?> palette(ConsoleRequest visit) {
-        String typed = visit.field("q").strip();
+    HttpResponse<?> searchPalette(ConsoleRequest request) {
+        String typed = request.field("q").strip();
         String word = Letters.lower(typed);
         List<ConsoleMenu.Item> found =
                 Stream.concat(
-                                ConsoleMenu.of(visit.rights()).stream(),
-                                visit.status().clients().stream()
+                                ConsoleMenu.itemsFor(request.rights()).stream(),
+                                request.status().clients().stream()
                                         .map(c ->
                                                 new ConsoleMenu.Item(
                                                         "",
-                                                        PageLinks.client(c.name()),
+                                                        PageLinks.clientPage(c.name()),
                                                         "client",
                                                         c.name())))
                         .filter(item -> Letters.lower(item.name()).contains(word))
-                        .limit(FOUND)
+                        .limit(MAX_SEARCH_RESULTS)
                         .collect(Collectors.toCollection(ArrayList::new));
         if (word.matches("[0-9a-f-]{36}")) {
             found.add(new ConsoleMenu.Item("", "/jobs/" + word, "jobs", "Job " + word));
@@ -78,12 +78,12 @@ class LayoutController {
                             "file",
                             "Files called " + typed));
         }
-        return visit.page("kit/palette", found);
+        return request.render("kit/palette", found);
     }
 
     @PublicRoute
     @Get("/assets/{+name}")
-    HttpResponse<?> asset(String name) {
-        return StaticAssets.answer(name);
+    HttpResponse<?> serveAsset(String name) {
+        return StaticAssets.serve(name);
     }
 }

@@ -10,7 +10,7 @@ import jakarta.inject.Singleton;
 public final class ParsedClientCache {
     private final WeakMemoizer<ResourceView, ClientResource> parsed = new WeakMemoizer<>();
 
-    public ClientResource read(ResourceView client) {
-        return parsed.of(client, view -> ClientResource.of(view.toResource()));
+    public ClientResource parse(ResourceView client) {
+        return parsed.get(client, view -> ClientResource.of(view.toResource()));
     }
 }

@@ -12,7 +12,7 @@ import java.util.Optional;
  */
 public record SiteStatusBanner(String tone, String badge, Optional<Bar> bar) {
     /** The replication lag up to which the badge shows no warning. */
-    private static final double USUAL_SECONDS = 300;
+    private static final double MAX_NORMAL_LAG_SECONDS = 300;
 
     /**
      * The amber bar. Screen readers announce each change, so it contains no running time.
@@ -25,35 +25,37 @@ public record SiteStatusBanner(String tone, String badge, Optional<Bar> bar) {
 
     /** @param secondsAtRisk the age of the oldest change that is at one site only */
     public static SiteStatusBanner of(SiteStatusSummary sites, double secondsAtRisk) {
-        Optional<Bar> bar = bar(sites);
+        Optional<Bar> bar = warningBar(sites);
         return switch (sites.phase()) {
             case MOVING -> new SiteStatusBanner("live", "moving", bar);
             case ACTIVE_SILENT ->
                     new SiteStatusBanner(
-                            "bad", "no contact for " + sites.silence(sites.active()), bar);
-            case WAITS, NO_LEADER -> new SiteStatusBanner("bad", "no backups start", bar);
+                            "bad", "no contact for " + sites.outageDuration(sites.active()), bar);
+            case AWAITING_CONFIRMATION, NO_LEADER ->
+                    new SiteStatusBanner("bad", "no backups start", bar);
             case ONE_SITE -> new SiteStatusBanner("warn", "one site only", bar);
-            case ALONE -> new SiteStatusBanner("warn", "one site left", bar);
+            case PASSIVE_SILENT -> new SiteStatusBanner("warn", "one site left", bar);
             case RETURNING, CATCHING_UP -> new SiteStatusBanner("warn", "not in sync yet", bar);
-            case UNSIGNED -> new SiteStatusBanner("warn", "report to sign", bar);
-            case LEVEL ->
+            case AWAITING_SIGN_OFF -> new SiteStatusBanner("warn", "report to sign", bar);
+            case IN_SYNC ->
                     new SiteStatusBanner(
-                            secondsAtRisk > USUAL_SECONDS ? "warn" : "good",
-                            PageFormat.span(secondsAtRisk) + " at risk",
+                            secondsAtRisk > MAX_NORMAL_LAG_SECONDS ? "warn" : "good",
+                            PageFormat.duration(secondsAtRisk) + " at risk",
                             bar);
         };
     }
 
-    private static Optional<Bar> bar(SiteStatusSummary sites) {
+    private static Optional<Bar> warningBar(SiteStatusSummary sites) {
         if (sites.isTimeToTakeOver() && sites.phase() != SiteStatusSummary.Phase.MOVING) {
             return Optional.of(
                     new Bar(
-                            SiteStatusSummary.title(sites.there()) + " does not answer.",
+                            SiteStatusSummary.capitalizedName(sites.otherSite())
+                                    + " does not answer.",
                             "Backups may have stopped. These pages show the last known state.",
                             "Go to takeover",
                             "/takeover"));
         }
-        if (!sites.atDr()) {
+        if (!sites.isDrActive()) {
             return Optional.empty();
         }
         StandingView view = sites.view();
@@ -70,15 +72,15 @@ public record SiteStatusBanner(String tone, String badge, Optional<Bar> bar) {
                 switch (sites.phase()) {
                     case MOVING -> "The active site is being changed.";
                     case ACTIVE_SILENT -> "DR does not answer here.";
-                    case WAITS, NO_LEADER -> "DR has no leader at the moment.";
-                    case ONE_SITE, ALONE ->
-                            "Local is " + sites.is(sites.passive()) + ". " + clients;
+                    case AWAITING_CONFIRMATION, NO_LEADER -> "DR has no leader at the moment.";
+                    case ONE_SITE, PASSIVE_SILENT ->
+                            "Local is " + sites.statusLabel(sites.passive()) + ". " + clients;
                     case RETURNING ->
                             "Local is back and is transferring the data that only it had.";
-                    case UNSIGNED -> "Local is back, with changes to review.";
+                    case AWAITING_SIGN_OFF -> "Local is back, with changes to review.";
                     case CATCHING_UP -> "Local answers, and is catching up.";
-                    case LEVEL ->
-                            !sites.tookOver()
+                    case IN_SYNC ->
+                            !sites.hasFailedOver()
                                     ? "Planned switchover. " + clients
                                     : view.backupsAtRisk() == 0
                                             ? "Local is back and has caught up."
@@ -90,7 +92,7 @@ public record SiteStatusBanner(String tone, String badge, Optional<Bar> bar) {
                                 ? "DR mode."
                                 : "DR mode since " + PageFormat.date(change.at()) + ".",
                         text,
-                        sites.phase() == SiteStatusSummary.Phase.LEVEL ? "Fail back" : "Failback",
+                        sites.phase() == SiteStatusSummary.Phase.IN_SYNC ? "Fail back" : "Failback",
                         "/dr"));
     }
 }

@@ -7,7 +7,7 @@
  */
 @NullMarked
 @Configuration
-@Requires(property = ConsoleApp.ENABLED)
+@Requires(property = ConsoleApp.ENABLED_PROPERTY)
 package io.holdfast.node.console;
 
 import io.micronaut.context.annotation.Configuration;

@@ -28,7 +28,7 @@ class AnswerCacheTest {
         assertThat(get("bob", () -> "his own")).isEqualTo("his own");
         now = now.plus(FRESH);
         assertThat(get("ada", () -> "second")).isEqualTo("second");
-        recent.forget("ada");
+        recent.invalidate("ada");
         assertThat(get("ada", () -> "third")).isEqualTo("third");
     }
 
@@ -61,7 +61,7 @@ class AnswerCacheTest {
     }
 
     private String kept(int record, boolean urgent, String answer) {
-        Duration fresh = recent.wanted("ada", "history", record, urgent).fresh();
+        Duration fresh = recent.requiredFreshness("ada", "history", record, urgent).maxAge();
         return recent.get(
                         "ada",
                         "history",
@@ -77,9 +77,9 @@ class AnswerCacheTest {
     @Test
     void anAnswerStandsWhileTheRecordDoesOnceTheCatalogsHaveHeardOfIt() {
         assertThat(kept(1, false, "first")).isEqualTo("first");
-        now = now.plus(AnswerCache.SETTLES);
+        now = now.plus(AnswerCache.CATALOG_DELAY);
         assertThat(kept(1, false, "settled")).isEqualTo("settled");
-        now = now.plus(AnswerCache.KEPT).minusSeconds(1);
+        now = now.plus(AnswerCache.UNCHANGED_TTL).minusSeconds(1);
         assertThat(kept(1, true, "unasked")).isEqualTo("settled");
         now = now.plusSeconds(1);
         assertThat(kept(1, false, "a minute later")).isEqualTo("a minute later");
@@ -92,7 +92,8 @@ class AnswerCacheTest {
         Instant changed = now;
         assertThat(kept(3, false, "unasked")).isEqualTo("second");
         now = now.plusSeconds(30);
-        assertThat(recent.wanted("ada", "history", 3, false).changed()).isEqualTo(changed);
+        assertThat(recent.requiredFreshness("ada", "history", 3, false).changedAt())
+                .isEqualTo(changed);
         assertThat(kept(3, false, "third")).isEqualTo("third");
     }
 }

@@ -53,20 +53,20 @@ class CommandRunnerTest {
     @Test
     void aRunIsItsOwnersAloneAndKeepsNoSecret() {
         CommandRun run = printing("ada", "x");
-        assertThat(commands.of(person("ada"))).containsExactly(run);
-        assertThat(commands.of(person("bob"))).isEmpty();
-        assertThat(commands.of(Caller.operator("ada", Rights.of(Rights.Role.VIEWER), null)))
+        assertThat(commands.runsOf(person("ada"))).containsExactly(run);
+        assertThat(commands.runsOf(person("bob"))).isEmpty();
+        assertThat(commands.runsOf(Caller.operator("ada", Rights.of(Rights.Role.VIEWER), null)))
                 .isEmpty();
-        assertThat(run.line() + run.values()).doesNotContain("horse");
+        assertThat(run.commandLine() + run.formValues()).doesNotContain("horse");
     }
 
     @Test
     void onlySoManyRunOfOnePersonAndOfAll() {
-        for (int i = 0; i < CommandRunner.MOST_RUNNING_EACH; i++) {
+        for (int i = 0; i < CommandRunner.MAX_RUNNING_PER_USER; i++) {
             commands.start(person("ada"), CHECK, LONG, ENDLESS);
         }
         assertThatThrownBy(() -> printing("ada", "")).hasMessageContaining("3 of them yours");
-        for (int i = CommandRunner.MOST_RUNNING_EACH; i < CommandRunner.MOST_RUNNING; i++) {
+        for (int i = CommandRunner.MAX_RUNNING_PER_USER; i < CommandRunner.MAX_RUNNING; i++) {
             commands.start(person("p" + i), CHECK, LONG, ENDLESS);
         }
         assertThatThrownBy(() -> printing("bob", "")).hasMessageContaining("runs 8 commands");
@@ -76,26 +76,26 @@ class CommandRunnerTest {
     void whatRunsTooLongIsStoppedAndNotCalledFailed() {
         CommandRun run = commands.start(person("ada"), CHECK, Duration.ofMillis(1), ENDLESS);
         assertThat(run.await(LONG)).isEqualTo(CommandRun.State.UNKNOWN);
-        assertThat(run.notes()).contains("was stopped");
+        assertThat(run.stderr()).contains("was stopped");
     }
 
     @Test
     void oldOutputMakesRoom() {
         CommandRun bobs = printing("bob", "x");
-        for (int i = 0; i < 2 * CommandRunner.MOST_KEPT_EACH; i++) {
+        for (int i = 0; i < 2 * CommandRunner.MAX_RETAINED_PER_USER; i++) {
             printing("ada", "x");
         }
-        assertThat(commands.of(person("ada"))).hasSize(CommandRunner.MOST_KEPT_EACH);
-        assertThat(commands.of(person("bob"))).containsExactly(bobs);
+        assertThat(commands.runsOf(person("ada"))).hasSize(CommandRunner.MAX_RETAINED_PER_USER);
+        assertThat(commands.runsOf(person("bob"))).containsExactly(bobs);
         for (int i = 0; i < 3; i++) {
-            assertThat(printing("ada", "x".repeat(5 << 20)).isCut()).isTrue();
+            assertThat(printing("ada", "x".repeat(5 << 20)).isTruncated()).isTrue();
         }
-        assertThat(commands.of(person("ada"))).hasSize(2);
+        assertThat(commands.runsOf(person("ada"))).hasSize(2);
     }
 
     @Test
     void progressIsWrittenOver() {
-        assertThat(printing("ada", "one\n\r10 %\u001b[K\r20 %\u001b[K").result())
+        assertThat(printing("ada", "one\n\r10 %\u001b[K\r20 %\u001b[K").stdout())
                 .isEqualTo("one\n20 %");
     }
 }

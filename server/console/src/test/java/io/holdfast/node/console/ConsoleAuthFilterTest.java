@@ -56,10 +56,10 @@ class ConsoleAuthFilterTest {
     private static PageServer server;
     private static int port;
 
-    private record Ada(Caller caller, Path context, String csrf)
+    private record Ada(Caller caller, Path contextFile, String csrfToken)
             implements ConsoleUser, SessionResolver {
         @Override
-        public RestClient client(Endpoint rest) {
+        public RestClient restClient(Endpoint rest) {
             throw new AssertionError("A request has reached the node");
         }
 
@@ -130,8 +130,8 @@ class ConsoleAuthFilterTest {
 
     @Test
     void aStrangerIsSentToSignIn() throws IOException {
-        assertThat(server.routes()).contains("GET /", "POST /takeover");
-        for (String route : server.routes()) {
+        assertThat(server.protectedRoutes()).contains("GET /", "POST /takeover");
+        for (String route : server.protectedRoutes()) {
             assertThat(ask(route, "", ""))
                     .as(route)
                     .startsWith("HTTP/1.1 303")
@@ -142,7 +142,9 @@ class ConsoleAuthFilterTest {
     @Test
     void aFormNeedsItsSessionsTokenAndThisOrigin() throws IOException {
         for (String route :
-                server.routes().stream().filter(r -> !r.matches("(GET|HEAD) .*")).toList()) {
+                server.protectedRoutes().stream()
+                        .filter(r -> !r.matches("(GET|HEAD) .*"))
+                        .toList()) {
             assertThat(ask(route, SESSION, "")).as(route).contains("belongs to another session");
             assertThat(ask(route, SESSION + "Sec-Fetch-Site: same-site\r\n", "csrf=right"))
                     .as(route)
@@ -215,8 +217,8 @@ class ConsoleAuthFilterTest {
 
     @Test
     void nobodyFillsTheHeapWithLargeForms() throws IOException {
-        String form = "x".repeat(RequestBodyLimiter.LARGEST / 2);
-        for (int i = 0; i < RequestBodyLimiter.BYTES_A_MINUTE / form.length(); i++) {
+        String form = "x".repeat(RequestBodyLimiter.MAX_BODY_BYTES / 2);
+        for (int i = 0; i < RequestBodyLimiter.MAX_BYTES_PER_MINUTE / form.length(); i++) {
             assertThat(ask("POST /takeover", SESSION, form)).contains("belongs to another session");
         }
         assertThat(ask("POST /takeover", SESSION, "x".repeat(9000))).startsWith("HTTP/1.1 429");

@@ -22,16 +22,16 @@ record ExpiredPieceRules(boolean stays, String reason) {
     record Known(
             boolean irreversible, boolean hasTombstone, boolean heldByOtherSite, boolean onHold) {}
 
-    /** Decides for a site at which the piece has expired ({@link ExpiredPiece#isAt}). */
+    /** Decides for a site at which the piece has expired ({@link ExpiredPiece#isExpiredAt}). */
     static ExpiredPieceRules of(ExpiredPiece expiry, Site site, Known known) {
-        if (!expiry.isAt(site)) {
+        if (!expiry.isExpiredAt(site)) {
             throw new IllegalArgumentException(
                     "backup " + expiry.piece() + " has not expired at " + site.word());
         }
         if (!known.irreversible()) {
             return keep("expired, but the other site has not acknowledged it");
         }
-        if (expiry.isEverywhere()) {
+        if (expiry.isExpiredEverywhere()) {
             return known.hasTombstone()
                     ? delete("expired")
                     : keep("expired, but the site's catalog has not recorded that yet");

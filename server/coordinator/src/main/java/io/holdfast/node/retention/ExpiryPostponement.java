@@ -24,20 +24,20 @@ final class ExpiryPostponement {
                 policyChangedMicros == 0 ? 0 : policyChangedMicros + delay.toMillis() * 1_000;
         if (nowMicros < locked) {
             String lock = "locked until " + Moment.of(locked);
-            return verdict.noting(lock).waits(lock, "locked");
+            return verdict.withRemark(lock).deferExpiry(lock, "locked");
         }
         if (marks.unresolved().stream()
                 .anyMatch(open -> record.backupTimeMicros() <= open.timeMicros())) {
-            return verdict.waits(
+            return verdict.deferExpiry(
                     "its client has a suspect backup, or only bad ones since; see: holdfast status",
                     "possible ransomware");
         }
         Long kept = Longs.tryParse(record.optional().getOrDefault(CatalogRecord.KEEP_UNTIL, ""));
         if (kept != null && nowMicros < kept) {
-            return verdict.waits("imported, and kept until " + Moment.of(kept), "imported");
+            return verdict.deferExpiry("imported, and kept until " + Moment.of(kept), "imported");
         }
         if (nowMicros < settled) {
-            return verdict.waits(
+            return verdict.deferExpiry(
                     "its policy was changed at "
                             + Moment.of(policyChangedMicros)
                             + "; it expires from "

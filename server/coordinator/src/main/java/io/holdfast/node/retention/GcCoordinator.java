@@ -309,7 +309,7 @@ public final class GcCoordinator {
         List<Number> triggers =
                 List.of(
                         stateStore.state().resources(Resource.Type.REVOCATION).size(),
-                        stateStore.state().forcedMicros());
+                        stateStore.state().forcedFailoverMicros());
         boolean trusted = isClockTrusted(responses);
         boolean isNews = trusted && !triggers.equals(lastRetentionTriggers);
         if (!force && !isNews && Math.abs(time - lastRetentionMicros) < micros(interval)) {
@@ -461,7 +461,7 @@ public final class GcCoordinator {
     /** Drops the expiries whose pieces have been absent from all stores for the grace period. */
     private void dropCompletedExpiries(
             StateQueries queries, List<Response> responses, List<ExpiredPiece> expiries) {
-        if (queries.state().abandoned().isPresent()
+        if (queries.state().abandonedSite().isPresent()
                 || expiries.isEmpty()
                 || !responses.stream().allMatch(Response::reachable)) {
             return;
@@ -479,7 +479,7 @@ public final class GcCoordinator {
             UUID piece = expiries.get(i).piece();
             int at = i;
             boolean absent =
-                    expiries.get(i).isEverywhere()
+                    expiries.get(i).isExpiredEverywhere()
                             && held.stream().noneMatch(h -> h.get(at))
                             && tombstones.hasTombstone(Site.LOCAL, piece)
                             && (queries.state().hasOneSite()
@@ -490,7 +490,7 @@ public final class GcCoordinator {
                 gone.add(piece);
             }
         }
-        List<UUID> some = gone.subList(0, Math.min(gone.size(), StateCommand.MAX_EXPIRING));
+        List<UUID> some = gone.subList(0, Math.min(gone.size(), StateCommand.MAX_EXPIRING_PIECES));
         if (!some.isEmpty()) {
             stateStore.submit(new StateCommand.ExpirySettled(some));
             some.forEach(absentSinceMicros::remove);

@@ -45,16 +45,16 @@ final class GcPreconditions {
         boolean alone = abandonedSite(state).isPresent() || hasNoOtherSite(state);
         String role = role(state, store);
         Set<String> pins = new TreeSet<>();
-        if (state.draining().isPresent()) {
+        if (state.pendingSwitchover().isPresent()) {
             pins.add("a switchover in progress");
         }
-        if (state.repl().mode() == ReplicationStatus.Mode.CATCHUP && !alone) {
+        if (state.replicationStatus().mode() == ReplicationStatus.Mode.CATCHUP && !alone) {
             pins.add("the other site, which receives what it lacks");
         }
-        state.storageMoves().stream()
+        state.failedOverStorages().stream()
                 .filter(FailedOverStorage::isActive)
                 .forEach(m -> pins.add("the repair of storage " + m.storage()));
-        state.reports().stream()
+        state.divergenceReports().stream()
                 .filter(DivergenceReport::isOpen)
                 .forEach(r ->
                         pins.add(
@@ -64,7 +64,7 @@ final class GcPreconditions {
                 .setSettled(role.equals("ACTIVE") || role.equals("STANDBY"))
                 .setRole(role)
                 .setOutOfSyncMillis(alone ? 0 : outOfSyncMillis(state))
-                .setForced(state.forcedMicros() != 0 && abandonedSite(state).isEmpty())
+                .setForced(state.forcedFailoverMicros() != 0 && abandonedSite(state).isEmpty())
                 .addAllPins(pins)
                 .build();
     }
@@ -88,7 +88,7 @@ final class GcPreconditions {
 
     /** Returns the abandoned site once the delay is over. Until then the site may reappear, which cancels the declaration. */
     Optional<AbandonedSite> abandonedSite(ClusterState state) {
-        return state.abandoned()
+        return state.abandonedSite()
                 .filter(a ->
                         gcClients.nowMicros() - a.timeMicros() >= abandonDelay.toMillis() * 1_000);
     }
@@ -100,7 +100,7 @@ final class GcPreconditions {
     /** Returns the role of a store's site in this epoch, or the reason why it has no stable role. */
     private String role(ClusterState state, StoreGcClients.Store store) {
         if (store.site() == site) {
-            return state.draining().isPresent() ? "DRAINING" : "ACTIVE";
+            return state.pendingSwitchover().isPresent() ? "DRAINING" : "ACTIVE";
         }
         List<PeerMonitor.PeerStatus> nodes =
                 peerMonitor.membersAt(store.site()).stream()
@@ -127,9 +127,9 @@ final class GcPreconditions {
     private long outOfSyncMillis(ClusterState state) {
         long now = gcClients.nowMicros();
         long recorded =
-                state.repl().mode() == ReplicationStatus.Mode.SYNC
+                state.replicationStatus().mode() == ReplicationStatus.Mode.SYNC
                         ? 0
-                        : now - state.repl().sinceMicros();
+                        : now - state.replicationStatus().sinceMicros();
         long silent = now - peerMonitor.lastContactMicros().orElse(0L);
         return Math.max(recorded, silent) / 1_000;
     }

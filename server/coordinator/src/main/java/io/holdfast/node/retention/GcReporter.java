@@ -77,10 +77,10 @@ final class GcReporter {
                 && preconditions.abandonedSite(state).isEmpty()
                 && !preconditions.hasNoOtherSite(state)
                 && stateStore.protectedIndex() < stateStore.appliedIndex()
-                && state.repl().mode() != ReplicationStatus.Mode.SYNC) {
+                && state.replicationStatus().mode() != ReplicationStatus.Mode.SYNC) {
             waits.add("the other site has not acknowledged the expiries: nothing is marked");
         }
-        long kept = state.expiries().stream().filter(e -> !e.isEverywhere()).count();
+        long kept = state.expiries().stream().filter(e -> !e.isExpiredEverywhere()).count();
         if (kept >= ClusterState.MAX_KEPT_ELSEWHERE) {
             waits.add(
                     kept
@@ -100,7 +100,7 @@ final class GcReporter {
                 state.gcRuns().stream().map(GcReporter::view).toList(),
                 state.expiries().size() - kept,
                 state.holds().size(),
-                state.abandoned().map(a -> a.site().word()).orElse(null),
+                state.abandonedSite().map(a -> a.site().word()).orElse(null),
                 kept,
                 waits);
     }
@@ -182,7 +182,7 @@ final class GcReporter {
         }
         Set<UUID> elsewhere = proof.heldByCounterparts(store);
         for (ExpiredPiece expiry : queries.state().expiries()) {
-            if (expiry.isAt(store.site())) {
+            if (expiry.isExpiredAt(store.site())) {
                 ExpiredPieceRules fate =
                         proof.decide(
                                 store,
@@ -207,7 +207,8 @@ final class GcReporter {
                                                         + " else see: holdfast catalog rebuild --help"));
         EndedJobPieces ended =
                 StoreGcClients.endedJobPieces(queries.state(), gcClients.nowMicros());
-        request.addAllEnded(GcClient.proto(ended)).addAllRevoked(GcClient.revoked(ended));
+        request.addAllEnded(GcClient.toEndedJobs(ended))
+                .addAllRevoked(GcClient.toRevokedClients(ended));
         fates.forEach((fate, ids) ->
                 request.addGroups(
                         FateGroup.newBuilder()

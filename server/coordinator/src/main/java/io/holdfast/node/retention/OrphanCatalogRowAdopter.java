@@ -39,7 +39,7 @@ final class OrphanCatalogRowAdopter {
      */
     static void adoptFromPassiveSite(RaftClusterStateStore stateStore, NodeRpcClients rpcClients) {
         StateQueries queries = StateQueries.of(stateStore.state());
-        if (queries.state().forcedMicros() != 0) {
+        if (queries.state().forcedFailoverMicros() != 0) {
             return;
         }
         for (UUID client : new ReplicationWaitRules(queries.state()).revokedClients()) {
@@ -47,7 +47,7 @@ final class OrphanCatalogRowAdopter {
                     CatalogResponses.queryPassiveSite(
                             rpcClients,
                             queries,
-                            catalog -> catalog.listAll(CatalogFilter.all().ofClient(client)));
+                            catalog -> catalog.listAll(CatalogFilter.all().withClient(client)));
             adopt(
                     stateStore,
                     rpcClients,
@@ -122,8 +122,8 @@ final class OrphanCatalogRowAdopter {
                                                                         row.record().client(),
                                                                         row.record()
                                                                                 .backupTimeMicros())
-                                                                && state.forcedMicros() == 0
-                                                                && !state.isForgotten(id)))
+                                                                && state.forcedFailoverMicros() == 0
+                                                                && !state.isJobDropped(id)))
                                 .isPresent())
                 .flatMap(row ->
                         CatalogRowBuilder.jobOf(

@@ -86,7 +86,7 @@ final class OrphanPieceFinder {
         return CatalogResponses.queryPassiveSite(
                         rpcClients,
                         queries,
-                        catalog -> catalog.listAll(CatalogFilter.all().ofClient(client)))
+                        catalog -> catalog.listAll(CatalogFilter.all().withClient(client)))
                 .requireAll();
     }
 
@@ -102,12 +102,13 @@ final class OrphanPieceFinder {
                 .filter(row ->
                         RetentionService.jobOf(row.record())
                                 .flatMap(state::job)
-                                .filter(job -> job.isUnprotectedPiece() && !awaited.includes(job))
+                                .filter(job -> job.isUnprotectedPiece() && !awaited.isAwaited(job))
                                 .isPresent())
                 .filter(row -> nowMicros >= RetentionService.lockedUntilMicros(row.record()))
                 .filter(row -> state.holdOn(row.piece(), row.record().client()).isEmpty())
                 .filter(row ->
-                        state.ending(row.piece()).isEmpty() && state.expiry(row.piece()).isEmpty())
+                        state.pendingExpiry(row.piece()).isEmpty()
+                                && state.expiry(row.piece()).isEmpty())
                 .toList();
     }
 
@@ -123,7 +124,7 @@ final class OrphanPieceFinder {
                 due.stream()
                         .collect(
                                 Collectors.partitioningBy(one ->
-                                        one.piece().equals(ExpiredPiece.ofUnlisted(one.header()))));
+                                        one.piece().equals(ExpiredPiece.unlistedId(one.header()))));
         List<StateCommand.Expiring> frames = unlisted.getOrDefault(true, List.of());
         List<StateCommand.Expiring> ending =
                 new ArrayList<>(unlisted.getOrDefault(false, List.of()));
@@ -156,7 +157,7 @@ final class OrphanPieceFinder {
         }
         // An expiry may have been cancelled during the queries.
         ClusterState now = stateStore.state();
-        return ending.stream().filter(one -> now.ending(one.piece()).isPresent()).toList();
+        return ending.stream().filter(one -> now.pendingExpiry(one.piece()).isPresent()).toList();
     }
 
     /**
@@ -169,19 +170,21 @@ final class OrphanPieceFinder {
             List<PieceHeader> found, ClusterState state, long nowMicros, String reason) {
         return found.stream()
                 .filter(piece -> !piece.part() && state.job(piece.job()).isEmpty())
-                .filter(piece -> state.forcedMicros() == 0 || state.isForgotten(piece.job()))
+                .filter(piece ->
+                        state.forcedFailoverMicros() == 0 || state.isJobDropped(piece.job()))
                 .filter(piece -> nowMicros >= RetentionService.lockedUntilMicros(piece.record()))
                 .filter(piece ->
                         state.holdOn(piece.record().piece(), piece.record().client()).isEmpty())
                 .map(piece ->
                         new StateCommand.Expiring(
-                                ExpiredPiece.ofUnlisted(piece.id()),
+                                ExpiredPiece.unlistedId(piece.id()),
                                 piece.id(),
                                 piece.record().client(),
                                 Optional.empty(),
                                 reason))
                 .filter(one ->
-                        state.ending(one.piece()).isEmpty() && state.expiry(one.piece()).isEmpty())
+                        state.pendingExpiry(one.piece()).isEmpty()
+                                && state.expiry(one.piece()).isEmpty())
                 .toList();
     }
 }

@@ -37,15 +37,15 @@ final class PostRecoveryExpiryPause {
 
     /** A replaced site has no report to hand over, and goes straight to CATCHUP. */
     private static long endAfterFailoverMicros(ClusterState state, Duration delay) {
-        if (state.forcedMicros() == 0
+        if (state.forcedFailoverMicros() == 0
                 || state.hasOneSite()
-                || state.repl().mode() == ReplicationStatus.Mode.CATCHUP
+                || state.replicationStatus().mode() == ReplicationStatus.Mode.CATCHUP
                 || ReturnedSiteViews.lastForcedFailover(state)
                         .filter(forced -> !ReturnedSiteViews.isHandoverComplete(state, forced))
                         .isEmpty()) {
             return 0;
         }
-        return state.abandoned()
+        return state.abandonedSite()
                 .map(site -> site.timeMicros() + delay.toMillis() * 1_000)
                 .orElse(Long.MAX_VALUE);
     }
@@ -55,7 +55,7 @@ final class PostRecoveryExpiryPause {
                 .get(
                         AWAITS_REVIEW_KEY,
                         () ->
-                                state.reports().stream()
+                                state.divergenceReports().stream()
                                         .filter(DivergenceReport::isOpen)
                                         .flatMap(report -> report.resources().stream())
                                         .anyMatch(item ->
@@ -69,15 +69,15 @@ final class PostRecoveryExpiryPause {
         long until = endAfterRecoveryMicros(state, delay);
         if (nowMicros < until) {
             return Optional.of(
-                    verdict.waits(
+                    verdict.deferExpiry(
                             "the cluster was recovered from a store; nothing expires before "
                                     + Moment.of(until),
                             "the cluster was recovered recently"));
         }
-        return nowMicros >= endMicros(state, delay) || verdict.expires().isEmpty()
+        return nowMicros >= endMicros(state, delay) || verdict.expiringSites().isEmpty()
                 ? Optional.empty()
                 : Optional.of(
-                        verdict.waits(
+                        verdict.deferExpiry(
                                 "the other site may have a hold or a longer retention; see: holdfast reconcile",
                                 "the other site is not reconciled"));
     }

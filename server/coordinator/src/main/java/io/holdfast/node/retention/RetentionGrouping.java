@@ -148,10 +148,10 @@ final class RetentionGrouping {
 
     /** Whether a backup has all the sources that its client then had, and lacks nothing. */
     private static boolean isRegular(CatalogRecord backup) {
-        return JobRecord.isWhole(backup)
+        return JobRecord.hasAllSources(backup)
                 && !backup.optional().containsKey(CatalogRecord.IMPORTED)
-                && !backup.optional().containsKey(JobRecord.LEFT_OUT)
-                && !backup.optional().containsKey(JobRecord.PARTIAL);
+                && !backup.optional().containsKey(JobRecord.LEFT_OUT_KEY)
+                && !backup.optional().containsKey(JobRecord.PARTIAL_KEY);
     }
 
     private static List<String> sources(CatalogRecord backup) {

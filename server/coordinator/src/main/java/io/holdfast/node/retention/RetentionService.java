@@ -88,7 +88,8 @@ public final class RetentionService {
 
     /** Whether the piece with this header has expired at a site. */
     public static boolean isExpired(ClusterState state, ChunkId header, Site site) {
-        return state.expiries().stream().anyMatch(e -> e.header().equals(header) && e.isAt(site));
+        return state.expiries().stream()
+                .anyMatch(e -> e.header().equals(header) && e.isExpiredAt(site));
     }
 
     /** Whether a site's catalog may accept a row without its piece, because the piece has expired. */
@@ -100,7 +101,7 @@ public final class RetentionService {
                         && state.expiries().stream()
                                 .anyMatch(e ->
                                         e.header().equals(header)
-                                                && e.isEverywhere()
+                                                && e.isExpiredEverywhere()
                                                 && !e.isUnlisted());
     }
 
@@ -118,7 +119,8 @@ public final class RetentionService {
      */
     static String seriesKey(CatalogRecord record) {
         boolean whole =
-                JobRecord.isWhole(record) && !record.optional().containsKey(JobRecord.LEFT_OUT);
+                JobRecord.hasAllSources(record)
+                        && !record.optional().containsKey(JobRecord.LEFT_OUT_KEY);
         boolean imported = record.optional().containsKey(CatalogRecord.IMPORTED);
         return record.client()
                 + (imported ? " imported" : "")
@@ -256,7 +258,8 @@ public final class RetentionService {
                 List<UUID> alone =
                         plan.verdicts().stream()
                                 .filter(v ->
-                                        !v.expires().isEmpty() && v.keeps().equals(Set.of(site)))
+                                        !v.expiringSites().isEmpty()
+                                                && v.keepingSites().equals(Set.of(site)))
                                 .map(v -> v.piece().id())
                                 .filter(before::add)
                                 .toList();
@@ -290,7 +293,7 @@ public final class RetentionService {
     void executePendingExpiries(long nowMicros) {
         ClusterState state = stateStore.state();
         Map<String, List<StateCommand.Expiring>> pieces = new TreeMap<>();
-        for (PendingExpiry pending : state.endings()) {
+        for (PendingExpiry pending : state.pendingExpiries()) {
             if (UndeletePeriod.isFromRetention(pending)
                     || Math.max(
                                     pending.dueMicros(),
@@ -341,13 +344,13 @@ public final class RetentionService {
         OrphanCatalogRowAdopter.adopt(stateStore, rpcClients, pieces);
         List<UUID> kept = new ArrayList<>();
         for (Decisions one : evaluate(queries, pieces, nowMicros, clockTrusted, stores)) {
-            if (!one.verdict().keeps().isEmpty()) {
+            if (!one.verdict().keepingSites().isEmpty()) {
                 kept.add(one.row().piece());
             }
-            Set<Site> expires = one.verdict().expires();
+            Set<Site> expires = one.verdict().expiringSites();
             if (!expires.isEmpty()) {
                 Optional<Site> onlyAt =
-                        one.verdict().keeps().isEmpty()
+                        one.verdict().keepingSites().isEmpty()
                                 ? Optional.empty()
                                 : expires.stream().findFirst();
                 String reason = one.verdict().at(expires.iterator().next()).reason();
@@ -358,7 +361,7 @@ public final class RetentionService {
         long remaining =
                 ClusterState.MAX_KEPT_ELSEWHERE
                         - queries.state().expiries().stream()
-                                .filter(e -> !e.isEverywhere())
+                                .filter(e -> !e.isExpiredEverywhere())
                                 .count();
         undeletePeriod.cancelExpiries(kept);
         int count =
@@ -385,9 +388,10 @@ public final class RetentionService {
 
     private void submitExpiries(
             List<StateCommand.Expiring> due, String operator, Optional<Site> onlyAt) {
-        for (int from = 0; from < due.size(); from += StateCommand.MAX_EXPIRING) {
+        for (int from = 0; from < due.size(); from += StateCommand.MAX_EXPIRING_PIECES) {
             List<StateCommand.Expiring> some =
-                    due.subList(from, Math.min(due.size(), from + StateCommand.MAX_EXPIRING));
+                    due.subList(
+                            from, Math.min(due.size(), from + StateCommand.MAX_EXPIRING_PIECES));
             stateStore.submit(new StateCommand.Expire(some, operator, onlyAt));
         }
     }
@@ -446,7 +450,7 @@ public final class RetentionService {
 
     /** Returns a piece's pending expiry; empty while it is on hold. */
     private static Optional<PendingExpiry> pendingExpiry(ClusterState state, CatalogRow row) {
-        return state.ending(row.piece())
+        return state.pendingExpiry(row.piece())
                 .filter(_ -> state.holdOn(row.piece(), row.record().client()).isEmpty());
     }
 
@@ -531,7 +535,7 @@ public final class RetentionService {
                 .map(StateCommand.Expiring::piece)
                 .flatMap(id ->
                         now
-                                .ending(id)
+                                .pendingExpiry(id)
                                 .map(RetentionService::expiryOf)
                                 .or(() -> now.expiry(id).map(RetentionService::view))
                                 .stream())
@@ -551,7 +555,7 @@ public final class RetentionService {
 
     public List<EndingView> pendingExpiries() {
         StateQueries queries = StateQueries.of(stateStore.state());
-        return queries.state().endings().stream()
+        return queries.state().pendingExpiries().stream()
                 .sorted(Comparator.comparingLong(PendingExpiry::dueMicros))
                 .map(e -> view(queries, e))
                 .toList();
@@ -559,7 +563,7 @@ public final class RetentionService {
 
     public List<EndingView> undelete(Requests.TakeBack request) {
         StateQueries before = StateQueries.of(stateStore.state());
-        if (request.ids().stream().allMatch(id -> before.state().ending(id).isPresent())) {
+        if (request.ids().stream().allMatch(id -> before.state().pendingExpiry(id).isPresent())) {
             undeletePeriod.holdUndeleted(request.ids(), operatorOrDefault(request.operator()));
         }
         stateStore.submit(
@@ -568,7 +572,7 @@ public final class RetentionService {
                         operatorOrDefault(request.operator()),
                         Optional.ofNullable(request.reason()).orElse("")));
         return request.ids().stream()
-                .flatMap(id -> before.state().ending(id).stream())
+                .flatMap(id -> before.state().pendingExpiry(id).stream())
                 .map(e -> view(before, e))
                 .toList();
     }
@@ -712,7 +716,10 @@ public final class RetentionService {
                 hold.client().orElse(null),
                 hold.client().flatMap(queries::client).map(c -> c.view().name()).orElse(null),
                 Moment.of(hold.timeMicros()),
-                queries.state().ending(hold.id()).map(e -> Moment.of(e.dueMicros())).orElse(null),
+                queries.state()
+                        .pendingExpiry(hold.id())
+                        .map(e -> Moment.of(e.dueMicros()))
+                        .orElse(null),
                 hold.who(),
                 hold.reason());
     }

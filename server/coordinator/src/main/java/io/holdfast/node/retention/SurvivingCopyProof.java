@@ -35,7 +35,7 @@ record SurvivingCopyProof(
     /** Returns the pieces that have expired at both sites, up to the limit of one request. */
     static List<ExpiredPiece> expiredEverywhere(ClusterState state) {
         return state.expiries().stream()
-                .filter(ExpiredPiece::isEverywhere)
+                .filter(ExpiredPiece::isExpiredEverywhere)
                 .limit(GcService.MAX_IDS)
                 .toList();
     }
@@ -46,7 +46,7 @@ record SurvivingCopyProof(
      */
     static List<ExpiredPiece> keptByOneSite(ClusterState state) {
         return state.expiries().stream()
-                .filter(e -> !e.isEverywhere())
+                .filter(e -> !e.isExpiredEverywhere())
                 .sorted(Comparator.comparingLong(ExpiredPiece::timeMicros).reversed())
                 .limit(GcService.MAX_IDS)
                 .toList();
@@ -54,7 +54,8 @@ record SurvivingCopyProof(
 
     /** Whether a site deletes pieces that the other site keeps, which requires proof of those copies. */
     static boolean isNeededAt(ClusterState state, Site site) {
-        return state.expiries().stream().anyMatch(e -> !e.isEverywhere() && e.isAt(site));
+        return state.expiries().stream()
+                .anyMatch(e -> !e.isExpiredEverywhere() && e.isExpiredAt(site));
     }
 
     /** Returns the pieces that a store's counterparts at the other site hold completely; empty if that site is abandoned. */
@@ -88,7 +89,7 @@ record SurvivingCopyProof(
     List<ExpiredPiece> deletablePieces(StoreGcClients.Store store, Predicate<UUID> hasTombstone) {
         Set<UUID> heldElsewhere = heldByCounterparts(store);
         return Stream.concat(expiredEverywhere(queries.state()).stream(), queriedPieces.stream())
-                .filter(e -> e.isAt(store.site()))
+                .filter(e -> e.isExpiredAt(store.site()))
                 .filter(e -> !decide(store, e, heldElsewhere, hasTombstone, true).stays())
                 .limit(GcService.MAX_IDS)
                 .toList();
@@ -106,7 +107,7 @@ record SurvivingCopyProof(
                 new StoreGcDriver.Proof(
                         isNeededAt(queries.state(), store.site()),
                         deletable.stream()
-                                .filter(e -> !e.isEverywhere())
+                                .filter(e -> !e.isExpiredEverywhere())
                                 .map(ExpiredPiece::header)
                                 .collect(Collectors.toSet())),
                 skewMillis,

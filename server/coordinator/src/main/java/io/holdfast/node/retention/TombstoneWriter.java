@@ -59,7 +59,7 @@ final class TombstoneWriter {
                     .forEach(e -> tombstoned.add(e.piece()));
             List<ExpiredPiece> left =
                     expiries.stream()
-                            .filter(ExpiredPiece::isEverywhere)
+                            .filter(ExpiredPiece::isExpiredEverywhere)
                             .filter(e -> !tombstoned.contains(e.piece()))
                             .toList();
             if (left.isEmpty()) {

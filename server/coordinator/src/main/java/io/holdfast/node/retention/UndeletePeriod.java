@@ -20,7 +20,7 @@ final class UndeletePeriod {
     private static final String REASON = "its policy no longer keeps it";
 
     /** Leaves capacity for operators' pending expiries. Beyond this limit, backups expire without notice. */
-    private static final int MAX_PENDING_EXPIRIES = ClusterState.MAX_ENDINGS / 2;
+    private static final int MAX_PENDING_EXPIRIES = ClusterState.MAX_PENDING_EXPIRIES / 2;
 
     private final RaftClusterStateStore stateStore;
     private final Duration period;
@@ -42,18 +42,19 @@ final class UndeletePeriod {
             return unwanted;
         }
         ClusterState state = stateStore.state();
-        int remaining = MAX_PENDING_EXPIRIES - state.endings().size();
+        int remaining = MAX_PENDING_EXPIRIES - state.pendingExpiries().size();
         List<StateCommand.Expiring> fresh = new ArrayList<>();
         List<StateCommand.Expiring> due = new ArrayList<>();
         for (StateCommand.Expiring one : unwanted) {
-            Optional<PendingExpiry> pending = state.ending(one.piece());
+            Optional<PendingExpiry> pending = state.pendingExpiry(one.piece());
             if (pending.isEmpty() && fresh.size() < remaining) {
                 fresh.add(one);
             } else if (pending.isEmpty() || pending.get().dueMicros() <= nowMicros) {
                 due.add(one);
             }
         }
-        for (List<StateCommand.Expiring> some : Lists.partition(fresh, StateCommand.MAX_EXPIRING)) {
+        for (List<StateCommand.Expiring> some :
+                Lists.partition(fresh, StateCommand.MAX_EXPIRING_PIECES)) {
             stateStore.submit(
                     new StateCommand.EndLater(
                             some,
@@ -67,7 +68,8 @@ final class UndeletePeriod {
 
     /** Cancels retention's pending expiries of backups that their policy keeps again. */
     void cancelExpiries(List<UUID> kept) {
-        for (List<UUID> some : Lists.partition(scheduledAmong(kept), StateCommand.MAX_EXPIRING)) {
+        for (List<UUID> some :
+                Lists.partition(scheduledAmong(kept), StateCommand.MAX_EXPIRING_PIECES)) {
             stateStore.submit(new StateCommand.TakeBack(some, ACTOR, "it is kept again"));
         }
     }
@@ -88,7 +90,8 @@ final class UndeletePeriod {
     private List<UUID> scheduledAmong(List<UUID> ids) {
         ClusterState state = stateStore.state();
         return ids.stream()
-                .filter(id -> state.ending(id).filter(UndeletePeriod::isFromRetention).isPresent())
+                .filter(id ->
+                        state.pendingExpiry(id).filter(UndeletePeriod::isFromRetention).isPresent())
                 .distinct()
                 .toList();
     }

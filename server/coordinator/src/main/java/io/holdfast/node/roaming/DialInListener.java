@@ -87,7 +87,7 @@ public final class DialInListener implements ProxyDetector, AutoCloseable {
 
     /** Starts the listener. Only for nodes that can become leader. */
     public synchronized void start(IdleBackoff backoff) {
-        tls.reachesAgentsBy(this);
+        tls.setAgentProxy(this);
         thread = Thread.ofVirtual().name("dial-in").start(() -> run(backoff));
     }
 
@@ -108,7 +108,7 @@ public final class DialInListener implements ProxyDetector, AutoCloseable {
             return;
         }
         StateQueries queries = StateQueries.of(state);
-        agents.announce(
+        agents.announceServers(
                 Stream.of(Site.LOCAL, Site.DR)
                         .flatMap(site -> queries.mbr().nodes(site).stream())
                         .filter(one -> !one.isStorageNode())
@@ -128,7 +128,7 @@ public final class DialInListener implements ProxyDetector, AutoCloseable {
                     GrpcServerHost.builder(tls)
                             .alarms(alarms)
                             .admitting(this::enrolledSince)
-                            .listen(new InetSocketAddress(BindAddressChooser.host(host), port))
+                            .listen(new InetSocketAddress(BindAddressChooser.bindHost(host), port))
                             .service(agents, DialInService.ROLES)
                             .start();
             listenProblem = "";
@@ -194,7 +194,7 @@ public final class DialInListener implements ProxyDetector, AutoCloseable {
 
     private boolean isRevoked(Resource client) {
         return tls.revocations()
-                .until(PeerIdentity.AGENT + "/" + client.id())
+                .revokedUntil(PeerIdentity.AGENT + "/" + client.id())
                 .filter(until ->
                         enrolledKey(client).filter(key -> key.since().isAfter(until)).isEmpty())
                 .isPresent();
@@ -245,7 +245,7 @@ public final class DialInListener implements ProxyDetector, AutoCloseable {
                 .clientAt(Endpoint.of(named.getHostString(), named.getPort()))
                 .flatMap(client -> state.resource(Resource.Type.CLIENT, client.name()))
                 .filter(client -> client.asClient().roaming())
-                .map(client -> tunnels.to(client.resource().id()))
+                .map(client -> tunnels.addressOf(client.resource().id()))
                 .orElse(null);
     }
 

@@ -51,12 +51,12 @@ final class DivergenceHandover {
         if (handOver == null || !handOver.epoch().equals(epoch)) {
             handOver = prepare(epoch, tail, leader);
             if (handOver.report().isPresent()) {
-                client.handOver(epoch, nodeId, handOver.report().get().from(Set.of()));
+                client.sendReport(epoch, nodeId, handOver.report().get().withMembers(Set.of()));
             }
             handOversByLineage.put(tail.lineage(), handOver);
         }
         if (!handOver.offered().isEmpty()) {
-            JobMergeResult recovered = client.recover(epoch, tail.lineage(), handOver.offered());
+            JobMergeResult recovered = client.mergeJobs(epoch, tail.lineage(), handOver.offered());
             LOG.info(
                     "Offered {} backups of lineage {}: {} merged, {} known",
                     handOver.offered().size(),
@@ -66,7 +66,7 @@ final class DivergenceHandover {
         }
         if (handOver.report().isPresent()) {
             DivergenceReport report = handOver.report().get();
-            client.handOver(epoch, nodeId, report);
+            client.sendReport(epoch, nodeId, report);
             LOG.info(
                     "Handed over lineage {} beyond entry {}: {} resources, {} jobs differ",
                     tail.lineage(),
@@ -86,7 +86,7 @@ final class DivergenceHandover {
                 epoch,
                 DivergenceDetector.forkOf(tail.lineage(), divergedState, activeState)
                         .map(fork ->
-                                DivergenceDetector.report(
+                                DivergenceDetector.buildReport(
                                         nodeId,
                                         tail.lineage(),
                                         fork,

@@ -83,8 +83,10 @@ final class FailoverPreflight {
                 verdict,
                 refusals,
                 seen,
-                cluster.repl().mode().name(),
-                cluster.repl().sinceMicros() == 0 ? null : Moment.of(cluster.repl().sinceMicros()),
+                cluster.replicationStatus().mode().name(),
+                cluster.replicationStatus().sinceMicros() == 0
+                        ? null
+                        : Moment.of(cluster.replicationStatus().sinceMicros()),
                 peerReports.lastContactMicros().map(Moment::of).orElse(null),
                 ApiViewFactory.previewLossLedger(cluster, peerReports.lastContactMicros()),
                 ApiViewFactory.backedUpClients(queries, site),
@@ -93,7 +95,7 @@ final class FailoverPreflight {
     }
 
     private Epoch highestEpoch(SiteState state) {
-        Epoch highest = state.seen();
+        Epoch highest = state.highestSeen();
         for (PeerMonitor.PeerStatus peer : peerReports.all()) {
             Optional<Epoch> promise = peer.description().flatMap(NodeDescription::promise);
             if (promise.isPresent() && promise.get().compareTo(highest) > 0) {
@@ -119,7 +121,7 @@ final class FailoverPreflight {
                             + ": only a node whose own address is listed there may"
                             + " take over. Correct the node's configuration, or the MBR");
         }
-        if (state.config().leaves()) {
+        if (state.config().isOwnSiteLeaving()) {
             return Optional.of(
                     "This site is removed from the cluster, and can no longer take over");
         }

@@ -172,15 +172,15 @@ public final class NodeSiteRpcHandler extends RaftSiteRpcHandler {
     }
 
     @Override
-    public void handOver(Epoch epoch, CommandEntry part) throws IOException {
+    public void receiveReportPart(Epoch epoch, CommandEntry part) throws IOException {
         if (part.command() instanceof StateCommand.ReportEnd) {
             reportGate.beforeAccepting(PeerIdentity.current().id(), part);
         }
-        super.handOver(epoch, part);
+        super.receiveReportPart(epoch, part);
     }
 
     @Override
-    public JobMergeResult recover(Epoch epoch, UUID fromLineage, List<JobRecord> jobs)
+    public JobMergeResult mergeJobs(Epoch epoch, UUID fromLineage, List<JobRecord> jobs)
             throws IOException {
         StateQueries queries = StateQueries.of(stateStore.state());
         ReplicationWaitRules awaited = new ReplicationWaitRules(queries.state());
@@ -190,7 +190,7 @@ public final class NodeSiteRpcHandler extends RaftSiteRpcHandler {
                     queries.state().job(job.id()).filter(j -> j.state().isComplete()).isPresent();
             if (lacking.size() < MAX_REPORTED_MISSING
                     && !known
-                    && awaited.includes(job)
+                    && awaited.isAwaited(job)
                     && !hasArrived(queries, job)) {
                 lacking.add(job.row().orElseThrow());
             }
@@ -198,13 +198,13 @@ public final class NodeSiteRpcHandler extends RaftSiteRpcHandler {
         if (!lacking.isEmpty()) {
             throw new SubmitException.Unavailable(
                     "Backups have not arrived yet, among them "
-                            + ReplicationWaitRules.whose(lacking)
+                            + ReplicationWaitRules.describeClients(lacking)
                             + ". "
-                            + ReplicationWaitRules.ADVICE
+                            + ReplicationWaitRules.REVOKE_ADVICE
                             + " (once more, if it was backed up there after its revocation)",
                     null);
         }
-        return super.recover(epoch, fromLineage, jobs);
+        return super.mergeJobs(epoch, fromLineage, jobs);
     }
 
     private boolean hasArrived(StateQueries queries, JobRecord job) throws RemoteException {
@@ -214,7 +214,7 @@ public final class NodeSiteRpcHandler extends RaftSiteRpcHandler {
         return storage.isPresent()
                 && rpcClients
                         .storage(storage.get())
-                        .keeps(job.id(), job.pieceHeader().orElseThrow())
+                        .hasCommitted(job.id(), job.pieceHeader().orElseThrow())
                 && rpcClients.catalogOf(queries, row).get(row.piece()).isPresent();
     }
 }

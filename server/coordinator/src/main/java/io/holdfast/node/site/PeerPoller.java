@@ -108,14 +108,14 @@ final class PeerPoller implements Runnable {
     /** Whether the cluster is idle, so that polling may slow down. Never with a witness: lease and takeover depend on the polls. */
     private boolean isClusterIdle(List<PeerMonitor.PeerStatus> peers) {
         ClusterState state = stateStore.state();
-        return !driver.state().config().profile().isP3()
+        return !driver.state().config().profile().hasWitness()
                 && STABLE_ROLES.contains(driver.role())
                 && state.isSeeded()
                 && state.epoch().equals(driver.epoch())
                 && (state.hasOneSite()
-                        || state.repl().mode() == ReplicationStatus.Mode.SYNC
+                        || state.replicationStatus().mode() == ReplicationStatus.Mode.SYNC
                                 && state.unprotectedPieces().isEmpty())
-                && state.draining().isEmpty()
+                && state.pendingSwitchover().isEmpty()
                 && state.openJobs().isEmpty()
                 && peers.stream()
                         .allMatch(p ->
@@ -157,7 +157,7 @@ final class PeerPoller implements Runnable {
                         .orElse(epoch);
         SiteStateMachineConfig config = driver.state().config();
         // A lineage spans several epochs only if the cluster has, or once had, a witness.
-        boolean shared = config.profile().isP3() || config.revision() > 1;
+        boolean shared = config.profile().hasWitness() || config.revision() > 1;
         driver.post(
                 new SiteEvent.PeerReport(
                         peer.node(), promise, role, epoch, shared ? lineage : epoch, round));

@@ -112,7 +112,7 @@ public final class RaftGroupMonitor implements RaftHostEventListener, AutoClosea
             renewLease();
         }
         try {
-            raft.listenIfDemoted(stateStore.lineage());
+            raft.reopenIfDemoted(stateStore.lineage());
         } catch (IOException e) {
             LOG.error("This node has no vote any more, and does not listen yet", e);
         }
@@ -133,7 +133,7 @@ public final class RaftGroupMonitor implements RaftHostEventListener, AutoClosea
         boolean open = raft.isOpen(currentLineage);
         boolean wide =
                 open
-                        && siteState.get().config().profile().isP3()
+                        && siteState.get().config().profile().hasWitness()
                         && isStretched(mbr.get(), raft.members(currentLineage));
         if (stretched == null || wide != stretched) {
             stretched = wide;
@@ -141,7 +141,7 @@ public final class RaftGroupMonitor implements RaftHostEventListener, AutoClosea
         }
         if (raft.isLeader(currentLineage)) {
             SiteState machine = siteState.get();
-            if (machine.config().profile().isP3() && !machine.group().leading()) {
+            if (machine.config().profile().hasWitness() && !machine.group().isLeading()) {
                 term = 0; // report again: the state machine reset its leader flag on joining this
                 // lineage
             }
@@ -176,7 +176,7 @@ public final class RaftGroupMonitor implements RaftHostEventListener, AutoClosea
             eventSink.accept(setting);
         }
         boolean safe =
-                state.repl().mode() == ReplicationStatus.Mode.SYNC
+                state.replicationStatus().mode() == ReplicationStatus.Mode.SYNC
                         && state.awaitedPieces().isEmpty();
         if (backupsProtected == null || safe != backupsProtected) {
             backupsProtected = safe;

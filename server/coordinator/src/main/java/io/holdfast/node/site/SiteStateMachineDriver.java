@@ -396,7 +396,7 @@ public final class SiteStateMachineDriver implements AutoCloseable {
             }
             case SiteEffect.PersistRole(SiteRole role, Epoch epoch, Epoch lineage) ->
                     new SiteRoleFile(role.name(), epoch, lineageOf(lineage)).write(roleFile);
-            case SiteEffect.CloseAckGate(Epoch epoch) -> ackSender.gate(epoch);
+            case SiteEffect.CloseAckGate(Epoch epoch) -> ackSender.closeGateBelow(epoch);
             case SiteEffect.AskConfirmation _, SiteEffect.SendReport _ -> {
                 // Nothing to do: the peer poller's Describe calls cover both.
             }

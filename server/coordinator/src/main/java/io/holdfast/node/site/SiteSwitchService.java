@@ -498,7 +498,7 @@ public final class SiteSwitchService {
                         coordinator,
                         reason,
                         asker != null ? asker.operator : "node " + nodeId,
-                        kind.losesASite() ? lastContactMicros() : 0),
+                        kind.isFailover() ? lastContactMicros() : 0),
                 parent,
                 operation);
         recordStep("epoch change", epoch + " committed in the same lineage");
@@ -528,7 +528,7 @@ public final class SiteSwitchService {
     private boolean isStandby(NodeDescription peer) {
         return peer.epoch()
                 .map(in -> new SiteEvent.Sight(peer.node(), SiteRole.valueOf(peer.state()), in))
-                .filter(sight -> sight.standsByIn(driver.get().state().epoch()))
+                .filter(sight -> sight.isStandbyIn(driver.get().state().epoch()))
                 .isPresent();
     }
 

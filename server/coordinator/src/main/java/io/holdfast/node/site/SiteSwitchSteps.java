@@ -150,7 +150,7 @@ public final class SiteSwitchSteps implements SiteDependencies.Steps {
                 folder.resolve("promised-to"),
                 (epoch + " " + candidate + "\n").getBytes(StandardCharsets.UTF_8));
         epochGuard.promise(epoch);
-        ackSender.gate(epoch);
+        ackSender.closeGateBelow(epoch);
     }
 
     @Override
@@ -295,7 +295,7 @@ public final class SiteSwitchSteps implements SiteDependencies.Steps {
 
     /** Returns {@link #newestTail}, but refuses if this member's log may lack PROTECTED entries. */
     LogTail tailToPromoteFrom() throws IOException {
-        if (!eligibility.admitted()) {
+        if (!eligibility.isAdmitted()) {
             throw new SubmitException.Unavailable(
                     "Node "
                             + nodeId
@@ -312,13 +312,13 @@ public final class SiteSwitchSteps implements SiteDependencies.Steps {
     LogTail newestTail() throws IOException {
         Optional<SiteRoleFile> now = SiteRoleFile.read(roleFile);
         if (now.isPresent() && raft.isOpen(now.get().lineage())) {
-            LogTail tail = raft.readTail(now.get().lineage()).joinedIn(now.get().epoch());
-            if (tail.key().isPresent()) {
+            LogTail tail = raft.readTail(now.get().lineage()).withJoinedEpoch(now.get().epoch());
+            if (tail.rank().isPresent()) {
                 return tail;
             }
         }
         List<LogTail> ownTails = new ArrayList<>();
-        for (UUID lineage : raft.lineages()) {
+        for (UUID lineage : raft.openLineages()) {
             ownTails.add(raft.readTail(lineage));
         }
         try (var files = Files.list(folder)) {
@@ -354,7 +354,7 @@ public final class SiteSwitchSteps implements SiteDependencies.Steps {
     /** Closes and archives all lineages except one. Their tails stay readable. */
     @Override
     public synchronized void closeLineages(UUID except) throws IOException {
-        for (UUID lineage : raft.lineages()) {
+        for (UUID lineage : raft.openLineages()) {
             if (lineage.equals(except)) {
                 continue;
             }
@@ -403,7 +403,7 @@ public final class SiteSwitchSteps implements SiteDependencies.Steps {
         List<RaftMember> members = new ArrayList<>();
         List<String> others = new ArrayList<>();
         List<NodeAddress> siteNodes = mbr.get().nodes(site);
-        members.add(raft.self(true, leaderPriority(siteNodes, nodeId)));
+        members.add(raft.localMember(true, leaderPriority(siteNodes, nodeId)));
         List<PeerMonitor.PeerStatus> seen = peerMonitor.pollAll();
         for (PeerMonitor.PeerStatus peer : seen) {
             boolean ours = siteNodes.stream().anyMatch(n -> n.id().equals(peer.node().id()));
@@ -548,8 +548,9 @@ public final class SiteSwitchSteps implements SiteDependencies.Steps {
         List<StateCommand> commands = new ArrayList<>();
         commands.add(first);
         commands.add(new StateCommand.PutMbr(initialMbr));
-        ReferentialIntegrity.inOrder(resources)
-                .forEach(r -> commands.add(new StateCommand.PutResource(r, StateCommand.NEW)));
+        ReferentialIntegrity.inDependencyOrder(resources)
+                .forEach(r ->
+                        commands.add(new StateCommand.PutResource(r, StateCommand.MUST_NOT_EXIST)));
         ClusterState state = ClusterState.empty();
         long index = 0;
         for (StateCommand command : commands) {
@@ -635,8 +636,8 @@ public final class SiteSwitchSteps implements SiteDependencies.Steps {
      */
     public Optional<ClusterState> lastClosedState() {
         try {
-            for (UUID lineage : raft.lineages()) {
-                if (raft.state(lineage).isSeeded() || raft.readTail(lineage).key().isPresent()) {
+            for (UUID lineage : raft.openLineages()) {
+                if (raft.state(lineage).isSeeded() || raft.readTail(lineage).rank().isPresent()) {
                     return Optional.empty();
                 }
             }

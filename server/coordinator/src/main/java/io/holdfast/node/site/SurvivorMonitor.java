@@ -97,7 +97,7 @@ public final class SurvivorMonitor implements AutoCloseable {
         Set<UUID> survivors = probes.survivors(queries, System.nanoTime());
         // Do not write during a switchover, which waits for the cluster state to stop changing.
         if (!survivors.equals(queries.state().survivors())
-                && queries.state().draining().isEmpty()) {
+                && queries.state().pendingSwitchover().isEmpty()) {
             stateStore.submit(queries.withSurvivors(survivors).suspensionCommand(site));
             LOG.info("{} without a stand-in answer DR", Counts.of(survivors.size(), "client"));
             // Each write lists all clients, so a large fleet's answers are collected for a while.

@@ -119,7 +119,11 @@ public final class SwitchoverDrain {
 
     /** Whether the cluster state is still draining for this switchover. Otherwise a job may start at any time. */
     private boolean isStillPending(Epoch next) {
-        return stateStore.state().draining().filter(d -> d.target() == next.site()).isPresent();
+        return stateStore
+                .state()
+                .pendingSwitchover()
+                .filter(d -> d.target() == next.site())
+                .isPresent();
     }
 
     private static void setAbortReason(@Nullable RunningSiteSwitch command, String reason) {
@@ -229,7 +233,7 @@ public final class SwitchoverDrain {
             return " Backups not there: "
                     + summarizeByClient(awaited)
                     + ". "
-                    + ReplicationWaitRules.ADVICE;
+                    + ReplicationWaitRules.REVOKE_ADVICE;
         }
         return state.unprotectedPieces().isEmpty()
                 ? ""

@@ -345,7 +345,8 @@ public final class TopologyManager {
                                                     new TopologyChangeSteps.MemberReport(
                                                             d.mbrRevision(), p))));
         }
-        return TopologyChangeSteps.behind(siteState.get(), revision, reports, includeOtherSite);
+        return TopologyChangeSteps.laggingMembers(
+                siteState.get(), revision, reports, includeOtherSite);
     }
 
     private void awaitPropagation(

@@ -46,7 +46,7 @@ public final class CatalogLocation {
         Path file = node.file().toRealPath();
         Path next = Path.of(node.file() + ".next");
         byte[] text =
-                NodeYamlEditor.serving(
+                NodeYamlEditor.withCatalogServerRole(
                                 TextFiles.decode(InputFiles.read(file)), node.roles(), name, port)
                         .getBytes(StandardCharsets.UTF_8);
         DurableFile.write(next, text);

@@ -187,7 +187,8 @@ public final class CatalogReplicator {
                                     .apply(page.database(), filterByOrigin(wanted, page.entries()));
                 }
             }
-            if (waiting.size() >= CatalogStatus.MOST_ASIDE && waiting.getLast().seq() > 0) {
+            if (waiting.size() >= CatalogStatus.MAX_REPORTED_DEFERRED
+                    && waiting.getLast().seq() > 0) {
                 // There may be more deferred entries, behind a compromised client's that never
                 // become applicable.
                 long after =
@@ -203,7 +204,7 @@ public final class CatalogReplicator {
                 retryCursorByLink.put(link, after < applied ? after : 0);
             }
         }
-        if (!target.follows(source)) {
+        if (!target.canFollow(source)) {
             if (!copyAll(from, to, source, wanted)) {
                 return false;
             }
@@ -252,14 +253,14 @@ public final class CatalogReplicator {
         Set<UUID> givenUp =
                 piecesOf(
                         state.unprotectedPieces().stream()
-                                .filter(job -> !awaited.includes(job))
+                                .filter(job -> !awaited.isAwaited(job))
                                 .toList());
         for (CatalogStatus.DeferredChange row : rows) {
             if (!givenUp.contains(row.piece())
                     && to.client().get(row.piece()).isEmpty()
                     && from.client()
                             .get(row.piece())
-                            .map(piece -> awaited.includes(piece.row().record(), to.site()))
+                            .map(piece -> awaited.isAwaited(piece.row().record(), to.site()))
                             .orElse(true)) {
                 return false;
             }
@@ -272,9 +273,9 @@ public final class CatalogReplicator {
         ReplicationWaitRules awaited = new ReplicationWaitRules(clusterState.get());
         return page.getLast().seq() >= source.lastSeq()
                 && page.stream()
-                        .map(entry -> entry.change().written())
+                        .map(entry -> entry.change().writtenRow())
                         .allMatch(row ->
-                                row.isPresent() && !awaited.includes(row.get().record(), at));
+                                row.isPresent() && !awaited.isAwaited(row.get().record(), at));
     }
 
     private static Set<UUID> piecesOf(List<JobRecord> jobs) {
@@ -292,7 +293,7 @@ public final class CatalogReplicator {
         return entries.stream()
                 .map(entry ->
                         entry.change()
-                                .written()
+                                .writtenRow()
                                 .filter(row -> !row.record().originCatalog().equals(catalog.get()))
                                 .map(row ->
                                         new OutboxEntry(
@@ -305,7 +306,7 @@ public final class CatalogReplicator {
 
     private static CatalogFilter copyFilter(Optional<String> originFilter) {
         return originFilter
-                .map(CatalogFilter.all()::ofOrigin)
+                .map(CatalogFilter.all()::withOrigin)
                 .orElse(CatalogFilter.all())
                 .withForgotten();
     }
@@ -326,7 +327,10 @@ public final class CatalogReplicator {
             do {
                 CatalogPage page =
                         from.client()
-                                .list(copyFilter(originFilter).ofClient(client), next, BATCH_SIZE);
+                                .list(
+                                        copyFilter(originFilter).withClient(client),
+                                        next,
+                                        BATCH_SIZE);
                 next = page.next();
                 if (!page.pieces().isEmpty()
                         && to.client().copy(link.origin(), page.pieces(), OptionalLong.empty())
@@ -358,7 +362,7 @@ public final class CatalogReplicator {
             List<CatalogPiece> wanted = new ArrayList<>();
             List<CatalogPiece> others = new ArrayList<>();
             for (CatalogPiece piece : page.pieces()) {
-                (awaited.includes(piece.row().record(), to.site()) ? wanted : others).add(piece);
+                (awaited.isAwaited(piece.row().record(), to.site()) ? wanted : others).add(piece);
             }
             if (!others.isEmpty()) {
                 var _ = to.client().copy(source.database(), others, OptionalLong.empty());

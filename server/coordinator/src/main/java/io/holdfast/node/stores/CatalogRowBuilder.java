@@ -80,11 +80,11 @@ public final class CatalogRowBuilder {
         // An adopted checkpoint of WAL has a job of its own.
         Optional<JobRecord> job =
                 JobPlanner.findBackupJob(state, header.record().piece())
-                        .filter(JobRecord::isLog)
+                        .filter(JobRecord::isLogShipping)
                         .or(() -> state.job(header.job()));
         Kind jobKind =
                 job.isEmpty()
-                        ? state.isForgotten(header.job()) ? Kind.RECORDED : Kind.UNKNOWN
+                        ? state.isJobDropped(header.job()) ? Kind.RECORDED : Kind.UNKNOWN
                         : kind(job.get(), id);
         boolean isCheckpoint = WalCheckpoints.isCheckpoint(header);
         Kind kind =
@@ -110,9 +110,9 @@ public final class CatalogRowBuilder {
                                 isCheckpoint
                                         ? WalCheckpoints.row(header).record()
                                         : rowFromHeader(header, kind));
-        if (JobRecord.isWhole(row)
+        if (JobRecord.hasAllSources(row)
                 && !row.optional().containsKey(CatalogRecord.IMPORTED)
-                && !row.optional().containsKey(JobRecord.PARTIAL)) {
+                && !row.optional().containsKey(JobRecord.PARTIAL_KEY)) {
             newestGoodByClient.put(row.client(), row);
         }
         return new Found(header, kind, new CatalogRow(row, id));
@@ -223,7 +223,7 @@ public final class CatalogRowBuilder {
         CatalogRecord before = newestGoodByClient.get(reported.client());
         boolean lacks =
                 kind == Kind.RECORDED
-                        ? state.backedMicros(reported.client())
+                        ? state.lastGoodBackupMicros(reported.client())
                                 .filter(good -> good < reported.backupTimeMicros())
                                 .isPresent()
                         : before != null
@@ -232,9 +232,9 @@ public final class CatalogRowBuilder {
         if (lacks
                 && !WalSource.isOf(reported)
                 && !fields.containsKey(CatalogRecord.IMPORTED)
-                && !fields.containsKey(JobRecord.PARTIAL)) {
+                && !fields.containsKey(JobRecord.PARTIAL_KEY)) {
             fields.put(
-                    JobRecord.LACKS,
+                    JobRecord.MISSING_SOURCES_KEY,
                     fields.getOrDefault(CatalogRecord.SOURCES, reported.dataPiece()));
         }
         return reported.with(AgentReportTruncator.clampCount(reported.sizeBytes()), fields);

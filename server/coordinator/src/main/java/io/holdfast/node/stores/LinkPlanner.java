@@ -25,7 +25,7 @@ final class LinkPlanner {
     /** The limits in force: none during a switchover, since no job starts until the other site has caught up. */
     static LinkResource limits(ClusterState state) {
         return state.resource(Resource.Type.LINK, LinkResource.NAME)
-                .filter(_ -> state.draining().isEmpty())
+                .filter(_ -> state.pendingSwitchover().isEmpty())
                 .map(link -> LinkResource.of(link.resource()))
                 .orElse(LinkResource.UNLIMITED);
     }

@@ -43,7 +43,7 @@ final class PieceStatusLookup {
     /** The pieces of a job in the cluster state need no catalog lookup: that job decides which of them is kept. */
     PieceStatus statusOf(ClusterState state, PieceHeader piece) {
         if (state.job(piece.job()).isPresent()) {
-            return PieceStatus.VOUCHED;
+            return PieceStatus.LISTED;
         }
         PieceStatus status = statusCache.getIfPresent(piece.id());
         if (status == null) {
@@ -56,22 +56,22 @@ final class PieceStatusLookup {
     /** Compares headers, because a job can commit many PIECE frames for one piece, and its row names only one. */
     static PieceStatus fromCatalogs(CatalogResponses<CatalogPiece> responses, ChunkId header) {
         if (responses.found().stream().anyMatch(one -> one.row().header().equals(header))) {
-            return PieceStatus.VOUCHED;
+            return PieceStatus.LISTED;
         }
         return responses.failures().isEmpty() && responses.serverCount() > 0
-                ? PieceStatus.NOBODYS
+                ? PieceStatus.UNLISTED
                 : PieceStatus.UNKNOWN;
     }
 
     boolean isRevoked(ClusterState state, PieceHeader piece) {
         return revokedSinceCache
-                .of(state, ClusterState::revokedSince)
+                .get(state, ClusterState::revokedSince)
                 .test(piece.record().client(), piece.record().backupTimeMicros());
     }
 
     /** Returns the pieces of revoked clients that a lock or a hold keeps from expiring. */
     Set<ChunkId> retainedRevokedPieces(ClusterState state, Instant now) {
-        BiPredicate<UUID, Long> since = revokedSinceCache.of(state, ClusterState::revokedSince);
+        BiPredicate<UUID, Long> since = revokedSinceCache.get(state, ClusterState::revokedSince);
         return state.jobs().stream()
                 .filter(job ->
                         job.row()
@@ -102,12 +102,12 @@ final class PieceStatusLookup {
     }
 
     Map<ChunkId, UUID> expiringRevokedPieces(ClusterState state) {
-        return expiringRevokedCache.of(
+        return expiringRevokedCache.get(
                 state,
                 _ -> {
                     BiPredicate<UUID, Long> since =
-                            revokedSinceCache.of(state, ClusterState::revokedSince);
-                    return state.endings().stream()
+                            revokedSinceCache.get(state, ClusterState::revokedSince);
+                    return state.pendingExpiries().stream()
                             .flatMap(ending -> ending.piece().stream())
                             .filter(piece -> since.test(piece.client(), 0L))
                             .filter(piece -> state.holdOn(piece.piece(), piece.client()).isEmpty())

@@ -127,7 +127,7 @@ public final class PoolMemberRunner
                         (hosts, worker) ->
                                 GridEngine.load().start(tls, hosts, workDir, worker, alarms),
                         System::nanoTime);
-        store.poolWith(rebalancer);
+        store.setPoolMembership(rebalancer);
     }
 
     private Channel channel(PoolMap.Member member) {
@@ -144,8 +144,8 @@ public final class PoolMemberRunner
 
     /** Lets a storage service commit together with the other members. Call before it starts serving. */
     public void attach(StorageService storage) {
-        storage.joins(this);
-        writerCount = storage::writers;
+        storage.setPoolAssignment(this);
+        writerCount = storage::writerCount;
         budgets = client -> storage.budgets().of(client.toString());
     }
 
@@ -157,7 +157,7 @@ public final class PoolMemberRunner
     /** Returns the local GC status plus the rebalancer's reasons not to sweep. */
     public GcService.Local withPoolPins(GcService.Local local) {
         Set<String> pins = new TreeSet<>(local.pins());
-        pins.addAll(rebalancer.pins());
+        pins.addAll(rebalancer.sweepBlockers());
         return new GcService.Local(local.settled(), local.role(), pins);
     }
 
@@ -175,7 +175,7 @@ public final class PoolMemberRunner
     }
 
     @Override
-    public StorageClient dial(PoolMap.Member member) {
+    public StorageClient clientFor(PoolMap.Member member) {
         return new StorageClient(channel(member), contexts, StorageClient.Options.DEFAULT);
     }
 
@@ -199,7 +199,7 @@ public final class PoolMemberRunner
 
     @Override
     @SuppressWarnings("ReferenceEquality") // a cheap check for an unchanged state
-    public Ended ended() {
+    public Ended endedPieces() {
         ClusterState state = clusterState.get();
         long now = ChronoUnit.MICROS.between(Instant.EPOCH, clock.instant());
         long minute = TimeUnit.MICROSECONDS.toMinutes(now);
@@ -208,7 +208,7 @@ public final class PoolMemberRunner
                 || known.state() != state && !known.state().expiries().equals(state.expiries())) {
             Set<ChunkId> expired =
                     state.expiries().stream()
-                            .filter(expiry -> expiry.isAt(site))
+                            .filter(expiry -> expiry.isExpiredAt(site))
                             .map(ExpiredPiece::header)
                             .collect(Collectors.toSet());
             known =
@@ -222,31 +222,31 @@ public final class PoolMemberRunner
     }
 
     @Override
-    public Set<ChunkId> proven() {
+    public Set<ChunkId> confirmedPieces() {
         return StoreRepairService.protectedPieces(clusterState.get(), endpoint, site)
                 .orElse(Set.of());
     }
 
     @Override
-    public Set<ChunkId> stored() {
+    public Set<ChunkId> storedPieces() {
         return StoreRepairService.sitePieces(clusterState.get(), endpoint, site);
     }
 
     @Override
-    public Set<ChunkId> spare() {
+    public Set<ChunkId> sparePieces() {
         return clusterState.get().expiries().stream()
-                .filter(expiry -> expiry.isAt(site) && !expiry.isEverywhere())
+                .filter(expiry -> expiry.isExpiredAt(site) && !expiry.isExpiredEverywhere())
                 .map(ExpiredPiece::header)
                 .collect(Collectors.toSet());
     }
 
     @Override
-    public boolean isRead() {
+    public boolean isLoaded() {
         return clusterState.get().isSeeded() && !booting.getAsBoolean();
     }
 
     @Override
-    public PieceStatus wordOn(PieceHeader piece) {
+    public PieceStatus statusOf(PieceHeader piece) {
         return pieceStatusLookup.statusOf(clusterState.get(), piece);
     }
 
@@ -269,12 +269,12 @@ public final class PoolMemberRunner
     }
 
     @Override
-    public Set<ChunkId> unendable() {
+    public Set<ChunkId> unexpirablePieces() {
         return pieceStatusLookup.retainedRevokedPieces(clusterState.get(), clock.instant());
     }
 
     @Override
-    public Map<ChunkId, UUID> givenUp() {
+    public Map<ChunkId, UUID> givenUpPieces() {
         return pieceStatusLookup.expiringRevokedPieces(clusterState.get());
     }
 

@@ -137,7 +137,7 @@ public final class PoolReconciler {
         writeIfChanged(
                 queries.state(),
                 pool,
-                pool.wish(PoolRebuildRules.goal(pool, configured, absent), placer),
+                pool.wish(PoolRebuildRules.targetMembers(pool, configured, absent), placer),
                 absent);
     }
 
@@ -156,7 +156,7 @@ public final class PoolReconciler {
                                         old.map(one -> one.resource().id())
                                                 .orElseGet(UUID::randomUUID)),
                                 absent),
-                        old.map(VersionedResource::version).orElse(StateCommand.NEW)));
+                        old.map(VersionedResource::version).orElse(StateCommand.MUST_NOT_EXIST)));
         LOG.info(
                 "The pool at {} is {}, with {} as its goal{}",
                 next.storage(),

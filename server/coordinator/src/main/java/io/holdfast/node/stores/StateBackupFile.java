@@ -56,7 +56,7 @@ public record StateBackupFile(
     private static final byte[] MAGIC = "HFR1".getBytes(StandardCharsets.US_ASCII);
     private static final int HEADER_BYTES = 36;
     private static final int TAG_BYTES = 16;
-    private static final String PREVIOUS_FILE_NAME = FolderChunkStore.RECORD + ".before";
+    private static final String PREVIOUS_FILE_NAME = FolderChunkStore.STATE_FILE_PREFIX + ".before";
 
     /** Serializes and encrypts this copy. */
     public byte[] seal(PrivateKey clusterKey, SecureRandom random) throws IOException {
@@ -164,7 +164,9 @@ public record StateBackupFile(
 
     /** Returns the paths of a store's copies, newest first. */
     static List<Path> files(Path store) {
-        return List.of(store.resolve(FolderChunkStore.RECORD), store.resolve(PREVIOUS_FILE_NAME));
+        return List.of(
+                store.resolve(FolderChunkStore.STATE_FILE_PREFIX),
+                store.resolve(PREVIOUS_FILE_NAME));
     }
 
     /**
@@ -174,8 +176,8 @@ public record StateBackupFile(
      */
     public int write(Path store, PrivateKey clusterKey, SecureRandom random) throws IOException {
         byte[] bytes = seal(clusterKey, random);
-        Path file = store.resolve(FolderChunkStore.RECORD);
-        Path next = store.resolve(FolderChunkStore.RECORD + ".next");
+        Path file = store.resolve(FolderChunkStore.STATE_FILE_PREFIX);
+        Path next = store.resolve(FolderChunkStore.STATE_FILE_PREFIX + ".next");
         DurableFile.write(next, bytes);
         if (Files.exists(file)) {
             Files.move(file, store.resolve(PREVIOUS_FILE_NAME), StandardCopyOption.ATOMIC_MOVE);

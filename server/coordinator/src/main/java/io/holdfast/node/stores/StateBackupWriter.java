@@ -89,11 +89,12 @@ public final class StateBackupWriter implements RaftHostEventListener, AutoClose
             InstantSource clock)
             throws IOException {
         this.node = config.node();
-        this.storeFolder = new NodeStoreBinding(config).folder();
+        this.storeFolder = new NodeStoreBinding(config).storeFolder();
         this.keysWriter = new StoreKeysWriter(storeFolder, config.mbr(), clock);
         this.clusterKey = ClusterFolderLayout.readClusterKey(config.identity());
         this.settings =
-                NodeYamlEditor.settings(TextFiles.decode(Files.readAllBytes(config.file())));
+                NodeYamlEditor.portableSettings(
+                        TextFiles.decode(Files.readAllBytes(config.file())));
         this.source = source;
         this.promisedEpoch = promisedEpoch;
         this.clock = clock;
@@ -139,7 +140,7 @@ public final class StateBackupWriter implements RaftHostEventListener, AutoClose
         }
         try {
             LogTail tail = source.tail();
-            if (tail.key().isEmpty()) {
+            if (tail.rank().isEmpty()) {
                 return MIN_WRITE_INTERVAL;
             }
             int bytes = 0;

@@ -130,7 +130,7 @@ public final class StorageFailoverManager {
                 .filter(j -> isAt(j.row().orElseThrow().location(), device))
                 .forEach(j -> atRisk.put(j.id(), j.pieceHeader().orElseThrow()));
         state.expiries().stream()
-                .filter(e -> e.keeper().equals(Optional.of(state.epoch().site())))
+                .filter(e -> e.soleKeepingSite().equals(Optional.of(state.epoch().site())))
                 .filter(e -> locator.apply(e).filter(at -> isAt(at, device)).isPresent())
                 .forEach(e -> e.job().ifPresent(id -> atRisk.put(id, e.header())));
         return atRisk;
@@ -141,7 +141,7 @@ public final class StorageFailoverManager {
         ClusterState state = queries.state();
         boolean forgotten =
                 state.expiries().stream()
-                        .filter(e -> !e.isEverywhere())
+                        .filter(e -> !e.isExpiredEverywhere())
                         .anyMatch(e -> e.job().flatMap(state::job).isEmpty());
         Map<UUID, String> locations = new HashMap<>();
         if (forgotten) {
@@ -231,19 +231,19 @@ public final class StorageFailoverManager {
             statuses =
                     PoolResponses.of(
                                     pool.map().nodes(),
-                                    PoolResponses.PROMPT,
+                                    PoolResponses.SHORT_GRACE,
                                     node ->
                                             rpcClients
                                                     .poolMember(
                                                             pool.member(node)
                                                                     .orElseThrow()
                                                                     .endpoint())
-                                                    .standing())
-                            .given();
+                                                    .syncStatus())
+                            .successes();
         } catch (RemoteException e) {
             throw unavailable("The pool at " + pool.storage(), e);
         }
-        List<String> doubts = PoolSyncStatus.doubts(pool, statuses);
+        List<String> doubts = PoolSyncStatus.integrityDoubts(pool, statuses);
         if (!doubts.isEmpty()) {
             throw refused(
                     "Failback waits for " + String.join("; ", doubts),
@@ -269,7 +269,7 @@ public final class StorageFailoverManager {
             throw refused(
                     "The store at " + store + " lacks " + lacks.get(),
                     "They are being copied; see: holdfast storage list. "
-                            + ReplicationWaitRules.ADVICE);
+                            + ReplicationWaitRules.REVOKE_ADVICE);
         }
     }
 
@@ -301,7 +301,7 @@ public final class StorageFailoverManager {
                 expected.stream()
                         .filter(row -> missing.contains(row.header()))
                         .map(CatalogRow::record)
-                        .filter(row -> awaited.includes(row, home))
+                        .filter(row -> awaited.isAwaited(row, home))
                         .toList();
         return rows.isEmpty()
                 ? Optional.empty()
@@ -310,7 +310,7 @@ public final class StorageFailoverManager {
                                 + " of "
                                 + expected.size()
                                 + " backups: "
-                                + ReplicationWaitRules.whose(rows));
+                                + ReplicationWaitRules.describeClients(rows));
     }
 
     private static List<ChunkId> headers(List<CatalogRow> rows) {
@@ -385,7 +385,10 @@ public final class StorageFailoverManager {
                 .filter(row -> isAt(row.record().location(), device))
                 .filter(row -> jobOf(row).filter(lost::contains).isEmpty())
                 .filter(row ->
-                        queries.state().expiry(row.piece()).filter(e -> e.isAt(home)).isEmpty())
+                        queries.state()
+                                .expiry(row.piece())
+                                .filter(e -> e.isExpiredAt(home))
+                                .isEmpty())
                 .toList();
     }
 
@@ -414,7 +417,7 @@ public final class StorageFailoverManager {
         }
         try {
             StorageTarget storage = rpcClients.storage(endpoint);
-            StorageSession session = storage.replicate(QUERY_JOB_ID);
+            StorageSession session = storage.openReplicationSession(QUERY_JOB_ID);
             try {
                 for (int from = 0; from < ids.size(); from += BATCH_SIZE) {
                     List<ChunkId> batch =
@@ -433,7 +436,7 @@ public final class StorageFailoverManager {
 
     private static Optional<FailedOverStorage> failoverOf(
             StateQueries queries, DeviceResource device) {
-        return queries.state().storageMoves().stream()
+        return queries.state().failedOverStorages().stream()
                 .filter(m -> m.storage().equals(device.storage()))
                 .findFirst();
     }

@@ -218,7 +218,7 @@ public final class StoreGcClients {
      */
     public static EndedJobPieces endedJobPieces(ClusterState state, long nowMicros) {
         Set<UUID> disputed =
-                state.reports().stream()
+                state.divergenceReports().stream()
                         .flatMap(report -> report.jobs().stream())
                         .filter(job -> job.fate() == DivergentJob.Fate.CORRUPTION)
                         .map(DivergentJob::job)
@@ -353,7 +353,7 @@ public final class StoreGcClients {
         for (Store store : stores) {
             Order order =
                     task.runsAt(store.endpoint())
-                            ? (_, _) -> task.collected(store.endpoint())
+                            ? (_, _) -> task.awaitGcResult(store.endpoint())
                             : direct;
             if (stores.size() > 1) {
                 LOG.info(
@@ -422,7 +422,7 @@ public final class StoreGcClients {
             while (done.isEmpty()) {
                 Thread.sleep(POLL_INTERVAL);
                 CollectorStatusReply status = client.status(List.of());
-                done = GcClient.last(status).filter(w -> w.run().equals(run));
+                done = GcClient.lastResult(status).filter(w -> w.run().equals(run));
                 if (done.isEmpty() && !status.getWorking().equals(WireCodec.bytes(run))) {
                     return unsuccessfulRun(
                             run, "UNKNOWN", "the storage was started again meanwhile");

@@ -55,8 +55,10 @@ final class StoreKeysWriter {
                                 mbr,
                                 known.map(StoreKeysFile::recoveryKeys).orElse(Map.of()),
                                 known.flatMap(StoreKeysFile::keyring))
-                        .with(domains.stream().map(DomainKeyResource::of).toList(), state.epoch());
-        for (Path copy : StoreKeysFile.copies(storeFolder)) {
+                        .withDomainKeys(
+                                domains.stream().map(DomainKeyResource::of).toList(),
+                                state.epoch());
+        for (Path copy : StoreKeysFile.copyPaths(storeFolder)) {
             write(copy, next);
         }
         lastWritten = next;
@@ -69,7 +71,7 @@ final class StoreKeysWriter {
         if (found.equals(Optional.of(next))) {
             return;
         }
-        if (Files.exists(copy) && found.filter(next::opensAllOf).isEmpty()) {
+        if (Files.exists(copy) && found.filter(next::canReplace).isEmpty()) {
             Files.move(copy, Path.of(copy + ".unread-" + clock.millis()));
         }
         DurableFile.write(copy, next.bytes());

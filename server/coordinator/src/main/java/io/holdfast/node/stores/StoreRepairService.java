@@ -56,8 +56,10 @@ public final class StoreRepairService implements AutoCloseable {
         this.rebalancer = member.rebalancer();
         FrameRepairer repairer =
                 new FrameRepairer(
-                        store, rebalancer.sources(), piece -> member.budget(member.payer(piece)));
-        store.mendWith(repairer);
+                        store,
+                        rebalancer.repairSource(),
+                        piece -> member.budget(member.payer(piece)));
+        store.setRepairer(repairer);
         this.scrubber =
                 new StoreScrubber(
                         store,
@@ -69,18 +71,19 @@ public final class StoreRepairService implements AutoCloseable {
                                         : protectedPieces(stateStore.state(), endpoint, site)
                                                 .map(pieces ->
                                                         Sets.difference(
-                                                                pieces, member.givenUp().keySet())),
-                        member::unendable,
+                                                                pieces,
+                                                                member.givenUpPieces().keySet())),
+                        member::unexpirablePieces,
                         rebalancer::isPooled,
                         folder,
-                        store.bucket()
+                        store.bucketUploader()
                                 .map(bucket ->
-                                        StoreScrubber.Options.DEFAULT.onceIn(
+                                        StoreScrubber.Options.DEFAULT.withFixedPeriod(
                                                 bucket.settings().scrub()))
                                 .orElse(StoreScrubber.Options.DEFAULT),
                         clock);
 
-        member.grid().scrubs(scrubber);
+        member.grid().registerScrubber(scrubber);
         this.verifier =
                 new StoreVerifier(
                         store,
@@ -92,7 +95,7 @@ public final class StoreRepairService implements AutoCloseable {
                                                 endpoint,
                                                 site,
                                                 store.incarnation()),
-                                        rebalancer.expected()));
+                                        rebalancer.expectedPieces()));
     }
 
     /** Returns the store's damage and informational notes, which are sent to the other nodes. */
@@ -100,9 +103,9 @@ public final class StoreRepairService implements AutoCloseable {
         return new ShipReport(
                 ShipStatus.CatchUp.NONE,
                 Stream.of(
-                                store.failure().stream().map(StoreVerifier::failed),
+                                store.failure().stream().map(StoreVerifier::failureMessage),
                                 describeDamage(scrubber.report()).stream(),
-                                rebalancer.sentences().stream())
+                                rebalancer.problems().stream())
                         .flatMap(some -> some)
                         .toList(),
                 Stream.concat(rebalancer.notes().stream(), noSpaceNotes(scrubber).stream())
@@ -123,7 +126,7 @@ public final class StoreRepairService implements AutoCloseable {
      * would keep all backups from being shown as protected.
      */
     static List<String> noSpaceNotes(StoreScrubber scrubber) {
-        return scrubber.excusedNoRoom().stream()
+        return scrubber.optionalNoSpace().stream()
                 .map(why ->
                         why
                                 + ". That client is revoked, and a lock or a hold keeps the backup. It may be shown DR_PROTECTED, and only the other site has all of it: free up space")
@@ -137,7 +140,7 @@ public final class StoreRepairService implements AutoCloseable {
             return List.of(
                     "damaged at both sites: %s%d chunks, for example %s (%s). The next backup"
                                     .formatted(
-                                            report.lost().size() < StoreScrubber.MAX_TOLD
+                                            report.lost().size() < StoreScrubber.MAX_REPORTED
                                                     ? ""
                                                     : "at least ",
                                             report.lost().size(),
@@ -145,15 +148,15 @@ public final class StoreRepairService implements AutoCloseable {
                                             first.getValue())
                             + " of each client stores again what its sources still have");
         }
-        if (report.noRoom().isPresent()) {
+        if (report.noSpace().isPresent()) {
             return List.of(
-                    report.noRoom().get()
+                    report.noSpace().get()
                             + ". Free up space; or revoke the client, and expire such backups: holdfast expire --help");
         }
-        return report.isHurt()
+        return report.hasDamage()
                 ? List.of(
                         "%d chunks are damaged and %d backups are missing; they are being repaired from the other site"
-                                .formatted(report.damaged(), report.gone()))
+                                .formatted(report.damaged(), report.missingPieces()))
                 : List.of();
     }
 

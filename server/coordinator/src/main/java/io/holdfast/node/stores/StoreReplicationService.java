@@ -131,7 +131,7 @@ public final class StoreReplicationService implements AutoCloseable {
         this.mbr = mbr;
         this.alarms = alarms;
         this.folder = folder;
-        this.options = ShipOptions.DEFAULT.sessionsWithin(grace.dividedBy(4));
+        this.options = ShipOptions.DEFAULT.withMaxSessionAge(grace.dividedBy(4));
         this.clock = clock;
         this.damageReport = damageReport;
     }
@@ -170,19 +170,19 @@ public final class StoreReplicationService implements AutoCloseable {
             stopShipper();
             currentTarget = wanted.get();
             FrameShipper created = newShipper(wanted.get());
-            created.limit(rateShare(driver));
+            created.setRateLimit(rateShare(driver));
             shipper = created.start();
             LOG.info("Ships to {}", wanted.get().storage());
         }
         FrameShipper now = shipper;
         if (now != null) {
-            now.limit(rateShare(driver));
+            now.setRateLimit(rateShare(driver));
             if (now.flow().limited()) {
                 driver.idleBackoff()
                         .recordActivity(); // rate shares and office hours are tracked only while
                 // the node is not idle
             }
-            now.calm(driver.idleBackoff().isIdle());
+            now.setIdle(driver.idleBackoff().isIdle());
             switch (driver.state().role()) {
                 case BOOT -> now.pause();
                 case AWAIT_CONFIRM -> {
@@ -252,7 +252,8 @@ public final class StoreReplicationService implements AutoCloseable {
                         NodeRpcClients.nodeAt(mbr.get(), at),
                         alarms);
         channels.add(opened);
-        return new StorageClient(opened, WireCodec.contexts(cluster, epoch), options.ofClient());
+        return new StorageClient(
+                opened, WireCodec.contexts(cluster, epoch), options.toClientOptions());
     }
 
     /** Only for pool members: the others shipped their shares of an expired piece long ago, and would not complete it again. */
@@ -261,7 +262,7 @@ public final class StoreReplicationService implements AutoCloseable {
         return ownEndpoint.flatMap(at -> PoolQueries.ofStore(state, at)).isPresent()
                 && state.expiries().stream()
                         .anyMatch(expiry ->
-                                expiry.header().equals(piece) && expiry.isAt(site.peer()));
+                                expiry.header().equals(piece) && expiry.isExpiredAt(site.peer()));
     }
 
     /**
@@ -338,12 +339,12 @@ public final class StoreReplicationService implements AutoCloseable {
         ReplicationWaitRules awaited = new ReplicationWaitRules(state);
         Set<ChunkId> expired =
                 state.expiries().stream()
-                        .filter(expiry -> expiry.isAt(at))
+                        .filter(expiry -> expiry.isExpiredAt(at))
                         .map(ExpiredPiece::header)
                         .collect(Collectors.toSet());
         return piece -> {
             CatalogRecord row = piece.record();
-            if (piece.part() || expired.contains(piece.id()) || !awaited.includes(row, at)) {
+            if (piece.part() || expired.contains(piece.id()) || !awaited.isAwaited(row, at)) {
                 return FrameShipper.Claim.NONE;
             }
             return awaited.isRevokedSince(row.client(), row.backupTimeMicros())
@@ -391,7 +392,7 @@ public final class StoreReplicationService implements AutoCloseable {
     public ShipReport report() {
         FrameShipper now = shipper;
         ShipReport shipped = now == null ? ShipReport.NONE : now.report();
-        return shipped.plus(damageReport.get()).with(flow());
+        return shipped.plus(damageReport.get()).withFlow(flow());
     }
 
     private Optional<ShipFlow> flow() {

@@ -60,7 +60,7 @@ record WalJobRules(
     static WalJobRules of(ClusterState state, UUID client, String source) {
         List<JobRecord> all =
                 state.jobsOf(client).stream()
-                        .filter(job -> job.isLog() && sourceOf(job).equals(source))
+                        .filter(job -> job.isLogShipping() && sourceOf(job).equals(source))
                         .toList();
         return new WalJobRules(
                 all.stream().filter(job -> !job.recovered()).toList(),
@@ -93,7 +93,7 @@ record WalJobRules(
         // The report omits a job that was open at the fork and is still open at that site.
         Set<String> sources = new HashSet<>();
         for (JobRecord job : state.jobsOf(client)) {
-            if (job.isLog()
+            if (job.isLogShipping()
                     && !job.recovered()
                     && job.epoch().equals(report.epoch())
                     && sources.add(sourceOf(job) + " " + JobMachine.isOnOtherMachine(job))

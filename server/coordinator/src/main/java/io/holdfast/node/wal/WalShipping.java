@@ -125,7 +125,7 @@ public final class WalShipping {
         ClusterState state = queries.state();
         Set<UUID> newest = new HashSet<>();
         for (JobRecord job : state.openJobs()) {
-            if (job.isLog()) {
+            if (job.isLogShipping()) {
                 newest.add(job.id());
                 attempt(job.client(), () -> trackJob(queries, job));
             }
@@ -168,7 +168,9 @@ public final class WalShipping {
                                         c.view().walSources().contains(WalJobRules.sourceOf(job)))
                                 .isPresent()
                         && !hasServiceChanged(queries.state(), job);
-        if (!wanted || hasOldKeys(queries, job) || queries.state().draining().isPresent()) {
+        if (!wanted
+                || hasOldKeys(queries, job)
+                || queries.state().pendingSwitchover().isPresent()) {
             jobRunner.cancel(job); // the job stores the remaining WAL and completes
         }
         Progress reported = progressTracker.viewFromMemory(job.id()).progress();
@@ -197,9 +199,9 @@ public final class WalShipping {
         if (!pending.isEmpty()
                 && other.isPresent()
                 && !queries.state().hasOneSite()
-                && queries.state().repl().mode() == ReplicationStatus.Mode.SYNC
+                && queries.state().replicationStatus().mode() == ReplicationStatus.Mode.SYNC
                 && stateStore.ackProgress().isJobReplicated(job, stateStore::appliedIndex)) {
-            BitSet lacking = rpcClients.storage(other.get()).lacks(job.id(), pending);
+            BitSet lacking = rpcClients.storage(other.get()).missingPieces(job.id(), pending);
             int last = lacking.previousClearBit(pending.size() - 1);
             if (last >= 0) {
                 known.markReplicated(pending.get(last));
@@ -290,8 +292,8 @@ public final class WalShipping {
 
     /** Returns no reports unless replication is in SYNC, because a search would block on the other site. */
     private List<DivergenceReport> recentReturns(ClusterState state) {
-        return state.reports().stream()
-                .filter(_ -> state.repl().mode() == ReplicationStatus.Mode.SYNC)
+        return state.divergenceReports().stream()
+                .filter(_ -> state.replicationStatus().mode() == ReplicationStatus.Mode.SYNC)
                 .filter(report ->
                         clock.millis() - report.timeMicros() / 1000 < MAX_RETURN_AGE.toMillis())
                 .toList();
@@ -311,7 +313,7 @@ public final class WalShipping {
             throws IOException {
         String source = WalSource.of(rules.server());
         ClusterState state = queries.state();
-        if (state.draining().isPresent()) {
+        if (state.pendingSwitchover().isPresent()) {
             return;
         }
         Optional<JobRecord> cut = jobToAdopt(rules);

@@ -184,7 +184,7 @@ class JobRunnerTest {
                                                 catalog,
                                                 TestCluster.CLUSTER,
                                                 guard,
-                                                PiecePresenceCheck.OPEN,
+                                                PiecePresenceCheck.ACCEPT_ALL,
                                                 alarms))
                                 .start())
                         .port();
@@ -299,7 +299,7 @@ class JobRunnerTest {
                                 InstantSource.system(),
                                 why -> {}));
         raft.createLineage(
-                new RaftGroupSpec(TestCluster.LOCAL_LINEAGE, List.of(raft.self(true, 1))));
+                new RaftGroupSpec(TestCluster.LOCAL_LINEAGE, List.of(raft.localMember(true, 1))));
         return raft;
     }
 
@@ -386,7 +386,7 @@ class JobRunnerTest {
         public void endJobs(EndJobsRequest request, StreamObserver<EndJobsReply> reply) {
             reply.onNext(
                     EndJobsReply.newBuilder()
-                            .addAllSent(storage.end(WireCodec.uuids(request.getJobs(), 1)))
+                            .addAllSent(storage.endJobs(WireCodec.uuids(request.getJobs(), 1)))
                             .build());
             reply.onCompleted();
         }
@@ -558,7 +558,7 @@ class JobRunnerTest {
                                             JobState.FAILED,
                                             Optional.empty(),
                                             Optional.empty(),
-                                            JobTotals.NONE.withStored(1_000_000),
+                                            JobTotals.NONE.withBytesStored(1_000_000),
                                             "",
                                             Optional.empty()));
                             var _ = cluster.backup(TestCluster.CRIT, 1);
@@ -986,13 +986,13 @@ class JobRunnerTest {
                 new NodeSiteRpcHandler(
                         raft, guard, null, () -> status, null, log, peers, null, null);
         UUID lineage = UUID.randomUUID();
-        assertThatThrownBy(() -> site.recover(TestCluster.FIRST, lineage, List.of(flood)))
+        assertThatThrownBy(() -> site.mergeJobs(TestCluster.FIRST, lineage, List.of(flood)))
                 .hasMessageContaining("not arrived yet, among them 1 of client crit")
                 .hasMessageContaining("holdfast client revoke");
 
         log.submit(there.revocation(TestCluster.CRIT));
 
-        assertThat(site.recover(TestCluster.FIRST, lineage, List.of(flood)).merged())
+        assertThat(site.mergeJobs(TestCluster.FIRST, lineage, List.of(flood)).merged())
                 .containsExactly(flood.id());
         assertThat(log.state().unprotectedPieces()).as("it may still come").hasSize(1);
         assertThat(log.state().awaitedPieces()).isEmpty();
@@ -1002,7 +1002,7 @@ class JobRunnerTest {
     @Test
     void aRevokedAgentIsCutAndItsJobEnds() throws Exception {
         RevocationList revoked = RevocationList.open(temp.resolve("revocations"), node);
-        node.obey(revoked);
+        node.setRevocations(revoked);
         CountDownLatch begun = new CountDownLatch(1);
         CountDownLatch cut = new CountDownLatch(1);
         RaftClusterStateStore log =
@@ -1016,7 +1016,7 @@ class JobRunnerTest {
                             return completed(TestCluster.chunkId(7));
                         });
         begun.await();
-        revoked.learn(
+        revoked.addAll(
                 List.of(
                         Revocation.sign(
                                         PKI.of(PeerIdentity.OPERATOR, "ada"),
@@ -1051,7 +1051,7 @@ class JobRunnerTest {
                         order -> completed(store(crit(), order)));
         eventually(
                 "the living one is backed up",
-                () -> log.state().backedMicros(TestCluster.CRIT).isPresent());
+                () -> log.state().lastGoodBackupMicros(TestCluster.CRIT).isPresent());
         assertThat(log.state().openJobs()).as("the dead ones, still waited for").hasSize(dead);
     }
 

@@ -107,9 +107,9 @@ class GcOrdersTest {
         EndedJobPieces ended =
                 StoreGcClients.endedJobPieces(
                         cluster.state(), job.endedMicros() + hour + 1_000_000);
-        assertThat(ended.disown(job.id(), another)).isTrue();
-        assertThat(ended.disown(job.id(), piece)).isFalse();
-        assertThat(ended.disown(open.id(), another)).isFalse();
+        assertThat(ended.isOrphaned(job.id(), another)).isTrue();
+        assertThat(ended.isOrphaned(job.id(), piece)).isFalse();
+        assertThat(ended.isOrphaned(open.id(), another)).isFalse();
     }
 
     /** It may name any piece of its own as the part that it has sent: nothing would ever delete that. */
@@ -129,14 +129,14 @@ class GcOrdersTest {
         long later = cluster.now() + 2 * 3_600_000_000L;
         assertThat(
                         StoreGcClients.endedJobPieces(cluster.state(), later)
-                                .disown(failed.id(), reported))
+                                .isOrphaned(failed.id(), reported))
                 .isTrue();
         assertThat(StoreGcClients.endedJobPieces(cluster.state(), later).revoked()).isEmpty();
 
         cluster.apply(cluster.revocation(TestCluster.CRIT));
         EndedJobPieces ended = StoreGcClients.endedJobPieces(cluster.state(), later);
         assertThat(ended.revoked()).containsOnlyKeys(TestCluster.CRIT);
-        assertThat(GcClient.revoked(ended))
+        assertThat(GcClient.toRevokedClients(ended))
                 .singleElement()
                 .matches(one -> one.getUntilSecond() >= failed.openedMicros() / 1_000_000);
     }
@@ -375,7 +375,7 @@ class GcOrdersTest {
 
         assertThat(
                         StoreGcClients.endedJobPieces(cluster.state(), Long.MAX_VALUE)
-                                .disown(cut.id(), row.header()))
+                                .isOrphaned(cut.id(), row.header()))
                 .isFalse();
         assertThat(cluster.job(cut.id()).isUnprotectedPiece()).isTrue();
         assertThat(OrphanCatalogRowAdopter.unrecordedJobs(cluster.state(), listed)).isEmpty();

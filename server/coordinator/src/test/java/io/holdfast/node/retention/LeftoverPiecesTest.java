@@ -84,7 +84,7 @@ class LeftoverPiecesTest {
     }
 
     private static UUID name(Piece piece) {
-        return ExpiredPiece.ofUnlisted(piece.row().header());
+        return ExpiredPiece.unlistedId(piece.row().header());
     }
 
     private void collect() throws InterruptedException {
@@ -134,7 +134,7 @@ class LeftoverPiecesTest {
         for (RealSites.Place place : List.of(sites.local, sites.dr)) {
             assertThat(all).filteredOn(piece -> !place.holds(piece)).containsExactly(left, twin);
         }
-        assertThat(log.state().endings()).isEmpty();
+        assertThat(log.state().pendingExpiries()).isEmpty();
     }
 
     @Test

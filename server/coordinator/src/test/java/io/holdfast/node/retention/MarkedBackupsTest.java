@@ -97,7 +97,7 @@ class MarkedBackupsTest {
                                 0,
                                 Duration.ZERO,
                                 cluster.now()))
-                .filter(verdict -> !verdict.keeps().isEmpty())
+                .filter(verdict -> !verdict.keepingSites().isEmpty())
                 .map(verdict -> ids.indexOf(verdict.piece().id()))
                 .sorted()
                 .toList();

@@ -73,7 +73,7 @@ class RetentionServiceTest {
                             return held;
                         });
         Map<UUID, Set<Site>> expires = new HashMap<>();
-        plan.expiring().forEach(v -> expires.put(v.piece().id(), v.expires()));
+        plan.expiring().forEach(v -> expires.put(v.piece().id(), v.expiringSites()));
         return expires;
     }
 
@@ -115,7 +115,7 @@ class RetentionServiceTest {
                 cluster.complete(
                                 cluster.backup(TestCluster.CRIT, 3),
                                 7,
-                                Map.of(JobRecord.LACKS, "/data/b"))
+                                Map.of(JobRecord.MISSING_SOURCES_KEY, "/data/b"))
                         .row()
                         .orElseThrow();
         assertThat(RetentionService.seriesKey(next)).isEqualTo(RetentionService.seriesKey(whole));
@@ -125,7 +125,7 @@ class RetentionServiceTest {
                 cluster.complete(
                                 cluster.backup(TestCluster.CRIT, 4),
                                 7,
-                                Map.of(JobRecord.LEFT_OUT, "1"))
+                                Map.of(JobRecord.LEFT_OUT_KEY, "1"))
                         .row()
                         .orElseThrow();
         assertThat(RetentionService.seriesKey(unread))
@@ -164,8 +164,8 @@ class RetentionServiceTest {
                         Map.of("sources", "/a"),
                         Map.of("sources", "/a/in"),
                         Map.of("sources", "/a\n/dropped"),
-                        Map.of("sources", "/b", JobRecord.PARTIAL, "true"),
-                        Map.of("sources", "/a\n/b", JobRecord.LACKS, "/a"),
+                        Map.of("sources", "/b", JobRecord.PARTIAL_KEY, "true"),
+                        Map.of("sources", "/a\n/b", JobRecord.MISSING_SOURCES_KEY, "/a"),
                         Map.of("sources", "/a\n/b"))) {
             rows.add(
                     cluster.complete(cluster.backup(TestCluster.CRIT, rows.size() + 1), 7, fields)

@@ -131,9 +131,9 @@ public final class FakeSite
                 local ? "l1" : "d1",
                 Set.of(local ? "l1" : "d1"),
                 Set.of(local ? "d1" : "l1"),
-                SiteStateMachineConfig.DEGRADE_MILLIS,
+                SiteStateMachineConfig.DEFAULT_DEGRADE_MILLIS,
                 1,
-                SiteStateMachineConfig.ATTEMPT_MILLIS);
+                SiteStateMachineConfig.DEFAULT_ATTEMPT_MILLIS);
     }
 
     FakeSite start(SiteRole durable, Epoch epoch) {

@@ -120,7 +120,7 @@ class SiteSwitchStepsTest {
 
     private void seed(UUID lineage, ClusterState state, StateCommand.EpochChange change)
             throws Exception {
-        raft.createLineage(new RaftGroupSpec(lineage, List.of(raft.self(true, 1))));
+        raft.createLineage(new RaftGroupSpec(lineage, List.of(raft.localMember(true, 1))));
         Polling.seed(raft, lineage, SeedSnapshot.of(state, change));
     }
 
@@ -139,7 +139,7 @@ class SiteSwitchStepsTest {
         assertThat(actions.lastClosedState()).as("an open lineage has it").isEmpty();
         actions.closeLineages(NEXT);
         ClusterState left = actions.lastClosedState().orElseThrow();
-        raft.joinLineage(new RaftGroupSpec(NEXT, List.of(raft.self(true, 1))));
+        raft.joinLineage(new RaftGroupSpec(NEXT, List.of(raft.localMember(true, 1))));
         assertThat(actions.lastClosedState().orElseThrow().hash()).isEqualTo(left.hash());
         assertThat(left.isSeeded()).isTrue();
         assertThat(actions.readTails(SECOND, Set.of("d1")).members()).containsExactly("d1");
@@ -153,7 +153,7 @@ class SiteSwitchStepsTest {
         seedFirst();
         actions.readTails(SECOND, Set.of("d1"));
         actions.closeLineages(NEXT);
-        raft.createLineage(new RaftGroupSpec(NEXT, List.of(raft.self(true, 1))));
+        raft.createLineage(new RaftGroupSpec(NEXT, List.of(raft.localMember(true, 1))));
         ClusterState seeded =
                 actions.seed(NEXT, SECOND, EpochChangeKind.FORCED, "failover: fire", "ada", 4711);
         assertThat(seeded.epoch()).isEqualTo(SECOND);
@@ -212,10 +212,11 @@ class SiteSwitchStepsTest {
         new SiteRoleFile("STANDBY", third, TestCluster.LOCAL_LINEAGE)
                 .write(temp.resolve("role.json"));
         actions.prepareReopen(TestCluster.LOCAL_LINEAGE);
-        raft.joinLineage(new RaftGroupSpec(TestCluster.LOCAL_LINEAGE, List.of(raft.self(true, 1))));
+        raft.joinLineage(
+                new RaftGroupSpec(TestCluster.LOCAL_LINEAGE, List.of(raft.localMember(true, 1))));
         LogTail back = actions.newestTail();
         assertThat(back.lineage()).isEqualTo(TestCluster.LOCAL_LINEAGE);
-        assertThat(back.joined()).isEqualTo(third);
+        assertThat(back.joinedEpoch()).isEqualTo(third);
         assertThat(back.materialize()).isEqualTo(left.materialize());
         actions.closeLineages(new UUID(1, 1));
         assertThat(temp.resolve("site").resolve("tail-" + TestCluster.LOCAL_LINEAGE)).exists();
@@ -239,10 +240,10 @@ class SiteSwitchStepsTest {
         SiteDependencies.Steps.Logs none = restarted.readTails(SECOND, Set.of("d1"));
         assertThat(none.members()).isEmpty();
         assertThat(none.summary()).contains("Node d1 has lost its log");
-        assertThat(restarted.newestTail().key()).as("it has one").isPresent();
+        assertThat(restarted.newestTail().rank()).as("it has one").isPresent();
         admission.admit();
         assertThat(restarted.readTails(SECOND, Set.of("d1")).members()).containsExactly("d1");
-        assertThat(PromotionEligibilityTracker.of(temp.resolve("raft")).admitted()).isTrue();
+        assertThat(PromotionEligibilityTracker.of(temp.resolve("raft")).isAdmitted()).isTrue();
     }
 
     /** One that promised later is read besides; nobody is read twice, and a later promotion reads anew. */

@@ -289,7 +289,7 @@ public final class RealSites implements AutoCloseable {
                                 InstantSource.system(),
                                 _ -> {}));
         StateCommand.EpochChange change = cluster.state().epochs().getLast().change();
-        raft.createLineage(new RaftGroupSpec(change.lineage(), List.of(raft.self(true, 1))));
+        raft.createLineage(new RaftGroupSpec(change.lineage(), List.of(raft.localMember(true, 1))));
         log =
                 new RaftClusterStateStore(
                         raft,

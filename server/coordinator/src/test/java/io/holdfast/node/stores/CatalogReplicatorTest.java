@@ -180,7 +180,7 @@ class CatalogReplicatorTest {
         Served other = local("main", 1);
         assertThat(pump.runOnce()).isFalse();
         assertThat(other.pieces()).containsExactly(piece(3), piece(1));
-        assertThat(other.database().status().follows(dr.database().status())).isFalse();
+        assertThat(other.database().status().canFollow(dr.database().status())).isFalse();
         missing.clear();
         pump = pumpOfANewLeader();
         assertThat(pump.runOnce()).isTrue();
@@ -470,7 +470,7 @@ class CatalogReplicatorTest {
             assertThat(
                             new MergedCatalogReader(peers(), cluster.lookup(), site)
                                     .newestFromAll(
-                                            CatalogFilter.all().ofClient(TestCluster.CRIT), 9))
+                                            CatalogFilter.all().withClient(TestCluster.CRIT), 9))
                     .containsExactly(after, rowOf(before));
         }
 
@@ -534,7 +534,7 @@ class CatalogReplicatorTest {
                     assertThat(one.standIn()).isEqualTo("dr");
                 });
         assertThat(
-                        all.newestAvailable(CatalogFilter.all().ofClient(TestCluster.NONCRIT), 10)
+                        all.newestAvailable(CatalogFilter.all().withClient(TestCluster.NONCRIT), 10)
                                 .rows())
                 .isEmpty();
         assertThatThrownBy(() -> all.newestFromAll(CatalogFilter.all(), 10))

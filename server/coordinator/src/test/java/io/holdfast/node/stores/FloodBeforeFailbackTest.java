@@ -76,7 +76,7 @@ class FloodBeforeFailbackTest {
                             Duration.ofDays(9),
                             InstantSource.system(),
                             new SecureRandom())
-                    .createIssuing("local", Duration.ofDays(9));
+                    .createMemberIssuer("local", Duration.ofDays(9));
 
     @TempDir Path folder;
     private final TestCluster cluster = TestCluster.create();
@@ -364,7 +364,7 @@ class FloodBeforeFailbackTest {
         cluster.markProtected(backUp(TestCluster.NONCRIT, 1, 5, other, dr));
         StoreScrubber scrub =
                 scrub(dr, cluster.lookup().addressAt(HOME, Site.DR).orElseThrow(), Site.DR);
-        await(() -> scrub.report().through().isAfter(Instant.EPOCH));
+        await(() -> scrub.report().lastCompleted().isAfter(Instant.EPOCH));
         cluster.markProtected(backUp(TestCluster.CRIT, 2, 1_500, other));
         cluster.apply(
                 new StateCommand.HoldAdd(
@@ -373,13 +373,13 @@ class FloodBeforeFailbackTest {
                         Optional.of(TestCluster.CRIT),
                         "ada",
                         "a case"));
-        await(() -> scrub.report().noRoom().isPresent());
-        assertThat(scrub.report().isHurt()).isTrue();
+        await(() -> scrub.report().noSpace().isPresent());
+        assertThat(scrub.report().hasDamage()).isTrue();
 
         cluster.apply(cluster.revocation(TestCluster.CRIT));
 
-        await(() -> !scrub.report().isHurt());
-        assertThat(scrub.report().isHurt()).isFalse();
+        await(() -> !scrub.report().hasDamage());
+        assertThat(scrub.report().hasDamage()).isFalse();
         assertThat(StoreRepairService.noSpaceNotes(scrub))
                 .singleElement()
                 .asString()
@@ -392,21 +392,21 @@ class FloodBeforeFailbackTest {
         CollectableStore home = small();
         cluster.markProtected(backUp(TestCluster.NONCRIT, 1, 5, other, home));
         StoreScrubber scrub = scrub(home, HOME, Site.LOCAL);
-        await(() -> scrub.report().through().isAfter(Instant.EPOCH));
+        await(() -> scrub.report().lastCompleted().isAfter(Instant.EPOCH));
         cluster.apply(new StateCommand.StorageFailover(HOME, Site.DR, List.of(), "ada", "away"));
         cluster.markProtected(backUp(TestCluster.CRIT, 2, 1_500, other));
 
         cluster.markProtected(backUp(TestCluster.NONCRIT, 3, 5, other));
 
-        await(() -> scrub.report().noRoom().isPresent() && home.holds(rows.getLast().header()));
+        await(() -> scrub.report().noSpace().isPresent() && home.holds(rows.getLast().header()));
         assertThat(home.usage().freeBytes()).isGreaterThan(home.usage().reservedBytes());
         assertThat(StoreRepairService.describeDamage(scrub.report()))
                 .singleElement()
                 .asString()
                 .contains("no space", "of client crit");
         cluster.apply(cluster.revocation(TestCluster.CRIT));
-        await(() -> !scrub.report().isHurt());
+        await(() -> !scrub.report().hasDamage());
         assertThat(failbackLacks(home)).isEmpty();
-        assertThat(scrub.report().isHurt()).isFalse();
+        assertThat(scrub.report().hasDamage()).isFalse();
     }
 }

@@ -63,9 +63,9 @@ class PieceStatusLookupTest {
         assertThat(
                         PieceStatusLookup.fromCatalogs(
                                 new CatalogResponses<>(rows, silent, 2), reported))
-                .isEqualTo(PieceStatus.VOUCHED);
+                .isEqualTo(PieceStatus.LISTED);
         assertThat(PieceStatusLookup.fromCatalogs(new CatalogResponses<>(rows, Map.of(), 2), other))
-                .isEqualTo(PieceStatus.NOBODYS);
+                .isEqualTo(PieceStatus.UNLISTED);
         assertThat(PieceStatusLookup.fromCatalogs(new CatalogResponses<>(rows, silent, 2), other))
                 .isEqualTo(PieceStatus.UNKNOWN);
         assertThat(

@@ -80,7 +80,7 @@ class WalJobRulesTest {
 
         assertThat(isDue()).isTrue();
         assertThat(rules().interruptedJob()).isEmpty();
-        assertThat(cluster.state().backedMicros(TestCluster.CRIT)).isEmpty();
+        assertThat(cluster.state().lastGoodBackupMicros(TestCluster.CRIT)).isEmpty();
     }
 
     @Test

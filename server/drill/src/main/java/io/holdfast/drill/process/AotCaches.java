@@ -21,7 +21,7 @@ public record AotCaches(Path home) {
         SERVER,
         AGENT;
 
-        private String file() {
+        private String cacheFileName() {
             return lowerCase() + "-" + System.getProperty("java.runtime.version") + ".aot";
         }
 
@@ -31,7 +31,7 @@ public record AotCaches(Path home) {
     }
 
     /** Returns the caches of the checkout in the property {@code holdfast.home}; empty if it is not built. */
-    public static Optional<AotCaches> here() {
+    public static Optional<AotCaches> ofCurrentCheckout() {
         String home = System.getProperty("holdfast.home", "");
         if (home.isBlank()) {
             return Optional.empty();
@@ -39,7 +39,7 @@ public record AotCaches(Path home) {
         AotCaches here = new AotCaches(Path.of(home));
         return Files.isRegularFile(here.nodeJar())
                         && Files.isRegularFile(here.agentJar())
-                        && Files.isDirectory(here.lib())
+                        && Files.isDirectory(here.libFolder())
                 ? Optional.of(here)
                 : Optional.empty();
     }
@@ -54,16 +54,16 @@ public record AotCaches(Path home) {
     }
 
     /** Returns the path of a program's cache, which may not exist. */
-    Path cache(Program program) {
-        return folder().resolve(program.file());
+    Path cacheFile(Program program) {
+        return cacheFolder().resolve(program.cacheFileName());
     }
 
     /** Returns a program's JVM options: its file in {@code ops/jvm}, and its cache if that is up to date. */
-    List<String> options(Program program) {
+    List<String> jvmOptions(Program program) {
         String file = "@" + home.resolve("ops/jvm").resolve(program.lowerCase() + ".options");
         try {
             return isFresh(program)
-                    ? List.of(file, "-XX:AOTCache=" + cache(program))
+                    ? List.of(file, "-XX:AOTCache=" + cacheFile(program))
                     : List.of(file);
         } catch (IOException e) {
             return List.of(file); // the cache is optional
@@ -72,7 +72,7 @@ public record AotCaches(Path home) {
 
     /** Whether the cache is newer than all of the program's jars. */
     boolean isFresh(Program program) throws IOException {
-        Path cache = cache(program);
+        Path cache = cacheFile(program);
         if (!Files.isRegularFile(cache)) {
             return false;
         }
@@ -84,12 +84,12 @@ public record AotCaches(Path home) {
         return true;
     }
 
-    Path folder() {
+    Path cacheFolder() {
         return home.resolve("cluster-node/target/dist/aot");
     }
 
     private List<Path> serverJars() {
-        try (Stream<Path> files = Files.list(lib())) {
+        try (Stream<Path> files = Files.list(libFolder())) {
             return Stream.concat(
                             Stream.of(nodeJar()),
                             files.filter(file -> file.toString().endsWith(".jar")).sorted())
@@ -103,7 +103,7 @@ public record AotCaches(Path home) {
         return home.resolve("cluster-node/target/cluster-node.jar");
     }
 
-    private Path lib() {
+    private Path libFolder() {
         return home.resolve("cluster-node/target/dist/lib");
     }
 }

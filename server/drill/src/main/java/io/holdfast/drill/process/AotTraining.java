@@ -24,31 +24,32 @@ import java.util.function.Predicate;
  * for about a minute. If it fails, startup is merely slower.
  */
 public final class AotTraining {
-    private static final String OFF = "HOLDFAST_NO_AOT";
-    private static final long STEP_SECONDS = 120;
-    private static final int FILES = 160;
+    private static final String DISABLE_ENV_VAR = "HOLDFAST_NO_AOT";
+    private static final long STEP_TIMEOUT_SECONDS = 120;
+    private static final int FILE_COUNT = 160;
 
-    private static final String SERVER = "training-l1";
-    private static final String DR = "training-d1";
-    private static final String AGENT = "training-agent";
+    private static final String LOCAL_PROCESS = "training-l1";
+    private static final String DR_PROCESS = "training-d1";
+    private static final String AGENT_PROCESS = "training-agent";
 
-    private final AotCaches made;
-    private final Path work;
+    private final AotCaches caches;
+    private final Path workFolder;
     private final ClusterProcesses processes;
     private final ProgramCommandLines programs;
-    private final CliDriver holdfast;
+    private final CliDriver cli;
 
-    private AotTraining(AotCaches made, Path work, ClusterProcesses processes) {
-        this.made = made;
-        this.work = work;
+    private AotTraining(AotCaches caches, Path workFolder, ClusterProcesses processes) {
+        this.caches = caches;
+        this.workFolder = workFolder;
         this.processes = processes;
-        Path cluster = work.resolve("cluster");
+        Path cluster = workFolder.resolve("cluster");
         this.programs = new ProgramCommandLines(cluster);
-        this.holdfast = new CliDriver(new InProcessCli(), _ -> {}, cluster);
+        this.cli = new CliDriver(new InProcessCli(), _ -> {}, cluster);
     }
 
     private interface TrainingRun {
-        void on(AotCaches made) throws IOException, CliDriver.CommandFailed, InterruptedException;
+        void train(AotCaches caches)
+                throws IOException, CliDriver.CommandFailed, InterruptedException;
     }
 
     /**
@@ -56,8 +57,8 @@ public final class AotTraining {
      *
      * @param progress receives a message before the training, and if it fails
      */
-    public static void prepare(Consumer<String> told) throws InterruptedException {
-        prepare(told, AotTraining::trainApart);
+    public static void prepare(Consumer<String> progress) throws InterruptedException {
+        prepare(progress, AotTraining::trainInTempFolder);
     }
 
     /**
@@ -67,66 +68,67 @@ public final class AotTraining {
      * @param processes stops the training cluster with this JVM, and keeps its logs
      * @return whether training was needed, in which case the checkout has new files
      */
-    public static boolean prepare(Path work, ClusterProcesses processes, Consumer<String> told)
+    public static boolean prepare(
+            Path workFolder, ClusterProcesses processes, Consumer<String> progress)
             throws InterruptedException {
         return prepare(
                 line -> {
-                    if (!processes.isEnding()) { // errors during shutdown are noise
-                        told.accept(line);
+                    if (!processes.isShuttingDown()) { // errors during shutdown are noise
+                        progress.accept(line);
                     }
                 },
-                made -> train(made, work, processes));
+                caches -> train(caches, workFolder, processes));
     }
 
-    private static synchronized boolean prepare(Consumer<String> told, TrainingRun course)
+    private static synchronized boolean prepare(Consumer<String> progress, TrainingRun training)
             throws InterruptedException {
-        AotCaches made = AotCaches.here().orElse(null);
-        if (made == null || "1".equals(System.getenv(OFF))) {
+        AotCaches caches = AotCaches.ofCurrentCheckout().orElse(null);
+        if (caches == null || "1".equals(System.getenv(DISABLE_ENV_VAR))) {
             return false;
         }
         try {
-            Files.createDirectories(made.folder());
+            Files.createDirectories(caches.cacheFolder());
             try (FileChannel file =
                             FileChannel.open(
-                                    made.folder().resolve("lock"),
+                                    caches.cacheFolder().resolve("lock"),
                                     StandardOpenOption.CREATE,
                                     StandardOpenOption.WRITE);
                     FileLock _ = file.lock()) {
-                if (made.isFresh(Program.SERVER) && made.isFresh(Program.AGENT)) {
+                if (caches.isFresh(Program.SERVER) && caches.isFresh(Program.AGENT)) {
                     return false;
                 }
-                told.accept(
+                progress.accept(
                         "Training the start of servers and agents, once per build: about a"
                                 + " minute ("
-                                + OFF
+                                + DISABLE_ENV_VAR
                                 + "=1 leaves it out)");
-                course.on(made);
+                training.train(caches);
                 return true;
             }
         } catch (IOException | CliDriver.CommandFailed | RuntimeException e) {
-            told.accept("No training, starts stay slow: " + e.getMessage());
+            progress.accept("No training, starts stay slow: " + e.getMessage());
             return true;
         }
     }
 
-    private static void trainApart(AotCaches made)
+    private static void trainInTempFolder(AotCaches caches)
             throws IOException, CliDriver.CommandFailed, InterruptedException {
-        Path work = Files.createTempDirectory(TempFolders.base(), "holdfast-training-");
+        Path workFolder = Files.createTempDirectory(TempFolders.base(), "holdfast-training-");
         try (ClusterProcesses processes =
-                new ClusterProcesses(work.resolve("logs"), () -> delete(work))) {
-            train(made, work, processes);
+                new ClusterProcesses(workFolder.resolve("logs"), () -> delete(workFolder))) {
+            train(caches, workFolder, processes);
         } finally {
-            delete(work);
+            delete(workFolder);
         }
     }
 
-    private static void train(AotCaches made, Path work, ClusterProcesses processes)
+    private static void train(AotCaches caches, Path workFolder, ClusterProcesses processes)
             throws IOException, CliDriver.CommandFailed, InterruptedException {
         try {
-            new AotTraining(made, work, processes).run();
+            new AotTraining(caches, workFolder, processes).run();
         } finally {
-            processes.discard(List.of(SERVER, DR, AGENT));
-            delete(work);
+            processes.discard(List.of(LOCAL_PROCESS, DR_PROCESS, AGENT_PROCESS));
+            delete(workFolder);
         }
     }
 
@@ -143,12 +145,13 @@ public final class AotTraining {
     }
 
     private void run() throws IOException, CliDriver.CommandFailed, InterruptedException {
-        Path source = Files.createDirectories(work.resolve("source"));
-        for (int i = 0; i < FILES; i++) {
+        Path source = Files.createDirectories(workFolder.resolve("source"));
+        for (int i = 0; i < FILE_COUNT; i++) {
             TreeMutator.writeRandom(source.resolve("file-" + i), 2000L * i, i);
         }
-        Path passphrase = Files.writeString(work.resolve("passphrase"), UUID.randomUUID() + "\n");
-        holdfast.init(
+        Path passphrase =
+                Files.writeString(workFolder.resolve("passphrase"), UUID.randomUUID() + "\n");
+        cli.init(
                 "p2-small",
                 passphrase,
                 "--local",
@@ -157,29 +160,30 @@ public final class AotTraining {
                 "127.77.1.45",
                 "--dr",
                 "127.77.2.4");
-        processes.start(SERVER, learning(programs.server("l1"), Program.SERVER), work);
-        processes.start(DR, programs.server("d1"), work);
-        await(
-                holdfast::status,
-                status -> status.role().equals("ACTIVE") && status.leader() != null);
-        holdfast.addClient("crit", source, "--address", "127.77.1.22:3456");
-        processes.start(AGENT, learning(programs.agent("crit-local"), Program.AGENT), work);
-        await(holdfast::status, status -> status.replication().equals("SYNC"));
+        processes.start(
+                LOCAL_PROCESS, withCacheOutput(programs.server("l1"), Program.SERVER), workFolder);
+        processes.start(DR_PROCESS, programs.server("d1"), workFolder);
+        await(cli::status, status -> status.role().equals("ACTIVE") && status.leader() != null);
+        cli.addClient("crit", source, "--address", "127.77.1.22:3456");
+        processes.start(
+                AGENT_PROCESS,
+                withCacheOutput(programs.agent("crit-local"), Program.AGENT),
+                workFolder);
+        await(cli::status, status -> status.replication().equals("SYNC"));
         backUp();
-        for (int i = 0; i < FILES; i += 5) {
-            TreeMutator.writeRandom(source.resolve("file-" + i), 3000L * i, FILES + i);
+        for (int i = 0; i < FILE_COUNT; i += 5) {
+            TreeMutator.writeRandom(source.resolve("file-" + i), 3000L * i, FILE_COUNT + i);
         }
         UUID piece = backUp();
-        UUID restore = holdfast.startRestore(piece, "crit", work.resolve("restored")).id();
-        await(() -> holdfast.job(restore), job -> job.state() != JobView.State.OPEN);
-        keep(AGENT, Program.AGENT);
-        keep(SERVER, Program.SERVER);
+        UUID restore = cli.startRestore(piece, "crit", workFolder.resolve("restored")).id();
+        await(() -> cli.job(restore), job -> job.state() != JobView.State.OPEN);
+        stopAndSaveCache(AGENT_PROCESS, Program.AGENT);
+        stopAndSaveCache(LOCAL_PROCESS, Program.SERVER);
     }
 
     private UUID backUp() throws CliDriver.CommandFailed, IOException, InterruptedException {
-        UUID started = holdfast.startBackup("crit").id();
-        JobView ended =
-                await(() -> holdfast.job(started), job -> job.state() != JobView.State.OPEN);
+        UUID started = cli.startBackup("crit").id();
+        JobView ended = await(() -> cli.job(started), job -> job.state() != JobView.State.OPEN);
         if (ended.piece() == null) {
             throw new IOException("the backup ended " + ended.state() + ": " + ended.message());
         }
@@ -187,46 +191,48 @@ public final class AotTraining {
     }
 
     /** Adds the options that make a program write its cache at exit. */
-    private List<String> learning(List<String> command, Program program) {
-        List<String> learning = new ArrayList<>(command);
-        learning.removeIf(option -> option.startsWith("-XX:AOTCache="));
+    private List<String> withCacheOutput(List<String> command, Program program) {
+        List<String> extended = new ArrayList<>(command);
+        extended.removeIf(option -> option.startsWith("-XX:AOTCache="));
         // These must follow the program's own options. Only G1 can write objects to a cache; any
         // collector can read them.
-        learning.addAll(
+        extended.addAll(
                 2,
                 List.of(
-                        "-XX:AOTCacheOutput=" + output(program),
+                        "-XX:AOTCacheOutput=" + cacheOutput(program),
                         "-XX:-UseSerialGC",
                         "-XX:+UseG1GC"));
-        return learning;
+        return extended;
     }
 
     /** Stops a program gracefully, and installs the cache that it wrote. */
-    private void keep(String name, Program program) throws IOException, InterruptedException {
+    private void stopAndSaveCache(String name, Program program)
+            throws IOException, InterruptedException {
         Process process = processes.get(name).process();
         process.destroy();
-        if (!process.waitFor(STEP_SECONDS, TimeUnit.SECONDS) || !Files.exists(output(program))) {
+        if (!process.waitFor(STEP_TIMEOUT_SECONDS, TimeUnit.SECONDS)
+                || !Files.exists(cacheOutput(program))) {
             throw new IOException(
-                    name + " left no cache: " + String.join(" | ", processes.tail(name, 3)));
+                    name + " left no cache: " + String.join(" | ", processes.logTail(name, 3)));
         }
-        Path into = made.cache(program);
+        Path into = caches.cacheFile(program);
         Path beside = into.resolveSibling(into.getFileName() + ".new");
-        Files.copy(output(program), beside, StandardCopyOption.REPLACE_EXISTING);
+        Files.copy(cacheOutput(program), beside, StandardCopyOption.REPLACE_EXISTING);
         Files.move(beside, into, StandardCopyOption.ATOMIC_MOVE);
     }
 
-    private Path output(Program program) {
-        return work.resolve(program + ".aot");
+    private Path cacheOutput(Program program) {
+        return workFolder.resolve(program + ".aot");
     }
 
-    private static <T> T await(Callable<T> asked, Predicate<T> wish)
+    private static <T> T await(Callable<T> query, Predicate<T> condition)
             throws IOException, InterruptedException {
-        long end = System.nanoTime() + TimeUnit.SECONDS.toNanos(STEP_SECONDS);
+        long end = System.nanoTime() + TimeUnit.SECONDS.toNanos(STEP_TIMEOUT_SECONDS);
         String last = "nothing was answered";
         while (System.nanoTime() < end) {
             try {
-                T now = asked.call();
-                if (wish.test(now)) {
+                T now = query.call();
+                if (condition.test(now)) {
                     return now;
                 }
                 last = String.valueOf(now);
@@ -239,6 +245,6 @@ public final class AotTraining {
             }
             Thread.sleep(100);
         }
-        throw new IOException("waited " + STEP_SECONDS + " s; last seen: " + last);
+        throw new IOException("waited " + STEP_TIMEOUT_SECONDS + " s; last seen: " + last);
     }
 }

@@ -47,13 +47,13 @@ public final class CliDriver {
             JsonMapper.builder().disable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES).build();
 
     /** The exit codes of success, with or without warnings. */
-    private static final Set<Integer> ANSWERED =
+    private static final Set<Integer> SUCCESS_CODES =
             Set.of(ExitCode.DONE, ExitCode.NEEDS_ATTENTION, ExitCode.INCOMPLETE);
 
-    private final Holdfast holdfast;
-    private final Consumer<String> shown;
-    private final Path cluster;
-    private final Path context;
+    private final Holdfast runner;
+    private final Consumer<String> echo;
+    private final Path clusterFolder;
+    private final Path contextFile;
 
     /** The {@code holdfast} command: returns its exit code, and writes as it would to a terminal. */
     public interface Holdfast {
@@ -66,13 +66,13 @@ public final class CliDriver {
     public static final class CommandFailed extends Exception {
         private final int exit;
 
-        CommandFailed(String command, int exit, String said) {
+        CommandFailed(String command, int exit, String output) {
             super(
                     "$ "
                             + command
                             + "\nended with exit code "
                             + exit
-                            + (said.isBlank() ? "" : ": " + said.strip()));
+                            + (output.isBlank() ? "" : ": " + output.strip()));
             this.exit = exit;
         }
 
@@ -91,24 +91,30 @@ public final class CliDriver {
      *
      * @param clusterFolder the folder that {@code init} creates, which contains the operator's context
      */
-    public CliDriver(Holdfast holdfast, Consumer<String> shown, Path cluster) {
-        this(holdfast, shown, cluster, cluster.resolve("operator").resolve("context.json"));
+    public CliDriver(Holdfast runner, Consumer<String> echo, Path clusterFolder) {
+        this(
+                runner,
+                echo,
+                clusterFolder,
+                clusterFolder.resolve("operator").resolve("context.json"));
     }
 
-    private CliDriver(Holdfast holdfast, Consumer<String> shown, Path cluster, Path context) {
-        this.context = context;
-        this.holdfast = holdfast;
-        this.shown = shown;
-        this.cluster = cluster;
+    private CliDriver(
+            Holdfast runner, Consumer<String> echo, Path clusterFolder, Path contextFile) {
+        this.contextFile = contextFile;
+        this.runner = runner;
+        this.echo = echo;
+        this.clusterFolder = clusterFolder;
     }
 
     /** Runs {@code init}, which creates the cluster's files. */
-    public void init(String profile, Path passphraseFile, String... more) throws CommandFailed {
-        shown(
-                with(
+    public void init(String profile, Path passphraseFile, String... extraArgs)
+            throws CommandFailed {
+        runEchoed(
+                concat(
                         new String[] {
                             "init",
-                            cluster.toString(),
+                            clusterFolder.toString(),
                             "--name",
                             "drill",
                             "--profile",
@@ -116,53 +122,59 @@ public final class CliDriver {
                             "--passphrase-file",
                             passphraseFile.toString()
                         },
-                        more));
+                        extraArgs));
     }
 
     /** Attaches a bucket to a node's store. {@code bucketArgs} are the bucket's location and connection options. */
-    public void attach(String node, List<String> place, String... more) throws CommandFailed {
-        String config = new ProgramCommandLines(cluster).serverConfig(node).toString();
-        shown(with(with(storage("attach", place), "--config", config), more));
+    public void attachBucket(String node, List<String> bucketArgs, String... extraArgs)
+            throws CommandFailed {
+        String config = new ProgramCommandLines(clusterFolder).serverConfig(node).toString();
+        runEchoed(concat(concat(storageArgs("attach", bucketArgs), "--config", config), extraArgs));
     }
 
     /** Rebuilds a store folder from a bucket. */
-    public void fetch(List<String> place, Path folder) throws CommandFailed {
-        shown(with(storage("fetch", place), "--to", folder.toString()));
+    public void fetchBucket(List<String> bucketArgs, Path folder) throws CommandFailed {
+        runEchoed(concat(storageArgs("fetch", bucketArgs), "--to", folder.toString()));
     }
 
-    private static String[] storage(String command, List<String> place) {
-        return with(new String[] {"storage", command}, place.toArray(String[]::new));
+    private static String[] storageArgs(String command, List<String> bucketArgs) {
+        return concat(new String[] {"storage", command}, bucketArgs.toArray(String[]::new));
     }
 
     /** Adds a client, and creates its agents' folders. */
-    public void addClient(String name, Path source, String... more) throws CommandFailed {
-        shown(with(new String[] {"client", "add", name, "--source", source.toString()}, more));
+    public void addClient(String name, Path source, String... extraArgs) throws CommandFailed {
+        runEchoed(
+                concat(
+                        new String[] {"client", "add", name, "--source", source.toString()},
+                        extraArgs));
     }
 
     /** Returns the status from the most up-to-date node. */
     public StatusView status() throws CommandFailed {
-        return quiet(new TypeReference<>() {}, "status");
+        return runJson(new TypeReference<>() {}, "status");
     }
 
     /** Runs a backup, and waits until it is complete at the active site. */
     public JobView backup(String client, boolean full) throws CommandFailed {
         return full
-                ? shown(new TypeReference<>() {}, "backup", client, "--full", "--wait-for", "local")
-                : shown(new TypeReference<>() {}, "backup", client, "--wait-for", "local");
+                ? runEchoedJson(
+                        new TypeReference<>() {}, "backup", client, "--full", "--wait-for", "local")
+                : runEchoedJson(new TypeReference<>() {}, "backup", client, "--wait-for", "local");
     }
 
     /** Starts a backup without waiting for it. */
-    public JobView startBackup(String client, String... more) throws CommandFailed {
-        return shown(
-                new TypeReference<>() {}, with(new String[] {"backup", client, "--no-wait"}, more));
+    public JobView startBackup(String client, String... extraArgs) throws CommandFailed {
+        return runEchoedJson(
+                new TypeReference<>() {},
+                concat(new String[] {"backup", client, "--no-wait"}, extraArgs));
     }
 
     /** Starts a restore without waiting for it. */
-    public JobView startRestore(UUID piece, String client, Path target, String... more)
+    public JobView startRestore(UUID piece, String client, Path target, String... extraArgs)
             throws CommandFailed {
-        return shown(
+        return runEchoedJson(
                 new TypeReference<>() {},
-                with(
+                concat(
                         new String[] {
                             "restore",
                             piece.toString(),
@@ -172,71 +184,71 @@ public final class CliDriver {
                             target.toString(),
                             "--no-wait"
                         },
-                        more));
+                        extraArgs));
     }
 
     public JobView job(UUID job) throws CommandFailed {
-        return quiet(new TypeReference<>() {}, "jobs", job.toString());
+        return runJson(new TypeReference<>() {}, "jobs", job.toString());
     }
 
     public List<JobView> jobs() throws CommandFailed {
-        return quiet(new TypeReference<>() {}, "jobs");
+        return runJson(new TypeReference<>() {}, "jobs");
     }
 
     public List<PieceView> pieces() throws CommandFailed {
-        return quiet(new TypeReference<>() {}, "pieces");
+        return runJson(new TypeReference<>() {}, "pieces");
     }
 
     public FailoverView failover() throws CommandFailed {
-        return shown(new TypeReference<>() {}, "failover", "--yes");
+        return runEchoedJson(new TypeReference<>() {}, "failover", "--yes");
     }
 
     /** Returns the acknowledged work that may not have reached this site before a failover. */
     public LossLedgerView lossLedger() throws CommandFailed {
-        return quiet(new TypeReference<>() {}, "loss-ledger");
+        return runJson(new TypeReference<>() {}, "loss-ledger");
     }
 
-    public ReconcileView reconcile() throws CommandFailed {
-        return quiet(new TypeReference<>() {}, "reconcile");
+    public ReconcileView reconcileReport() throws CommandFailed {
+        return runJson(new TypeReference<>() {}, "reconcile");
     }
 
     public ReconcileView signReconcile() throws CommandFailed {
-        return saved(new TypeReference<>() {}, "reconcile", "sign", "--yes");
+        return runWrite(new TypeReference<>() {}, "reconcile", "sign", "--yes");
     }
 
     /** Applies all additions that only the returned site had. */
     public List<ReconcileView.Setting> applyAdditive() throws CommandFailed {
-        return saved(new TypeReference<>() {}, "reconcile", "apply", "--additive");
+        return runWrite(new TypeReference<>() {}, "reconcile", "apply", "--additive");
     }
 
     /** Applies one change that only the returned site had. */
-    public List<ReconcileView.Setting> apply(String item) throws CommandFailed {
-        return saved(new TypeReference<>() {}, "reconcile", "apply", item);
+    public List<ReconcileView.Setting> applyReconcileItem(String item) throws CommandFailed {
+        return runWrite(new TypeReference<>() {}, "reconcile", "apply", item);
     }
 
     /** Returns the result of {@code failover --dry-run}, even if the failover would be refused. */
     public PreflightView preflight() throws CommandFailed {
         String[] command = {"failover", "--dry-run", "--json"};
-        Result said = say(command);
+        Result output = execute(command);
         try {
-            return JSON.readValue(said.out(), PreflightView.class);
+            return JSON.readValue(output.out(), PreflightView.class);
         } catch (JsonProcessingException e) {
-            throw new CommandFailed(line(command), said.exit(), said.err());
+            throw new CommandFailed(commandLine(command), output.exit(), output.err());
         }
     }
 
     /** Writes a Replication row, or replaces the one of the same local address. */
     public void addReplication(String local, String remote) throws CommandFailed {
-        shown("replication", "add", local, remote, "--replace");
+        runEchoed("replication", "add", local, remote, "--replace");
     }
 
-    public List<ResourceView> replication() throws CommandFailed {
-        return quiet(new TypeReference<>() {}, "replication", "list");
+    public List<ResourceView> replicationRows() throws CommandFailed {
+        return runJson(new TypeReference<>() {}, "replication", "list");
     }
 
     /** Adds a storage node at the local site, and creates its folder. */
     public void addStorageNode(String node, String host, Path passphraseFile) throws CommandFailed {
-        shown(
+        runEchoed(
                 "node",
                 "add",
                 node,
@@ -251,7 +263,7 @@ public final class CliDriver {
 
     /** Sets the nodes that store the backups of the default device. */
     public void setStorages(List<String> nodes) throws CommandFailed {
-        shown("device", "set", "backup-media", "--storages", String.join(",", nodes), "--yes");
+        runEchoed("device", "set", "backup-media", "--storages", String.join(",", nodes), "--yes");
     }
 
     /** A pool, as {@code storage pool} shows it. */
@@ -267,33 +279,33 @@ public final class CliDriver {
 
     /** The pools of both sites. */
     public List<Pool> pools() throws CommandFailed {
-        return quiet(new TypeReference<>() {}, "storage", "pool");
+        return runJson(new TypeReference<>() {}, "storage", "pool");
     }
 
     /** Lists the storage services. */
     public List<StorageView> storages() throws CommandFailed {
-        return quiet(new TypeReference<>() {}, "storage", "list");
+        return runJson(new TypeReference<>() {}, "storage", "list");
     }
 
     /** Redirects a lost storage's jobs to the other site's store. */
-    public StorageView storageFailover(String storage, String... more) throws CommandFailed {
-        return saved(
+    public StorageView storageFailover(String storage, String... extraArgs) throws CommandFailed {
+        return runWrite(
                 new TypeReference<>() {},
-                with(new String[] {"storage", "failover", storage, "--yes"}, more));
+                concat(new String[] {"storage", "failover", storage, "--yes"}, extraArgs));
     }
 
     /** Returns jobs to a repaired storage. */
     public StorageView storageFailback(String storage) throws CommandFailed {
-        return saved(new TypeReference<>() {}, "storage", "failback", storage);
+        return runWrite(new TypeReference<>() {}, "storage", "failback", storage);
     }
 
     public List<ExpiryView> expire(UUID... pieces) throws CommandFailed {
         String[] names = Arrays.stream(pieces).map(UUID::toString).toArray(String[]::new);
-        return saved(new TypeReference<>() {}, with(new String[] {"expire", "--yes"}, names));
+        return runWrite(new TypeReference<>() {}, concat(new String[] {"expire", "--yes"}, names));
     }
 
-    public HoldView hold(UUID piece) throws CommandFailed {
-        return saved(
+    public HoldView addHold(UUID piece) throws CommandFailed {
+        return runWrite(
                 new TypeReference<>() {},
                 "hold",
                 "add",
@@ -303,23 +315,23 @@ public final class CliDriver {
                 "case 4711");
     }
 
-    public HoldView release(UUID hold) throws CommandFailed {
-        return saved(new TypeReference<>() {}, "hold", "release", hold.toString(), "--yes");
+    public HoldView releaseHold(UUID hold) throws CommandFailed {
+        return runWrite(new TypeReference<>() {}, "hold", "release", hold.toString(), "--yes");
     }
 
     public RetentionView retention() throws CommandFailed {
-        return quiet(new TypeReference<>() {}, "retention", "show");
+        return runJson(new TypeReference<>() {}, "retention", "show");
     }
 
     /** Changes the retention of a policy. */
     public ResourceView setRetention(String policy, String retention) throws CommandFailed {
-        return saved(new TypeReference<>() {}, "retention", "set", policy, retention, "--yes");
+        return runWrite(new TypeReference<>() {}, "retention", "set", policy, retention, "--yes");
     }
 
     /** Changes the retentions of a policy at local and at DR. */
     public ResourceView setRetention(String policy, String retention, String dr)
             throws CommandFailed {
-        return saved(
+        return runWrite(
                 new TypeReference<>() {},
                 "retention",
                 "set",
@@ -332,94 +344,96 @@ public final class CliDriver {
 
     /** Runs a DR rehearsal, and returns its report. */
     public RehearsalView rehearse() throws CommandFailed {
-        return shown(new TypeReference<>() {}, "rehearse");
+        return runEchoedJson(new TypeReference<>() {}, "rehearse");
     }
 
     /** The reports of all rehearsals that are kept, newest first. */
     public List<RehearsalView> rehearsals() throws CommandFailed {
-        return quiet(new TypeReference<>() {}, "rehearse", "list");
+        return runJson(new TypeReference<>() {}, "rehearse", "list");
     }
 
     public RehearsalView rehearsal(UUID report) throws CommandFailed {
-        return quiet(new TypeReference<>() {}, "rehearse", "show", report.toString());
+        return runJson(new TypeReference<>() {}, "rehearse", "show", report.toString());
     }
 
     public GcView gcStatus() throws CommandFailed {
-        return quiet(new TypeReference<>() {}, "gc", "status");
+        return runJson(new TypeReference<>() {}, "gc", "status");
     }
 
-    public GcView gc() throws CommandFailed {
-        return shown(new TypeReference<>() {}, "gc");
+    public GcView runGc() throws CommandFailed {
+        return runEchoedJson(new TypeReference<>() {}, "gc");
     }
 
     /** Returns the result of {@code gc --dry-run}. */
     public GcPlanView gcPlan() throws CommandFailed {
-        return quiet(new TypeReference<>() {}, "gc", "--dry-run");
+        return runJson(new TypeReference<>() {}, "gc", "--dry-run");
     }
 
     /** Declares a site permanently lost. */
-    public GcView abandon(String site) throws CommandFailed {
-        return saved(new TypeReference<>() {}, "site", "abandon", site, "--yes");
+    public GcView abandonSite(String site) throws CommandFailed {
+        return runWrite(new TypeReference<>() {}, "site", "abandon", site, "--yes");
     }
 
-    public SwitchoverView switchover(String to, String... more) throws CommandFailed {
-        return shown(
+    public SwitchoverView switchover(String to, String... extraArgs) throws CommandFailed {
+        return runEchoedJson(
                 new TypeReference<>() {},
-                with(new String[] {"switchover", "--to", to, "--yes"}, more));
+                concat(new String[] {"switchover", "--to", to, "--yes"}, extraArgs));
     }
 
-    private static String[] with(String[] first, String... more) {
+    private static String[] concat(String[] first, String... extraArgs) {
         List<String> all = new ArrayList<>(List.of(first));
-        all.addAll(List.of(more));
+        all.addAll(List.of(extraArgs));
         return all.toArray(String[]::new);
     }
 
-    private <T> T shown(TypeReference<T> type, String... args) throws CommandFailed {
-        shown.accept(line(args));
-        return quiet(type, args);
+    private <T> T runEchoedJson(TypeReference<T> type, String... args) throws CommandFailed {
+        echo.accept(commandLine(args));
+        return runJson(type, args);
     }
 
     /** Runs a write command, and unwraps its {@code result}. A command that wrote nothing prints a plain list instead. */
-    private <T> T saved(TypeReference<T> type, String... args) throws CommandFailed {
-        JsonNode said = shown(new TypeReference<>() {}, args);
-        return JSON.convertValue(said.has("result") ? said.get("result") : said, type);
+    private <T> T runWrite(TypeReference<T> type, String... args) throws CommandFailed {
+        JsonNode output = runEchoedJson(new TypeReference<>() {}, args);
+        return JSON.convertValue(output.has("result") ? output.get("result") : output, type);
     }
 
     /** Echoes and runs a command that must succeed. */
-    public void shown(String... args) throws CommandFailed {
-        shown.accept(line(args));
-        run(args);
+    public void runEchoed(String... args) throws CommandFailed {
+        echo.accept(commandLine(args));
+        runChecked(args);
     }
 
-    private <T> T quiet(TypeReference<T> type, String... args) throws CommandFailed {
-        String said = run(with(args, new String[] {"--json"}));
+    private <T> T runJson(TypeReference<T> type, String... args) throws CommandFailed {
+        String output = runChecked(concat(args, new String[] {"--json"}));
         try {
-            return JSON.readValue(said, type);
+            return JSON.readValue(output, type);
         } catch (JsonProcessingException e) {
-            throw new CommandFailed(line(args), 0, "but it did not print JSON: " + said);
+            throw new CommandFailed(commandLine(args), 0, "but it did not print JSON: " + output);
         }
     }
 
-    private String run(String... args) throws CommandFailed {
-        Result said = say(args);
-        if (!ANSWERED.contains(said.exit())) {
+    private String runChecked(String... args) throws CommandFailed {
+        Result output = execute(args);
+        if (!SUCCESS_CODES.contains(output.exit())) {
             // A failed job gives its reason in the result.
             throw new CommandFailed(
-                    line(args), said.exit(), said.err().isBlank() ? said.out() : said.err());
+                    commandLine(args),
+                    output.exit(),
+                    output.err().isBlank() ? output.out() : output.err());
         }
-        return said.out();
+        return output.out();
     }
 
     /** Runs a command as this operator, and returns its result whatever the exit code. */
-    public Result say(String... args) {
+    public Result execute(String... args) {
         StringWriter out = new StringWriter();
         StringWriter err = new StringWriter();
         List<String> all = new ArrayList<>(List.of(args));
-        if (!args[0].equals("init") && !isAtBucket(all)) {
-            all.addAll(List.of("--context", context.toString()));
+        if (!args[0].equals("init") && !isBucketCommand(all)) {
+            all.addAll(List.of("--context", contextFile.toString()));
         }
         int exit =
-                holdfast.run(
+                runner.run(
                         new PrintWriter(out, true),
                         new PrintWriter(err, true),
                         all.toArray(String[]::new));
@@ -427,54 +441,54 @@ public final class CliDriver {
     }
 
     /** Whether the command works on a bucket directly, and so takes no {@code --context}. */
-    private static boolean isAtBucket(List<String> words) {
+    private static boolean isBucketCommand(List<String> words) {
         return words.size() > 1
                 && words.getFirst().equals("storage")
                 && Set.of("attach", "fetch").contains(words.get(1));
     }
 
     /** Returns a driver whose context lists only these nodes. */
-    public CliDriver asking(String... nodes) throws IOException {
-        ObjectNode narrow = (ObjectNode) JSON.readTree(Files.readString(context));
+    public CliDriver restrictedTo(String... nodes) throws IOException {
+        ObjectNode narrow = (ObjectNode) JSON.readTree(Files.readString(contextFile));
         ((ArrayNode) narrow.get("nodes"))
                 .removeIf(node -> !List.of(nodes).contains(node.get("id").asText()));
-        Path file = context.resolveSibling("asking-" + String.join("-", nodes) + ".json");
+        Path file = contextFile.resolveSibling("asking-" + String.join("-", nodes) + ".json");
         Files.writeString(file, narrow.toString());
-        return new CliDriver(holdfast, shown, cluster, file);
+        return new CliDriver(runner, echo, clusterFolder, file);
     }
 
     /** Returns a driver that contacts only the witness, which no operator's context lists. */
-    public CliDriver askingWitness() throws IOException {
-        ObjectNode narrow = (ObjectNode) JSON.readTree(Files.readString(context));
+    public CliDriver restrictedToWitness() throws IOException {
+        ObjectNode narrow = (ObjectNode) JSON.readTree(Files.readString(contextFile));
         narrow.putArray("nodes")
                 .addObject()
                 .put("id", "w1")
                 .put("rest", ClusterLayout.WITNESS_HOST + ":8443")
                 .put("site", "witness");
-        Path file = context.resolveSibling("asking-w1.json");
+        Path file = contextFile.resolveSibling("asking-w1.json");
         Files.writeString(file, narrow.toString());
-        return new CliDriver(holdfast, shown, cluster, file);
+        return new CliDriver(runner, echo, clusterFolder, file);
     }
 
     /** Returns a driver for the same cluster that runs its commands through {@code other}. */
-    public CliDriver from(Holdfast other) {
-        return new CliDriver(other, shown, cluster, context);
+    public CliDriver withRunner(Holdfast other) {
+        return new CliDriver(other, echo, clusterFolder, contextFile);
     }
 
-    public Path context() {
-        return context;
+    public Path contextFile() {
+        return contextFile;
     }
 
     /** Returns the command line as a user would type it, without {@code --context}. */
-    private static String line(String... args) {
+    private static String commandLine(String... args) {
         StringBuilder line = new StringBuilder("holdfast");
         for (String arg : args) {
-            line.append(' ').append(quoted(arg));
+            line.append(' ').append(shellQuote(arg));
         }
         return line.toString();
     }
 
-    public static String quoted(String word) {
+    public static String shellQuote(String word) {
         boolean plain = word.matches("[A-Za-z0-9_./:=,@%+-]+");
         return plain ? word : "'" + word.replace("'", "'\\''") + "'";
     }

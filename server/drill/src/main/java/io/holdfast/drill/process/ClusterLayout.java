@@ -14,15 +14,15 @@ import java.util.stream.Stream;
  */
 public record ClusterLayout(
         String name, List<String> local, List<String> dr, List<String> witness) {
-    private static final List<String> LOCAL = List.of("l1", "l2", "l3");
-    private static final List<String> DR = List.of("d1", "d2", "d3");
+    private static final List<String> LOCAL_NODES = List.of("l1", "l2", "l3");
+    private static final List<String> DR_NODES = List.of("d1", "d2", "d3");
     private static final List<String> LOCAL_HOSTS =
             List.of("10.10.11.44", "10.10.11.46", "10.10.11.47");
     private static final List<String> DR_HOSTS = List.of("10.50.4.4", "10.50.4.5", "10.50.4.6");
     static final String WITNESS_HOST = "10.90.0.9";
 
     /** The backup media of the local storage: a second address of the first local server. */
-    private static final String DEVICE = "10.10.11.45";
+    private static final String DEVICE_HOST = "10.10.11.45";
 
     /** Returns the layout of the named profile. */
     public static ClusterLayout of(String name) {
@@ -39,21 +39,21 @@ public record ClusterLayout(
         };
     }
 
-    private static ClusterLayout of(String name, int ofASite, boolean hasWitness) {
+    private static ClusterLayout of(String name, int nodesPerSite, boolean hasWitness) {
         return new ClusterLayout(
                 name,
-                LOCAL.subList(0, ofASite),
-                DR.subList(0, ofASite),
+                LOCAL_NODES.subList(0, nodesPerSite),
+                DR_NODES.subList(0, nodesPerSite),
                 hasWitness ? List.of("w1") : List.of());
     }
 
     /** Every server, the local ones first. */
     public List<String> servers() {
-        return groups().stream().flatMap(List::stream).toList();
+        return serversBySite().stream().flatMap(List::stream).toList();
     }
 
     /** Returns the servers grouped by site. */
-    public List<List<String>> groups() {
+    public List<List<String>> serversBySite() {
         return Stream.of(local, dr, witness).filter(group -> !group.isEmpty()).toList();
     }
 
@@ -66,18 +66,18 @@ public record ClusterLayout(
         if (i < 0) {
             return List.of(DR_HOSTS.get(dr.indexOf(server)));
         }
-        return i == 0 ? List.of(LOCAL_HOSTS.get(i), DEVICE) : List.of(LOCAL_HOSTS.get(i));
+        return i == 0 ? List.of(LOCAL_HOSTS.get(i), DEVICE_HOST) : List.of(LOCAL_HOSTS.get(i));
     }
 
     /** Returns the {@code init} options that select these addresses. */
-    public String[] hosts() {
+    public String[] hostOptions() {
         List<String> options =
                 new ArrayList<>(
                         List.of(
                                 "--local",
                                 String.join(",", LOCAL_HOSTS.subList(0, local.size())),
                                 "--device",
-                                DEVICE,
+                                DEVICE_HOST,
                                 "--dr",
                                 String.join(",", DR_HOSTS.subList(0, dr.size()))));
         if (!witness.isEmpty()) {

@@ -18,13 +18,13 @@ import java.util.concurrent.TimeUnit;
  */
 public final class ClusterProcesses implements AutoCloseable {
     /** Long enough also for the graceful stop of a program that a test runs in its own JVM. */
-    private static final long END_SECONDS = 60;
+    private static final long EXIT_TIMEOUT_SECONDS = 60;
 
-    private final Path logs;
-    private final Map<String, Running> running = new LinkedHashMap<>();
-    private final Thread hook;
+    private final Path logFolder;
+    private final Map<String, Running> processesByName = new LinkedHashMap<>();
+    private final Thread shutdownHook;
     private boolean released;
-    private volatile boolean ending;
+    private volatile boolean shuttingDown;
 
     public record Running(String name, Process process, Path log) {}
 
@@ -33,21 +33,21 @@ public final class ClusterProcesses implements AutoCloseable {
      *
      * @param onShutdown called if the JVM exits while processes run, after they were killed
      */
-    public ClusterProcesses(Path logs, Runnable atInterrupt) throws IOException {
-        this.logs = Files.createDirectories(logs);
-        this.hook =
+    public ClusterProcesses(Path logFolder, Runnable onShutdown) throws IOException {
+        this.logFolder = Files.createDirectories(logFolder);
+        this.shutdownHook =
                 new Thread(
                         () -> {
-                            end();
-                            atInterrupt.run();
+                            shutDown();
+                            onShutdown.run();
                         },
                         "end-the-cluster");
-        Runtime.getRuntime().addShutdownHook(hook);
+        Runtime.getRuntime().addShutdownHook(shutdownHook);
     }
 
     /** Kills all processes at JVM shutdown. Sets the flag first, so that a start that is waiting for the lock sees it. */
-    void end() {
-        ending = true;
+    void shutDown() {
+        shuttingDown = true;
         killAll();
     }
 
@@ -73,24 +73,24 @@ public final class ClusterProcesses implements AutoCloseable {
 
     /** Starts a process through a custom starter instead of a command line. */
     public synchronized Running start(String name, Starter starter) throws IOException {
-        if (ending) {
+        if (shuttingDown) {
             throw new IOException("Refused to start " + name + ": everything is being ended");
         }
-        Running old = running.get(name);
+        Running old = processesByName.get(name);
         if (old != null && old.process().isAlive()) {
             throw new IllegalStateException(name + " runs already: " + old.process());
         }
-        Path log = logs.resolve(name + ".log");
+        Path log = logFolder.resolve(name + ".log");
         for (int i = 2; Files.exists(log); i++) {
-            log = logs.resolve(name + "-" + i + ".log");
+            log = logFolder.resolve(name + "-" + i + ".log");
         }
         Running started = new Running(name, starter.start(log), log);
-        running.put(name, started);
+        processesByName.put(name, started);
         return started;
     }
 
     public synchronized Running get(String name) {
-        Running process = running.get(name);
+        Running process = processesByName.get(name);
         if (process == null) {
             throw new IllegalArgumentException("no process " + name);
         }
@@ -98,8 +98,8 @@ public final class ClusterProcesses implements AutoCloseable {
     }
 
     /** Names of all processes that run, in the order of their start. */
-    public synchronized List<String> alive() {
-        return running.values().stream()
+    public synchronized List<String> aliveNames() {
+        return processesByName.values().stream()
                 .filter(r -> r.process().isAlive())
                 .map(Running::name)
                 .toList();
@@ -107,7 +107,7 @@ public final class ClusterProcesses implements AutoCloseable {
 
     /** Names of all processes ever started. */
     public synchronized List<String> names() {
-        return List.copyOf(running.keySet());
+        return List.copyOf(processesByName.keySet());
     }
 
     public boolean isAlive(String name) {
@@ -115,7 +115,7 @@ public final class ClusterProcesses implements AutoCloseable {
     }
 
     /** How a process ended, for display; empty while it runs. */
-    public String ending(String name) {
+    public String exitDescription(String name) {
         Process process = get(name).process();
         return process.isAlive() ? "" : " (ended with exit code " + process.exitValue() + ")";
     }
@@ -126,7 +126,7 @@ public final class ClusterProcesses implements AutoCloseable {
             get(name).process().destroyForcibly();
         }
         for (String name : names) {
-            if (!get(name).process().waitFor(END_SECONDS, TimeUnit.SECONDS)) {
+            if (!get(name).process().waitFor(EXIT_TIMEOUT_SECONDS, TimeUnit.SECONDS)) {
                 throw new IOException(name + " still runs after SIGKILL");
             }
         }
@@ -137,7 +137,7 @@ public final class ClusterProcesses implements AutoCloseable {
         List<String> started = names().stream().filter(names::contains).toList();
         kill(started);
         synchronized (this) {
-            started.forEach(running::remove);
+            started.forEach(processesByName::remove);
         }
     }
 
@@ -156,7 +156,7 @@ public final class ClusterProcesses implements AutoCloseable {
     }
 
     /** The first of these processes that has ended by itself, for display; empty when all run. */
-    public synchronized Optional<String> ended(List<String> names) {
+    public synchronized Optional<String> describeFirstExited(List<String> names) {
         return names.stream()
                 .filter(name -> !isAlive(name))
                 .findFirst()
@@ -164,10 +164,10 @@ public final class ClusterProcesses implements AutoCloseable {
     }
 
     /** The last lines of the newest log of a process. */
-    public List<String> tail(String name, int lines) {
+    public List<String> logTail(String name, int lines) {
         Path log;
         synchronized (this) {
-            Running process = running.get(name);
+            Running process = processesByName.get(name);
             if (process == null) {
                 return List.of();
             }
@@ -182,32 +182,32 @@ public final class ClusterProcesses implements AutoCloseable {
         }
     }
 
-    public Path logs() {
-        return logs;
+    public Path logFolder() {
+        return logFolder;
     }
 
     /** Whether this JVM is shutting down, in which case the shutdown hook kills the processes. */
-    public boolean isEnding() {
-        return ending;
+    public boolean isShuttingDown() {
+        return shuttingDown;
     }
 
     /** From now on the processes outlive this JVM. */
     public void release() {
         released = true;
         try {
-            Runtime.getRuntime().removeShutdownHook(hook);
+            Runtime.getRuntime().removeShutdownHook(shutdownHook);
         } catch (IllegalStateException endingAlready) {
             // The JVM is already shutting down, so the hook kills the processes after all.
         }
     }
 
     private synchronized void killAll() {
-        for (Running one : running.values()) {
+        for (Running one : processesByName.values()) {
             one.process().destroyForcibly();
         }
-        for (Running one : running.values()) {
+        for (Running one : processesByName.values()) {
             try {
-                one.process().waitFor(END_SECONDS, TimeUnit.SECONDS);
+                one.process().waitFor(EXIT_TIMEOUT_SECONDS, TimeUnit.SECONDS);
             } catch (InterruptedException e) {
                 Thread.currentThread().interrupt();
                 return;

@@ -17,6 +17,6 @@ public final class ProcessSignals {
     }
 
     private static void send(String signal, long pid) throws IOException {
-        SystemCommand.must("kill", "-" + signal, Long.toString(pid));
+        SystemCommand.runChecked("kill", "-" + signal, Long.toString(pid));
     }
 }

@@ -13,31 +13,31 @@ import java.util.stream.Stream;
  * there is one, with its {@link AotCaches}; else with the class path of this JVM.
  */
 public final class ProgramCommandLines {
-    private final Path cluster;
-    private final String java;
+    private final Path clusterFolder;
+    private final String javaExecutable;
     private final String classPath;
-    private final Optional<AotCaches> built;
+    private final Optional<AotCaches> aotCaches;
 
     /** @param clusterFolder the folder that {@code init} created */
-    public ProgramCommandLines(Path cluster) {
-        this.cluster = cluster;
-        this.java = Path.of(System.getProperty("java.home"), "bin", "java").toString();
-        this.built = AotCaches.here();
+    public ProgramCommandLines(Path clusterFolder) {
+        this.clusterFolder = clusterFolder;
+        this.javaExecutable = Path.of(System.getProperty("java.home"), "bin", "java").toString();
+        this.aotCaches = AotCaches.ofCurrentCheckout();
         this.classPath = System.getProperty("java.class.path");
     }
 
-    public Path cluster() {
-        return cluster;
+    public Path clusterFolder() {
+        return clusterFolder;
     }
 
     /** Returns the command line of a server. */
-    public List<String> server(String node, String... more) {
-        List<String> command = begin(AotCaches.Program.SERVER);
-        command.addAll(List.of(more));
+    public List<String> server(String node, String... jvmOptions) {
+        List<String> command = javaCommand(AotCaches.Program.SERVER);
+        command.addAll(List.of(jvmOptions));
         command.addAll(
                 List.of(
                         "-cp",
-                        built.map(AotCaches::serverClassPath).orElse(classPath),
+                        aotCaches.map(AotCaches::serverClassPath).orElse(classPath),
                         "io.holdfast.node.cli.HoldfastCommand",
                         "server",
                         "--config",
@@ -47,9 +47,9 @@ public final class ProgramCommandLines {
 
     /** The command line of a media agent. */
     public List<String> agent(String name) {
-        List<String> command = begin(AotCaches.Program.AGENT);
-        if (built.isPresent()) {
-            command.addAll(List.of("-jar", built.get().agentJar().toString()));
+        List<String> command = javaCommand(AotCaches.Program.AGENT);
+        if (aotCaches.isPresent()) {
+            command.addAll(List.of("-jar", aotCaches.get().agentJar().toString()));
         } else {
             command.addAll(List.of("-cp", classPath, "io.holdfast.agent.AgentMain"));
         }
@@ -59,7 +59,7 @@ public final class ProgramCommandLines {
 
     /** Returns the command line of a main class that runs thousands of agents: an agent's JVM options, with a larger heap. */
     public List<String> manyAgents(Class<?> main, int heapGigabytes) {
-        List<String> command = begin(AotCaches.Program.AGENT);
+        List<String> command = javaCommand(AotCaches.Program.AGENT);
         command.removeIf(option -> option.startsWith("-XX:AOTCache="));
         command.addAll(
                 List.of(
@@ -82,7 +82,7 @@ public final class ProgramCommandLines {
                 "env",
                 "HOLDFAST_NO_BUILD=1",
                 "JAVA_HOME=" + System.getProperty("java.home"),
-                "HOLDFAST_JAVA_OPTS=" + options + " -Djava.io.tmpdir=" + cluster,
+                "HOLDFAST_JAVA_OPTS=" + options + " -Djava.io.tmpdir=" + clusterFolder,
                 Path.of(System.getProperty("holdfast.home", ""), "holdfast")
                         .toAbsolutePath()
                         .toString(),
@@ -91,17 +91,20 @@ public final class ProgramCommandLines {
                 config.toString());
     }
 
-    private List<String> begin(AotCaches.Program program) {
-        List<String> command = new ArrayList<>(List.of(java));
-        command.addAll(built.map(made -> made.options(program)).orElseGet(() -> plain(program)));
+    private List<String> javaCommand(AotCaches.Program program) {
+        List<String> command = new ArrayList<>(List.of(javaExecutable));
+        command.addAll(
+                aotCaches
+                        .map(caches -> caches.jvmOptions(program))
+                        .orElseGet(() -> fallbackOptions(program)));
         // Native libraries are unpacked into the temporary folder, and a killed process leaves them
         // behind.
-        command.add("-Djava.io.tmpdir=" + cluster);
+        command.add("-Djava.io.tmpdir=" + clusterFolder);
         return command;
     }
 
     /** Returns the JVM options to use without a built checkout, with no more heap than the build's options allow. */
-    private static List<String> plain(AotCaches.Program program) {
+    private static List<String> fallbackOptions(AotCaches.Program program) {
         String heap =
                 switch (program) {
                     case SERVER -> "-Xmx512m";
@@ -115,15 +118,15 @@ public final class ProgramCommandLines {
     }
 
     public Path serverConfig(String node) {
-        return cluster.resolve("nodes").resolve(node).resolve("node.yml");
+        return clusterFolder.resolve("nodes").resolve(node).resolve("node.yml");
     }
 
     public Path agentConfig(String name) {
-        return cluster.resolve("agents").resolve(name).resolve("agent.json");
+        return clusterFolder.resolve("agents").resolve(name).resolve("agent.json");
     }
 
     /** The folder of everything that a node writes. */
-    public Path data(String node) {
-        return cluster.resolve("nodes").resolve(node).resolve("data");
+    public Path dataFolder(String node) {
+        return clusterFolder.resolve("nodes").resolve(node).resolve("data");
     }
 }

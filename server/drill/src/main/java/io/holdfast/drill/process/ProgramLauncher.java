@@ -11,9 +11,9 @@ public class ProgramLauncher {
     private final ProgramCommandLines programs;
 
     /** @param clusterFolder the folder that {@code init} created */
-    public ProgramLauncher(ClusterProcesses processes, Path cluster) {
+    public ProgramLauncher(ClusterProcesses processes, Path clusterFolder) {
         this.processes = processes;
-        this.programs = new ProgramCommandLines(cluster);
+        this.programs = new ProgramCommandLines(clusterFolder);
     }
 
     /**
@@ -21,10 +21,10 @@ public class ProgramLauncher {
      *
      * @return the command as a user would type it, without {@code extraArgs}
      */
-    public String server(String node, String... more) throws IOException {
+    public String startServer(String node, String... extraArgs) throws IOException {
         List<String> command = new ArrayList<>(programs.server(node));
-        command.addAll(List.of(more));
-        processes.start(node, command, programs.cluster());
+        command.addAll(List.of(extraArgs));
+        processes.start(node, command, programs.clusterFolder());
         return "holdfast server --config " + programs.serverConfig(node) + " &";
     }
 
@@ -33,8 +33,8 @@ public class ProgramLauncher {
      *
      * @return the command as a person would type it
      */
-    public String agent(String name) throws IOException {
-        processes.start("agent-" + name, programs.agent(name), programs.cluster());
+    public String startAgent(String name) throws IOException {
+        processes.start("agent-" + name, programs.agent(name), programs.clusterFolder());
         return "holdfast agent --config " + programs.agentConfig(name) + " &";
     }
 
@@ -43,13 +43,13 @@ public class ProgramLauncher {
      *
      * @return the command as a user would type it
      */
-    public String portal(String name, Path config, String options) throws IOException {
-        processes.start(name, programs.portal(config, options), programs.cluster());
+    public String startPortal(String name, Path config, String jvmOptions) throws IOException {
+        processes.start(name, programs.portal(config, jvmOptions), programs.clusterFolder());
         return "holdfast portal --config " + config + " &";
     }
 
-    public Path store(String node) {
-        return programs.data(node).resolve("store");
+    public Path storeFolder(String node) {
+        return programs.dataFolder(node).resolve("store");
     }
 
     public ProgramCommandLines programs() {

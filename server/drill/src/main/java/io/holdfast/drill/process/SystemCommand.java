@@ -8,13 +8,13 @@ import java.util.stream.Stream;
 
 /** Runs a short system command and waits for it. */
 public final class SystemCommand {
-    private static final long SECONDS = 60;
+    private static final long TIMEOUT_SECONDS = 60;
 
     private SystemCommand() {}
 
-    public record Result(int exit, String output) {
-        public boolean good() {
-            return exit == 0;
+    public record Result(int exitCode, String output) {
+        public boolean succeeded() {
+            return exitCode == 0;
         }
     }
 
@@ -25,9 +25,10 @@ public final class SystemCommand {
         try {
             String output =
                     new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
-            if (!process.waitFor(SECONDS, TimeUnit.SECONDS)) {
+            if (!process.waitFor(TIMEOUT_SECONDS, TimeUnit.SECONDS)) {
                 process.destroyForcibly();
-                throw new IOException("no end after " + SECONDS + " s: " + List.of(command));
+                throw new IOException(
+                        "no end after " + TIMEOUT_SECONDS + " s: " + List.of(command));
             }
             return new Result(process.exitValue(), output.strip());
         } catch (InterruptedException e) {
@@ -38,21 +39,25 @@ public final class SystemCommand {
     }
 
     /** Wraps a command so that it runs in the network namespace of a process. */
-    public static List<String> inside(long pid, List<String> command) {
+    public static List<String> inNamespace(long pid, List<String> command) {
         return Stream.concat(
                         Stream.of("nsenter", "--net=/proc/" + pid + "/ns/net"), command.stream())
                 .toList();
     }
 
-    public static String mustInside(long pid, String... command) throws IOException {
-        return must(inside(pid, List.of(command)).toArray(String[]::new));
+    public static String runCheckedInNamespace(long pid, String... command) throws IOException {
+        return runChecked(inNamespace(pid, List.of(command)).toArray(String[]::new));
     }
 
-    public static String must(String... command) throws IOException {
+    public static String runChecked(String... command) throws IOException {
         Result result = run(command);
-        if (!result.good()) {
+        if (!result.succeeded()) {
             throw new IOException(
-                    String.join(" ", command) + ": exit " + result.exit() + ": " + result.output());
+                    String.join(" ", command)
+                            + ": exit "
+                            + result.exitCode()
+                            + ": "
+                            + result.output());
         }
         return result.output();
     }

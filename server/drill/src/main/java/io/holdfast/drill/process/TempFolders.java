@@ -18,12 +18,12 @@ public final class TempFolders {
         return base(System.getenv("TMPDIR"));
     }
 
-    static Path base(@Nullable String wish) throws IOException {
+    static Path base(@Nullable String configured) throws IOException {
         Path base =
                 Path.of(
-                        wish == null || wish.isBlank()
+                        configured == null || configured.isBlank()
                                 ? System.getProperty("java.io.tmpdir")
-                                : wish);
+                                : configured);
         if (!Files.isDirectory(base)) {
             throw new IOException(
                     "Temporary files belong in "

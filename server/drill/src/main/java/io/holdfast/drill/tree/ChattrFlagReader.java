@@ -13,12 +13,13 @@ import java.lang.invoke.MethodHandle;
  * synchronous. The JDK knows no such flags, so this calls the C library. Linux. Thread-safe.
  */
 final class ChattrFlagReader {
-    private static final int COMPARED = 0x8 | 0x10 | 0x20 | 0x40 | 0x80 | 0x10000 | 0x800000;
+    private static final int COMPARED_FLAGS_MASK =
+            0x8 | 0x10 | 0x20 | 0x40 | 0x80 | 0x10000 | 0x800000;
     private static final long FS_IOC_GETFLAGS = 0x80086601L;
     private static final int NONBLOCK_CLOEXEC = 04000 | 02000000;
 
     private static final MethodHandle OPEN =
-            variadic(
+            variadicHandle(
                     "open",
                     2,
                     FunctionDescriptor.of(
@@ -27,7 +28,7 @@ final class ChattrFlagReader {
                             ValueLayout.JAVA_INT,
                             ValueLayout.JAVA_INT));
     private static final MethodHandle IOCTL =
-            variadic(
+            variadicHandle(
                     "ioctl",
                     2,
                     FunctionDescriptor.of(
@@ -36,17 +37,19 @@ final class ChattrFlagReader {
                             ValueLayout.JAVA_LONG,
                             ValueLayout.ADDRESS));
     private static final MethodHandle CLOSE =
-            variadic("close", 1, FunctionDescriptor.of(ValueLayout.JAVA_INT, ValueLayout.JAVA_INT));
+            variadicHandle(
+                    "close", 1, FunctionDescriptor.of(ValueLayout.JAVA_INT, ValueLayout.JAVA_INT));
 
     private ChattrFlagReader() {}
 
     @SuppressWarnings("restricted") // the C library has no safer API
-    private static MethodHandle variadic(String name, int first, FunctionDescriptor descriptor) {
+    private static MethodHandle variadicHandle(
+            String name, int firstVariadicArg, FunctionDescriptor descriptor) {
         Linker linker = Linker.nativeLinker();
         return linker.downcallHandle(
                 linker.defaultLookup().findOrThrow(name),
                 descriptor,
-                Linker.Option.firstVariadicArg(first));
+                Linker.Option.firstVariadicArg(firstVariadicArg));
     }
 
     /**
@@ -66,7 +69,7 @@ final class ChattrFlagReader {
             MemorySegment flags = arena.allocate(ValueLayout.JAVA_LONG);
             int result = (int) IOCTL.invokeExact(fd, FS_IOC_GETFLAGS, flags);
             var _ = (int) CLOSE.invokeExact(fd);
-            return result < 0 ? 0 : flags.get(ValueLayout.JAVA_INT, 0) & COMPARED;
+            return result < 0 ? 0 : flags.get(ValueLayout.JAVA_INT, 0) & COMPARED_FLAGS_MASK;
         } catch (IOException e) {
             throw e;
         } catch (Throwable impossible) {

@@ -38,7 +38,7 @@ final class RawFileNames {
     }
 
     /** Returns the printable path relative to the root; {@code .} for the root itself. */
-    static String key(byte[] root, byte[] path) {
+    static String relativeKey(byte[] root, byte[] path) {
         int from = root.length == 1 ? 1 : root.length + 1;
         return path.length <= from ? "." : printable(path, from, path.length);
     }

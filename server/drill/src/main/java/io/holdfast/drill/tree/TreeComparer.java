@@ -12,7 +12,7 @@ import java.util.TreeSet;
  * cannot be compared for that reason is reported, never silently skipped.
  */
 public final class TreeComparer {
-    private final boolean root;
+    private final boolean isRoot;
     private final long uid;
     private final long gid;
 
@@ -23,7 +23,7 @@ public final class TreeComparer {
      * @param gid its group id
      */
     public TreeComparer(long uid, long gid) {
-        this.root = uid == 0;
+        this.isRoot = uid == 0;
         this.uid = uid;
         this.gid = gid;
     }
@@ -44,7 +44,7 @@ public final class TreeComparer {
         }
 
         /** Whether no difference was found. */
-        public boolean same() {
+        public boolean isIdentical() {
             return differences.isEmpty();
         }
     }
@@ -58,9 +58,9 @@ public final class TreeComparer {
             TreeEntry left = expected.entries().get(path);
             TreeEntry right = actual.entries().get(path);
             if (right == null && left != null) {
-                found.add(new TreeDifference(path, Kind.MISSING, word(left), "nothing"));
+                found.add(new TreeDifference(path, Kind.MISSING, describeType(left), "nothing"));
             } else if (left == null && right != null) {
-                found.add(new TreeDifference(path, Kind.EXTRA, "nothing", word(right)));
+                found.add(new TreeDifference(path, Kind.EXTRA, "nothing", describeType(right)));
             } else if (left != null && right != null) {
                 compare(path, left, right, found, skipped);
             }
@@ -78,29 +78,29 @@ public final class TreeComparer {
             SortedMap<String, Long> skipped) {
         Collector differ = new Collector(path, found);
         if (left.type() != right.type()) {
-            differ.when(true, Kind.TYPE, word(left), word(right));
+            differ.addIf(true, Kind.TYPE, describeType(left), describeType(right));
             return;
         }
         if (left.unread().isPresent() || right.unread().isPresent()) {
-            differ.when(
+            differ.addIf(
                     true,
                     Kind.UNREAD,
                     left.unread().orElse("readable"),
                     right.unread().orElse("readable"));
             return;
         }
-        differ.when(
+        differ.addIf(
                 left.size() != right.size() || !left.sha256().equals(right.sha256()),
                 Kind.CONTENT,
                 left.size() + " bytes, sha-256 " + left.sha256(),
                 right.size() + " bytes, sha-256 " + right.sha256());
-        differ.when(
+        differ.addIf(
                 left.mode() != right.mode(),
                 Kind.MODE,
                 Integer.toOctalString(left.mode()),
                 Integer.toOctalString(right.mode()));
-        if (root || left.uid() == uid && left.gid() == gid) {
-            differ.when(
+        if (isRoot || left.uid() == uid && left.gid() == gid) {
+            differ.addIf(
                     left.uid() != right.uid() || left.gid() != right.gid(),
                     Kind.OWNER,
                     left.uid() + ":" + left.gid(),
@@ -111,69 +111,70 @@ public final class TreeComparer {
                     1L,
                     Long::sum);
         }
-        differ.when(
+        differ.addIf(
                 !left.modified().equals(right.modified()),
                 Kind.MTIME,
                 left.modified().toString(),
                 right.modified().toString());
-        differ.when(
+        differ.addIf(
                 !left.target().equals(right.target()),
                 Kind.LINK_TARGET,
                 left.target(),
                 right.target());
-        differ.when(
+        differ.addIf(
                 !left.linkedWith().equals(right.linkedWith()),
                 Kind.HARD_LINK,
-                link(left),
-                link(right));
-        differ.when(
+                describeHardLink(left),
+                describeHardLink(right));
+        differ.addIf(
                 left.device() != right.device(),
                 Kind.DEVICE,
                 Long.toString(left.device()),
                 Long.toString(right.device()));
-        differ.when(
+        differ.addIf(
                 left.flags() != right.flags(),
                 Kind.FLAGS,
                 Integer.toHexString(left.flags()),
                 Integer.toHexString(right.flags()));
-        SortedMap<String, String> leftAttributes = comparable(left.attributes(), skipped);
-        SortedMap<String, String> rightAttributes = comparable(right.attributes(), new TreeMap<>());
-        differ.when(
+        SortedMap<String, String> leftAttributes = comparableAttributes(left.attributes(), skipped);
+        SortedMap<String, String> rightAttributes =
+                comparableAttributes(right.attributes(), new TreeMap<>());
+        differ.addIf(
                 !leftAttributes.equals(rightAttributes),
                 Kind.XATTR,
                 leftAttributes.toString(),
                 rightAttributes.toString());
     }
 
-    private SortedMap<String, String> comparable(
+    private SortedMap<String, String> comparableAttributes(
             SortedMap<String, String> attributes, SortedMap<String, Long> skipped) {
-        if (root) {
+        if (isRoot) {
             return attributes;
         }
-        SortedMap<String, String> mine = new TreeMap<>();
+        SortedMap<String, String> restorable = new TreeMap<>();
         attributes.forEach((name, value) -> {
             if (name.startsWith("security.") || name.startsWith("trusted.")) {
                 skipped.merge("attribute " + name + " (only root can restore it)", 1L, Long::sum);
             } else {
-                mine.put(name, value);
+                restorable.put(name, value);
             }
         });
-        return mine;
+        return restorable;
     }
 
     private record Collector(String path, List<TreeDifference> found) {
-        void when(boolean differs, Kind kind, String expected, String actual) {
+        void addIf(boolean differs, Kind kind, String expected, String actual) {
             if (differs) {
                 found.add(new TreeDifference(path, kind, expected, actual));
             }
         }
     }
 
-    private static String word(TreeEntry entry) {
+    private static String describeType(TreeEntry entry) {
         return "a " + entry.type().name().toLowerCase(java.util.Locale.ROOT).replace('_', ' ');
     }
 
-    private static String link(TreeEntry entry) {
+    private static String describeHardLink(TreeEntry entry) {
         return entry.linkedWith().isEmpty()
                 ? "a single link"
                 : "the same file as " + entry.linkedWith();

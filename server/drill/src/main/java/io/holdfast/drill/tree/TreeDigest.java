@@ -68,8 +68,8 @@ public record TreeDigest(SortedMap<String, TreeEntry> entries) {
             throw new java.nio.file.NotDirectoryException(absolute.toString());
         }
         int threads = Math.max(2, Runtime.getRuntime().availableProcessors());
-        try (ExecutorService pool = Executors.newFixedThreadPool(threads)) {
-            return new TreeScan(absolute, pool).photograph();
+        try (ExecutorService executor = Executors.newFixedThreadPool(threads)) {
+            return new TreeScan(absolute, executor).scan();
         }
     }
 
@@ -77,43 +77,43 @@ public record TreeDigest(SortedMap<String, TreeEntry> entries) {
     private static final class TreeScan {
         private final Path root;
         private final byte[] rootBytes;
-        private final ExecutorService pool;
+        private final ExecutorService executor;
         private final Map<String, TreeEntry> entries = new HashMap<>();
-        private final Map<String, Future<TreeEntry>> pending = new HashMap<>();
-        private final Map<Inode, List<String>> links = new HashMap<>();
+        private final Map<String, Future<TreeEntry>> pendingDigests = new HashMap<>();
+        private final Map<Inode, List<String>> pathsByInode = new HashMap<>();
 
         private record Inode(long device, long number) {}
 
-        TreeScan(Path root, ExecutorService pool) {
+        TreeScan(Path root, ExecutorService executor) {
             this.root = root;
             this.rootBytes = RawFileNames.bytes(root);
-            this.pool = pool;
+            this.executor = executor;
         }
 
-        TreeDigest photograph() throws IOException {
+        TreeDigest scan() throws IOException {
             Deque<Path> folders = new ArrayDeque<>();
-            look(root, folders);
+            visit(root, folders);
             while (!folders.isEmpty()) {
                 Path folder = folders.removeLast();
                 try (DirectoryStream<Path> children = Files.newDirectoryStream(folder)) {
                     for (Path child : children) {
-                        look(child, folders);
+                        visit(child, folders);
                     }
                 } catch (IOException | java.nio.file.DirectoryIteratorException e) {
-                    String key = RawFileNames.key(rootBytes, RawFileNames.bytes(folder));
-                    entries.put(key, unread(entries.get(key), e));
+                    String key = RawFileNames.relativeKey(rootBytes, RawFileNames.bytes(folder));
+                    entries.put(key, unreadableEntry(entries.get(key), e));
                 }
             }
-            for (Map.Entry<String, Future<TreeEntry>> one : pending.entrySet()) {
-                entries.put(one.getKey(), get(one.getValue()));
+            for (Map.Entry<String, Future<TreeEntry>> one : pendingDigests.entrySet()) {
+                entries.put(one.getKey(), awaitEntry(one.getValue()));
             }
-            joinLinks();
+            groupHardLinks();
             return new TreeDigest(new TreeMap<>(entries));
         }
 
-        private void look(Path path, Deque<Path> folders) throws IOException {
+        private void visit(Path path, Deque<Path> folders) throws IOException {
             byte[] bytes = RawFileNames.bytes(path);
-            String key = RawFileNames.key(rootBytes, bytes);
+            String key = RawFileNames.relativeKey(rootBytes, bytes);
             Map<String, Object> attributes;
             try {
                 attributes = Files.readAttributes(path, "unix:*", LinkOption.NOFOLLOW_LINKS);
@@ -121,27 +121,32 @@ public record TreeDigest(SortedMap<String, TreeEntry> entries) {
                 if (path.equals(root)) {
                     throw e;
                 }
-                entries.put(key, unread(null, e));
+                entries.put(key, unreadableEntry(null, e));
                 return;
             }
-            TreeEntry plain = plain(path, bytes, attributes);
-            switch (plain.type()) {
+            TreeEntry metadata = readMetadata(path, bytes, attributes);
+            switch (metadata.type()) {
                 case DIRECTORY -> {
                     folders.addLast(path);
-                    entries.put(key, plain);
+                    entries.put(key, metadata);
                 }
-                case FILE -> pending.put(key, pool.submit(() -> withContent(path, plain)));
+                case FILE ->
+                        pendingDigests.put(key, executor.submit(() -> withContent(path, metadata)));
                 case SYMLINK, FIFO, SOCKET, BLOCK_DEVICE, CHARACTER_DEVICE, OTHER ->
-                        entries.put(key, plain);
+                        entries.put(key, metadata);
             }
-            if (plain.type() != TreeEntry.Type.DIRECTORY && (int) number(attributes, "nlink") > 1) {
-                Inode inode = new Inode(number(attributes, "dev"), number(attributes, "ino"));
-                links.computeIfAbsent(inode, _ -> new ArrayList<>()).add(key);
+            if (metadata.type() != TreeEntry.Type.DIRECTORY
+                    && (int) longAttribute(attributes, "nlink") > 1) {
+                Inode inode =
+                        new Inode(
+                                longAttribute(attributes, "dev"), longAttribute(attributes, "ino"));
+                pathsByInode.computeIfAbsent(inode, _ -> new ArrayList<>()).add(key);
             }
         }
 
-        private static TreeEntry plain(Path path, byte[] bytes, Map<String, Object> attributes) {
-            int mode = (int) number(attributes, "mode");
+        private static TreeEntry readMetadata(
+                Path path, byte[] bytes, Map<String, Object> attributes) {
+            int mode = (int) longAttribute(attributes, "mode");
             TreeEntry.Type type = TreeEntry.Type.ofMode(mode);
             Optional<String> unread = Optional.empty();
             String target = "";
@@ -151,7 +156,7 @@ public record TreeDigest(SortedMap<String, TreeEntry> entries) {
                 if (type == TreeEntry.Type.SYMLINK) {
                     target = linkTarget(path);
                 }
-                extended = TreeEntry.hex(XattrReader.read(bytes));
+                extended = TreeEntry.toHexValues(XattrReader.read(bytes));
                 if (type == TreeEntry.Type.FILE || type == TreeEntry.Type.DIRECTORY) {
                     flags = ChattrFlagReader.read(bytes);
                 }
@@ -163,13 +168,13 @@ public record TreeDigest(SortedMap<String, TreeEntry> entries) {
             return new TreeEntry(
                     type,
                     mode & 07777,
-                    number(attributes, "uid"),
-                    number(attributes, "gid"),
+                    longAttribute(attributes, "uid"),
+                    longAttribute(attributes, "gid"),
                     instant(attributes.get("lastModifiedTime")),
                     0,
                     "",
                     target,
-                    device ? number(attributes, "rdev") : 0,
+                    device ? longAttribute(attributes, "rdev") : 0,
                     "",
                     flags,
                     extended,
@@ -190,7 +195,7 @@ public record TreeDigest(SortedMap<String, TreeEntry> entries) {
             return RawFileNames.printable(absolute, from, absolute.length);
         }
 
-        private static TreeEntry withContent(Path path, TreeEntry plain) {
+        private static TreeEntry withContent(Path path, TreeEntry metadata) {
             MessageDigest sha256;
             try {
                 sha256 = MessageDigest.getInstance("SHA-256");
@@ -198,7 +203,7 @@ public record TreeDigest(SortedMap<String, TreeEntry> entries) {
                 throw new IllegalStateException("every JDK has SHA-256", e);
             }
             long size = 0;
-            Optional<String> unread = plain.unread();
+            Optional<String> unread = metadata.unread();
             byte[] buffer = new byte[BUFFER_BYTES];
             try (InputStream in = Files.newInputStream(path, LinkOption.NOFOLLOW_LINKS)) {
                 for (int n = in.read(buffer); n >= 0; n = in.read(buffer)) {
@@ -209,22 +214,22 @@ public record TreeDigest(SortedMap<String, TreeEntry> entries) {
                 unread = Optional.of(String.valueOf(e.getMessage()));
             }
             return new TreeEntry(
-                    plain.type(),
-                    plain.mode(),
-                    plain.uid(),
-                    plain.gid(),
-                    plain.modified(),
+                    metadata.type(),
+                    metadata.mode(),
+                    metadata.uid(),
+                    metadata.gid(),
+                    metadata.modified(),
                     size,
                     HexFormat.of().formatHex(sha256.digest()),
-                    plain.target(),
-                    plain.device(),
-                    plain.linkedWith(),
-                    plain.flags(),
-                    plain.attributes(),
+                    metadata.target(),
+                    metadata.device(),
+                    metadata.linkedWith(),
+                    metadata.flags(),
+                    metadata.attributes(),
                     unread);
         }
 
-        private static TreeEntry unread(@Nullable TreeEntry seen, Exception why) {
+        private static TreeEntry unreadableEntry(@Nullable TreeEntry seen, Exception why) {
             TreeEntry.Type type = seen == null ? TreeEntry.Type.OTHER : seen.type();
             return new TreeEntry(
                     type,
@@ -242,8 +247,8 @@ public record TreeDigest(SortedMap<String, TreeEntry> entries) {
                     Optional.of(String.valueOf(why.getMessage())));
         }
 
-        private void joinLinks() {
-            for (List<String> group : links.values()) {
+        private void groupHardLinks() {
+            for (List<String> group : pathsByInode.values()) {
                 if (group.size() > 1) {
                     String first = Collections.min(group);
                     group.forEach(
@@ -252,7 +257,7 @@ public record TreeDigest(SortedMap<String, TreeEntry> entries) {
             }
         }
 
-        private static long number(Map<String, Object> attributes, String name) {
+        private static long longAttribute(Map<String, Object> attributes, String name) {
             if (attributes.get(name) instanceof Number number) {
                 return number.longValue();
             }
@@ -266,7 +271,7 @@ public record TreeDigest(SortedMap<String, TreeEntry> entries) {
             return time.toInstant();
         }
 
-        private static TreeEntry get(Future<TreeEntry> future) throws IOException {
+        private static TreeEntry awaitEntry(Future<TreeEntry> future) throws IOException {
             try {
                 return future.get();
             } catch (InterruptedException e) {

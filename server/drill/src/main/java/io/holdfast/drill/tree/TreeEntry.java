@@ -85,7 +85,7 @@ public record TreeEntry(
                 unread);
     }
 
-    static SortedMap<String, String> hex(SortedMap<String, byte[]> raw) {
+    static SortedMap<String, String> toHexValues(SortedMap<String, byte[]> raw) {
         SortedMap<String, String> hex = new TreeMap<>();
         raw.forEach((name, value) -> hex.put(name, HexFormat.of().formatHex(value)));
         return hex;

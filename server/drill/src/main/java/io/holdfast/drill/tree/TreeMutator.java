@@ -31,8 +31,8 @@ public final class TreeMutator {
     private final Path root;
     private final String label;
     private final RandomGenerator random;
-    private final List<Change> done = new ArrayList<>();
-    private int serial;
+    private final List<Change> changes = new ArrayList<>();
+    private int nameCounter;
 
     /**
      * Creates a mutator for the tree at {@code root}.
@@ -75,33 +75,33 @@ public final class TreeMutator {
      * @return what was done, in order
      */
     public List<Change> apply(int oneIn) throws IOException {
-        List<Path> files = listed(true);
+        List<Path> files = listWritable(true);
         if (files.isEmpty()) {
-            add(root, 10_000);
-            files = listed(true);
+            addFile(root, 10_000);
+            files = listWritable(true);
         }
-        List<Path> folders = listed(false);
+        List<Path> folders = listWritable(false);
         int rounds = Math.max(1, files.size() / (oneIn * 4));
         for (int round = 0; round < rounds; round++) {
-            edit(take(files));
-            append(take(files));
-            truncate(take(files));
-            add(pick(folders), 1 + random.nextInt(200_000));
+            edit(takeRandom(files));
+            append(takeRandom(files));
+            truncate(takeRandom(files));
+            addFile(pickRandom(folders), 1 + random.nextInt(200_000));
         }
         for (int i = 0; i < Math.max(1, rounds / 3); i++) {
-            delete(take(files));
-            rename(take(files));
+            delete(takeRandom(files));
+            rename(takeRandom(files));
         }
-        add(root, 3_000_000 + random.nextInt(1_000_000));
+        addFile(root, 3_000_000 + random.nextInt(1_000_000));
         renameFolder(folders);
-        List<Path> left = listed(true);
-        List<Path> places = listed(false);
-        hardLink(take(left), pick(places));
-        symlink(pick(places), "dangling " + label);
-        attribute(take(left));
-        mode(take(left));
-        touch(take(left));
-        return List.copyOf(done);
+        List<Path> left = listWritable(true);
+        List<Path> places = listWritable(false);
+        hardLink(takeRandom(left), pickRandom(places));
+        symlink(pickRandom(places), "dangling " + label);
+        setXattr(takeRandom(left));
+        toggleExecutable(takeRandom(left));
+        touch(takeRandom(left));
+        return List.copyOf(changes);
     }
 
     /** How often each kind happened, for display: {@code 12 edits, ...}. */
@@ -146,7 +146,7 @@ public final class TreeMutator {
     }
 
     /** Lists the writable files, or else folders, sorted so that the order is the same on every machine. */
-    private List<Path> listed(boolean files) throws IOException {
+    private List<Path> listWritable(boolean files) throws IOException {
         List<Path> found = new ArrayList<>();
         Files.walkFileTree(
                 root,
@@ -181,7 +181,7 @@ public final class TreeMutator {
     }
 
     /** Removes and returns a random file, so that it is changed only once. The last file stays in the list. */
-    private Path take(List<Path> files) {
+    private Path takeRandom(List<Path> files) {
         int index = random.nextInt(files.size());
         if (files.size() == 1) {
             return files.getFirst();
@@ -192,16 +192,16 @@ public final class TreeMutator {
         return taken;
     }
 
-    private Path pick(List<Path> paths) {
+    private Path pickRandom(List<Path> paths) {
         return paths.get(random.nextInt(paths.size()));
     }
 
-    private String name(String kind) {
-        return label + "-" + kind + "-" + ++serial;
+    private String newName(String kind) {
+        return label + "-" + kind + "-" + ++nameCounter;
     }
 
-    private void note(Kind kind, Path path, String detail) {
-        done.add(new Change(kind, root.relativize(path), detail));
+    private void recordChange(Kind kind, Path path, String detail) {
+        changes.add(new Change(kind, root.relativize(path), detail));
     }
 
     private byte[] randomBytes(int count) {
@@ -219,7 +219,7 @@ public final class TreeMutator {
             int count = 1 + random.nextInt(4096);
             bytes.seek(at);
             bytes.write(randomBytes(count));
-            note(Kind.EDIT, file, count + " bytes at " + at);
+            recordChange(Kind.EDIT, file, count + " bytes at " + at);
         }
     }
 
@@ -229,7 +229,7 @@ public final class TreeMutator {
         }
         int count = 1 + random.nextInt(20_000);
         Files.write(file, randomBytes(count), java.nio.file.StandardOpenOption.APPEND);
-        note(Kind.APPEND, file, count + " bytes");
+        recordChange(Kind.APPEND, file, count + " bytes");
     }
 
     private void truncate(Path file) throws IOException {
@@ -239,27 +239,27 @@ public final class TreeMutator {
         try (RandomAccessFile bytes = new RandomAccessFile(file.toFile(), "rw")) {
             long length = bytes.length() / 2;
             bytes.setLength(length);
-            note(Kind.TRUNCATE, file, "to " + length + " bytes");
+            recordChange(Kind.TRUNCATE, file, "to " + length + " bytes");
         }
     }
 
-    private void add(Path folder, int bytes) throws IOException {
-        Path file = folder.resolve(name("new") + " fülle.bin");
+    private void addFile(Path folder, int bytes) throws IOException {
+        Path file = folder.resolve(newName("new") + " fülle.bin");
         Files.write(file, randomBytes(bytes));
-        note(Kind.ADD, file, bytes + " bytes");
+        recordChange(Kind.ADD, file, bytes + " bytes");
     }
 
     private void delete(Path file) throws IOException {
-        if (listed(true).size() > 3 && Files.deleteIfExists(file)) {
-            note(Kind.DELETE, file, "");
+        if (listWritable(true).size() > 3 && Files.deleteIfExists(file)) {
+            recordChange(Kind.DELETE, file, "");
         }
     }
 
     private void rename(Path file) throws IOException {
         if (Files.exists(file)) {
-            Path to = file.resolveSibling(name("renamed"));
+            Path to = file.resolveSibling(newName("renamed"));
             Files.move(file, to);
-            note(Kind.RENAME, file, "to " + root.relativize(to));
+            recordChange(Kind.RENAME, file, "to " + root.relativize(to));
         }
     }
 
@@ -269,47 +269,47 @@ public final class TreeMutator {
                         .filter(f -> !f.equals(root) && Files.isWritable(f.resolveSibling("")))
                         .toList();
         if (!below.isEmpty()) {
-            Path folder = pick(below);
-            Path to = folder.resolveSibling(name("folder"));
+            Path folder = pickRandom(below);
+            Path to = folder.resolveSibling(newName("folder"));
             Files.move(folder, to);
-            note(Kind.RENAME_FOLDER, folder, "to " + root.relativize(to));
+            recordChange(Kind.RENAME_FOLDER, folder, "to " + root.relativize(to));
         }
     }
 
     private void hardLink(Path file, Path folder) throws IOException {
-        Path link = folder.resolve(name("hard"));
+        Path link = folder.resolve(newName("hard"));
         Files.createLink(link, file);
-        note(Kind.HARD_LINK, link, "to " + root.relativize(file));
+        recordChange(Kind.HARD_LINK, link, "to " + root.relativize(file));
     }
 
     private void symlink(Path folder, String target) throws IOException {
-        Path link = folder.resolve(name("symlink"));
+        Path link = folder.resolve(newName("symlink"));
         Files.createSymbolicLink(link, Path.of(target));
-        note(Kind.SYMLINK, link, "to " + target);
+        recordChange(Kind.SYMLINK, link, "to " + target);
     }
 
-    private void attribute(Path file) throws IOException {
+    private void setXattr(Path file) throws IOException {
         UserDefinedFileAttributeView view =
                 Files.getFileAttributeView(file, UserDefinedFileAttributeView.class);
         if (view != null && Files.getFileStore(file).supportsFileAttributeView("user")) {
             byte[] value = ("of " + label).getBytes(StandardCharsets.UTF_8);
             view.write("holdfast.drill", ByteBuffer.wrap(value));
-            note(Kind.XATTR, file, "user.holdfast.drill");
+            recordChange(Kind.XATTR, file, "user.holdfast.drill");
         }
     }
 
-    private void mode(Path file) throws IOException {
+    private void toggleExecutable(Path file) throws IOException {
         Set<PosixFilePermission> mode = Files.getPosixFilePermissions(file);
         if (!mode.remove(PosixFilePermission.OWNER_EXECUTE)) {
             mode.add(PosixFilePermission.OWNER_EXECUTE);
         }
         Files.setPosixFilePermissions(file, mode);
-        note(Kind.MODE, file, "owner's x turned over");
+        recordChange(Kind.MODE, file, "owner's x turned over");
     }
 
     private void touch(Path file) throws IOException {
         Instant time = Instant.ofEpochSecond(1_000_000_000L + random.nextInt(500_000_000), 7);
         Files.setLastModifiedTime(file, FileTime.from(time));
-        note(Kind.TOUCH, file, time.toString());
+        recordChange(Kind.TOUCH, file, time.toString());
     }
 }

@@ -26,11 +26,11 @@ final class XattrReader {
     private static final int ENODATA = 61;
     private static final int EOPNOTSUPP = 95;
 
-    private static final StructLayout CAPTURE = Linker.Option.captureStateLayout();
+    private static final StructLayout CALL_STATE_LAYOUT = Linker.Option.captureStateLayout();
     private static final VarHandle ERRNO =
-            CAPTURE.varHandle(MemoryLayout.PathElement.groupElement("errno"));
+            CALL_STATE_LAYOUT.varHandle(MemoryLayout.PathElement.groupElement("errno"));
     private static final MethodHandle LLISTXATTR =
-            handle(
+            downcallHandle(
                     "llistxattr",
                     FunctionDescriptor.of(
                             ValueLayout.JAVA_LONG,
@@ -38,7 +38,7 @@ final class XattrReader {
                             ValueLayout.ADDRESS,
                             ValueLayout.JAVA_LONG));
     private static final MethodHandle LGETXATTR =
-            handle(
+            downcallHandle(
                     "lgetxattr",
                     FunctionDescriptor.of(
                             ValueLayout.JAVA_LONG,
@@ -50,7 +50,7 @@ final class XattrReader {
     private XattrReader() {}
 
     @SuppressWarnings("restricted") // the C library has no safer API
-    private static MethodHandle handle(String name, FunctionDescriptor descriptor) {
+    private static MethodHandle downcallHandle(String name, FunctionDescriptor descriptor) {
         Linker linker = Linker.nativeLinker();
         SymbolLookup libc = linker.defaultLookup();
         return linker.downcallHandle(
@@ -65,10 +65,10 @@ final class XattrReader {
      */
     static SortedMap<String, byte[]> read(byte[] path) throws IOException {
         try (Arena arena = Arena.ofConfined()) {
-            MemorySegment state = arena.allocate(CAPTURE);
+            MemorySegment state = arena.allocate(CALL_STATE_LAYOUT);
             MemorySegment file = arena.allocate(path.length + 1L);
             MemorySegment.copy(path, 0, file, ValueLayout.JAVA_BYTE, 0, path.length);
-            byte[] names = grow(arena, state, file, MemorySegment.NULL);
+            byte[] names = readWithGrowingBuffer(arena, state, file, MemorySegment.NULL);
             if (names.length == 0) {
                 return Collections.emptySortedMap();
             }
@@ -80,7 +80,7 @@ final class XattrReader {
                     String name = new String(names, start, i - start, StandardCharsets.ISO_8859_1);
                     start = i + 1;
                     MemorySegment key = arena.allocateFrom(name, StandardCharsets.ISO_8859_1);
-                    found.put(name, grow(arena, state, file, key));
+                    found.put(name, readWithGrowingBuffer(arena, state, file, key));
                 }
             }
             return found;
@@ -88,7 +88,7 @@ final class XattrReader {
     }
 
     /** Reads an attribute's value, or the list of names if {@code name} is NULL, enlarging the buffer as needed. */
-    private static byte[] grow(
+    private static byte[] readWithGrowingBuffer(
             Arena arena, MemorySegment state, MemorySegment file, MemorySegment name)
             throws IOException {
         boolean list = name.equals(MemorySegment.NULL);

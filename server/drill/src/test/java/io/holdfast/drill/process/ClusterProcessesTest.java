@@ -27,7 +27,7 @@ class ClusterProcessesTest {
             one = processes.start("one", SLEEP, folder).process();
             two = processes.start("two", SLEEP, folder).process();
             processes.pause(List.of("two"));
-            assertThat(processes.alive()).containsExactly("one", "two");
+            assertThat(processes.aliveNames()).containsExactly("one", "two");
         }
         assertThat(one.isAlive()).isFalse();
         assertThat(two.isAlive()).isFalse();
@@ -41,7 +41,10 @@ class ClusterProcessesTest {
                     .hasMessageContaining("runs already");
             processes.kill(List.of("one"));
             assertThat(processes.isAlive("one")).isFalse();
-            assertThat(processes.ended(List.of("one"))).get().asString().contains("137");
+            assertThat(processes.describeFirstExited(List.of("one")))
+                    .get()
+                    .asString()
+                    .contains("137");
             Path second = processes.start("one", SLEEP, folder).log();
             assertThat(second).isNotEqualTo(first);
         }
@@ -65,13 +68,13 @@ class ClusterProcessesTest {
                 while (starter.getState() != Thread.State.BLOCKED) {
                     Thread.onSpinWait();
                 }
-                processes.end();
+                processes.shutDown();
             }
             starter.join();
             assertThat(one.isAlive()).isFalse();
             assertThat(said.get()).hasMessageContaining("Refused to start late");
             assertThat(processes.names()).containsExactly("one");
-            assertThat(processes.isEnding()).isTrue();
+            assertThat(processes.isShuttingDown()).isTrue();
         }
     }
 
@@ -83,7 +86,7 @@ class ClusterProcessesTest {
             processes.discard(List.of("gone", "never started"));
             assertThat(gone.isAlive()).isFalse();
             assertThat(processes.names()).containsExactly("stays");
-            assertThat(processes.alive()).containsExactly("stays");
+            assertThat(processes.aliveNames()).containsExactly("stays");
         }
     }
 
@@ -92,8 +95,8 @@ class ClusterProcessesTest {
         try (ClusterProcesses processes = processes()) {
             List<String> command = List.of("sh", "-c", "for i in 1 2 3 4; do echo line $i; done");
             processes.start("talker", command, folder).process().waitFor();
-            assertThat(processes.tail("talker", 2)).containsExactly("line 3", "line 4");
-            assertThat(processes.tail("nobody", 2)).isEmpty();
+            assertThat(processes.logTail("talker", 2)).containsExactly("line 3", "line 4");
+            assertThat(processes.logTail("nobody", 2)).isEmpty();
         }
     }
 }

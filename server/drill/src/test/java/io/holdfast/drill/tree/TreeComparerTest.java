@@ -93,7 +93,7 @@ class TreeComparerTest {
     void equalTreesAreTheSame() throws Exception {
         TreeComparer.Report report = compare();
         assertThat(report.differences()).isEmpty();
-        assertThat(report.same()).isTrue();
+        assertThat(report.isIdentical()).isTrue();
         assertThat(report.paths()).isEqualTo(9);
         assertThat(report.bytes()).isEqualTo(5 + 6 + 9 + 600_000);
         assertThat(report.notCompared()).isEmpty();
@@ -181,7 +181,7 @@ class TreeComparerTest {
         FileTime old = FileTime.from(Instant.parse("1969-12-31T23:59:59.5Z"));
         Files.setLastModifiedTime(left.resolve("big"), old);
         Files.setLastModifiedTime(right.resolve("big"), old);
-        assertThat(compare().same()).isTrue();
+        assertThat(compare().isIdentical()).isTrue();
     }
 
     @Test
@@ -246,7 +246,7 @@ class TreeComparerTest {
     @Test
     void linkToAFileOutsideTheTreeIsNoGroup() throws Exception {
         Files.createLink(folder.resolve("outside"), left.resolve("big"));
-        assertThat(compare().same()).isTrue();
+        assertThat(compare().isIdentical()).isTrue();
     }
 
     @Test
@@ -331,7 +331,7 @@ class TreeComparerTest {
                                         e.unread())));
         TreeComparer.Report asUser =
                 new TreeComparer(1000, 1000).compare(new TreeDigest(foreign), whole);
-        assertThat(asUser.same()).isTrue();
+        assertThat(asUser.isIdentical()).isTrue();
         assertThat(asUser.notCompared())
                 .containsExactly(
                         "attribute security.capability (only root can restore it): 1",

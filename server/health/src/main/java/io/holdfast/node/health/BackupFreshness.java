@@ -110,13 +110,13 @@ public final class BackupFreshness {
             }
             if (last != null
                     && last.row()
-                            .filter(r -> r.optional().containsKey(JobRecord.AFTER_FAILED))
+                            .filter(r -> r.optional().containsKey(JobRecord.AFTER_FAILED_KEY))
                             .isPresent()) {
                 facts.add(new Fact.AfterFailed(client.view().name(), last.id().toString()));
             }
         }
         for (Client client : queries.clients()) {
-            state.backedMicros(client.id())
+            state.lastGoodBackupMicros(client.id())
                     .filter(at -> Moment.isToCome(at, micros(now)))
                     .ifPresent(at -> facts.add(new Fact.OfFuture(client.view().name(), at)));
         }
@@ -124,7 +124,7 @@ public final class BackupFreshness {
         for (Client client : queries.clients()) {
             RpoCompliance rpo = rpoByClient.get(client.id());
             // An outage of the other site is reported once, not for each client.
-            boolean away = state.repl().mode() != ReplicationStatus.Mode.SYNC;
+            boolean away = state.replicationStatus().mode() != ReplicationStatus.Mode.SYNC;
             if (rpo != null
                     && !client.view().roaming()
                     && ((away ? rpo.isLate(micros(now)) : rpo.isMissed(micros(now)))
@@ -175,7 +175,8 @@ public final class BackupFreshness {
     private static Map<UUID, Long> strandedMicrosByClient(ClusterState state) {
         return strandedJobs(state).stream()
                 .filter(job ->
-                        state.backedMicros(job.client()).equals(Optional.of(job.openedMicros())))
+                        state.lastGoodBackupMicros(job.client())
+                                .equals(Optional.of(job.openedMicros())))
                 .collect(Collectors.toMap(JobRecord::client, JobRecord::openedMicros, Math::max));
     }
 
@@ -212,7 +213,7 @@ public final class BackupFreshness {
 
     /** Returns when a client's newest good backup began, ignoring backups dated in the future. */
     private static Optional<Long> newestGoodMicros(ClusterState state, UUID client, Instant now) {
-        Optional<Long> newest = state.backedMicros(client);
+        Optional<Long> newest = state.lastGoodBackupMicros(client);
         return newest.filter(at -> Moment.isToCome(at, micros(now))).isEmpty()
                 ? newest
                 : state.jobsOf(client).stream()
@@ -255,7 +256,7 @@ public final class BackupFreshness {
 
     private static long unreadableCount(JobRecord job) {
         return job.row()
-                .map(row -> row.optional().get(JobRecord.LEFT_OUT))
+                .map(row -> row.optional().get(JobRecord.LEFT_OUT_KEY))
                 .map(Long::parseLong)
                 .orElse(0L);
     }
@@ -329,7 +330,8 @@ public final class BackupFreshness {
                     Instant until = Instant.ofEpochSecond(second);
                     try {
                         state.resource(id)
-                                .filter(client -> AgentPublicKey.areEnded(client.resource(), until))
+                                .filter(client ->
+                                        AgentPublicKey.areAllRevoked(client.resource(), until))
                                 .ifPresent(_ -> revoked.add(id));
                     } catch (FormatException e) {
                         revoked.add(id); // no agent can authenticate with a malformed key
@@ -415,7 +417,7 @@ public final class BackupFreshness {
                         state.resource(Resource.Type.GROUP, client.view().group()),
                         state.resource(Resource.Type.SCHEDULE, queries.group(client).schedule()))
                 .flatMap(Optional::stream)
-                .mapToLong(r -> state.replannedMicros(r.resource().id()))
+                .mapToLong(r -> state.rescheduledMicros(r.resource().id()))
                 .reduce(addedMicros(client.id()), Math::max);
     }
 }

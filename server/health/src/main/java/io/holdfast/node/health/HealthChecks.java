@@ -462,7 +462,7 @@ public final class HealthChecks {
                             + " both sites have started, and this one waits for "
                             + String.join(" or ", f.others())
                             + "; start it there",
-                    NodeStartHint.command(f.others().getFirst()));
+                    NodeStartHint.startCommand(f.others().getFirst()));
         }
         return new Need(
                 "waits",
@@ -533,7 +533,8 @@ public final class HealthChecks {
                 f.refusesWrites()
                         ? "holdfast ack-policy availability"
                         : f.silent().isPresent()
-                                ? NodeStartHint.command(ClusterPlan.nodeId(f.silent().get(), 1))
+                                ? NodeStartHint.startCommand(
+                                        ClusterPlan.nodeId(f.silent().get(), 1))
                                 : "holdfast storage list");
     }
 
@@ -554,7 +555,7 @@ public final class HealthChecks {
                                         : " has not answered since "
                                                 + formatTime(f.lastSeenMicros()))
                                 + "; start it there",
-                        NodeStartHint.command(f.node())));
+                        NodeStartHint.startCommand(f.node())));
     }
 
     private static Optional<Need> serviceUnreachable(Fact.Unanswered f, long nowMicros) {

@@ -94,10 +94,12 @@ public final class MachineHealthChecks {
     /** Names the restore that puts a machine into service for a source. */
     static String restoreAdvice(String client, String source) {
         String command =
-                "(holdfast restore " + TerminalEscaper.quoted(client + ":" + source) + " --target ";
+                "(holdfast restore "
+                        + TerminalEscaper.shellQuote(client + ":" + source)
+                        + " --target ";
         String method = Source.isNamed(source) ? Source.parse(source).method() : Source.FILES;
         if (method.equals(Source.FILES)) {
-            return command + TerminalEscaper.quoted(source) + " --overwrite changed)";
+            return command + TerminalEscaper.shellQuote(source) + " --overwrite changed)";
         }
         if (method.equals(Source.SNAP)) {
             return command + "FOLDER) and confirm it: a snapshot cannot be written";
@@ -105,7 +107,7 @@ public final class MachineHealthChecks {
         return command
                 + (WalSource.isBase(source)
                         ? "'pgbase:///DATA_FOLDER?trusted', with --until latest if its WAL is shipped"
-                        : TerminalEscaper.quoted(
+                        : TerminalEscaper.shellQuote(
                                         source + (source.contains("?") ? "," : "?") + "trusted")
                                 + " --overwrite")
                 + "), unless the other machine was compromised: a trusted dump can run code";

@@ -57,7 +57,7 @@ public final class PoolHealthChecks {
                                     + ". To begin now: "
                                     + remove
                                     + ". To keep it, start it",
-                            NodeStartHint.command(node));
+                            NodeStartHint.startCommand(node));
             case BLOCKED ->
                     memberProblem(
                             node,
@@ -65,7 +65,7 @@ public final class PoolHealthChecks {
                                     + "is not rebuilt, because "
                                     + member.obstacle()
                                     + " (runbook: Lost pool member). If you can, start it",
-                            NodeStartHint.command(node));
+                            NodeStartHint.startCommand(node));
             case EVICTED ->
                     f.inPool()
                             ? memberProblem(

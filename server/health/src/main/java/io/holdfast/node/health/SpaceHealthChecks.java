@@ -41,7 +41,7 @@ public final class SpaceHealthChecks {
                 .flatMap(node -> node.intake().stream())
                 .flatMap(intake -> intake.senders().stream())
                 .forEach(one -> all.merge(one.client(), one, SpaceHealthChecks::sum));
-        return ClientBudgets.most(List.copyOf(all.values())).stream()
+        return ClientBudgets.topSenders(List.copyOf(all.values())).stream()
                 .flatMap(one ->
                         clientName(state, one.client()).stream()
                                 .map(name ->

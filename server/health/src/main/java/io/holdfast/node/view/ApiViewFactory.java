@@ -126,7 +126,7 @@ public final class ApiViewFactory {
 
     /** Whether a piece has expired at DR only (G5). It would then be lost with the local site, as if never replicated. */
     private static boolean isExpiredAtDrOnly(ClusterState state, UUID piece) {
-        return state.keeper(piece).equals(Optional.of(Site.LOCAL));
+        return state.soleKeepingSite(piece).equals(Optional.of(Site.LOCAL));
     }
 
     private static boolean isExpiredAtDrOnly(ClusterState state, JobRecord job) {
@@ -170,7 +170,7 @@ public final class ApiViewFactory {
                 wanted.word(),
                 reached.map(PolicyResource.GreenAt::word).orElse("none"),
                 there
-                        && (!backup || job.row().filter(JobRecord::isWhole).isPresent())
+                        && (!backup || job.row().filter(JobRecord::hasAllSources).isPresent())
                         && !BackupFactsReader.hasWarning(queries.state(), job),
                 whole && !there && !job.isExpired() && !expiredAtDr ? wanted.word() : null,
                 otherSiteAway);
@@ -229,7 +229,7 @@ public final class ApiViewFactory {
             StateQueries queries, CatalogRow row, @Nullable JobRecord job, boolean shownProtected) {
         CatalogRecord record = row.record();
         Optional<ExpiredPiece> expiry = queries.state().expiry(record.piece());
-        Optional<PendingExpiry> ending = queries.state().ending(record.piece());
+        Optional<PendingExpiry> ending = queries.state().pendingExpiry(record.piece());
         long expires = ending.map(PendingExpiry::dueMicros).orElse(record.expiryMicros());
         // The row's expiry reflects the policy at backup time, which may have changed.
         boolean isOpen =
@@ -262,7 +262,7 @@ public final class ApiViewFactory {
                 atDr && job != null ? Moment.of(job.protectedMicros()) : null,
                 facts.state(),
                 List.of(Site.LOCAL, Site.DR).stream()
-                        .filter(site -> expiry.filter(e -> e.isAt(site)).isEmpty())
+                        .filter(site -> expiry.filter(e -> e.isExpiredAt(site)).isEmpty())
                         .map(Site::word)
                         .toList(),
                 optional);
@@ -364,7 +364,7 @@ public final class ApiViewFactory {
     public static LossLedgerView previewLossLedger(
             ClusterState state, Optional<Long> lastContactMicros) {
         List<LossLedgerView.Entry> entries = new ArrayList<>();
-        state.atRisk().forEach(job -> entries.add(lossEntry(state, job, job.state(), false)));
+        state.jobsAtRisk().forEach(job -> entries.add(lossEntry(state, job, job.state(), false)));
         entries.addAll(entriesKeptOnlyBy(state, state.epoch().site(), Long.MAX_VALUE, false));
         return new LossLedgerView(
                 null, lastContactMicros.map(Moment::of).orElse(null), false, entries);
@@ -378,7 +378,8 @@ public final class ApiViewFactory {
             ClusterState state, Site lost, long untilMicros, boolean complete) {
         List<LossLedgerView.Entry> entries = new ArrayList<>();
         for (ExpiredPiece expiry : state.expiries()) {
-            if (!expiry.keeper().equals(Optional.of(lost)) || expiry.timeMicros() > untilMicros) {
+            if (!expiry.soleKeepingSite().equals(Optional.of(lost))
+                    || expiry.timeMicros() > untilMicros) {
                 continue;
             }
             Optional<JobRecord> job = expiry.job().flatMap(state::job);
@@ -410,7 +411,7 @@ public final class ApiViewFactory {
         List<EpochRecord> epochs = state.epochs();
         Optional<EpochRecord> forced =
                 epochs.stream()
-                        .filter(e -> e.change().kind().losesASite())
+                        .filter(e -> e.change().kind().isFailover())
                         .reduce((_, later) -> later);
         boolean complete =
                 forced.isPresent()
@@ -462,7 +463,7 @@ public final class ApiViewFactory {
             ClusterState state, List<EpochRecord> epochs, EpochRecord forced) {
         int at = epochs.indexOf(forced);
         return state.jobs().stream()
-                .filter(j -> j.recovered() && !j.isLog())
+                .filter(j -> j.recovered() && !j.isLogShipping())
                 .filter(j ->
                         at == 0 || j.epoch().compareTo(epochs.get(at - 1).change().epoch()) >= 0)
                 .toList();

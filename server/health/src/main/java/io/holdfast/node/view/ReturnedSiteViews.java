@@ -15,14 +15,14 @@ public final class ReturnedSiteViews {
     public static Optional<StateCommand.EpochChange> lastForcedFailover(ClusterState state) {
         return state.epochs().stream()
                 .map(EpochRecord::change)
-                .filter(c -> c.kind().losesASite())
+                .filter(c -> c.kind().isFailover())
                 .reduce((_, later) -> later);
     }
 
     /** Returns the divergence report that the site lost in this failover has handed over, if any. */
     public static Optional<DivergenceReport> report(
             ClusterState state, StateCommand.EpochChange forced) {
-        return state.reports().stream()
+        return state.divergenceReports().stream()
                 .filter(r -> Optional.of(r.lineage()).equals(forced.parentLineage()))
                 .findFirst();
     }
@@ -41,13 +41,13 @@ public final class ReturnedSiteViews {
 
     /** Refuses a switchover while a report waits for its signature. */
     public static void requireReportsSigned(ClusterState state, String role) {
-        state.reports().stream()
+        state.divergenceReports().stream()
                 .filter(DivergenceReport::isOpen)
                 .findFirst()
                 .ifPresent(report -> {
                     throw new ApiException(
                             ApiException.Kind.REFUSED,
-                            ClusterState.unsigned(report),
+                            ClusterState.unsignedReportMessage(report),
                             "See: holdfast reconcile; then: holdfast reconcile sign",
                             state.epoch().toString(),
                             role,

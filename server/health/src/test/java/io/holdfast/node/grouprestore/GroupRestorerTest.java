@@ -102,7 +102,7 @@ class GroupRestorerTest {
         liar.tag = SOUTH;
         fleet.houses.get(4_000).silent = Integer.MAX_VALUE;
         GroupPlan plan = fleet.plan(false);
-        assertThat(ApiJson.print(plan).length()).isLessThan(RequestBodyLimiter.LARGEST / 2);
+        assertThat(ApiJson.print(plan).length()).isLessThan(RequestBodyLimiter.MAX_BODY_BYTES / 2);
         UUID job = fleet.start(plan);
 
         // The site is lost when 2,000 devices were called; its last entries do not reach the other
@@ -144,7 +144,13 @@ class GroupRestorerTest {
         }
         assertThat(liar.seen).isEmpty();
         assertThat(fleet.alarms).containsOnly("client " + liar.name + " false-report");
-        assertThat(fleet.cluster.handOver("l1", local).state().reports().getFirst().resources())
+        assertThat(
+                        fleet.cluster
+                                .handOver("l1", local)
+                                .state()
+                                .divergenceReports()
+                                .getFirst()
+                                .resources())
                 .as("to reconcile")
                 .isEmpty();
         assertThat(fleet.state().resources(Resource.Type.GROUP_RESTORE).toString().length())

@@ -104,14 +104,15 @@ class BackupFreshnessTest {
                         TestCluster.pieceId(2));
         cluster.complete(cluster.open(one, "backup", TestCluster.CRIT, "full"));
         assertThat(kinds(evening)).containsExactly("failed-backup of client crit");
-        assertThat(cluster.state().backedMicros(TestCluster.CRIT)).contains(good);
+        assertThat(cluster.state().lastGoodBackupMicros(TestCluster.CRIT)).contains(good);
     }
 
     @Test
     void whatAnAgentCouldNotReadIsTold() {
         Instant evening = DUE.minusSeconds(3_600);
         cluster.delete(TestCluster.NONCRIT);
-        cluster.complete(cluster.backup(TestCluster.CRIT, 1), 7, Map.of(JobRecord.LEFT_OUT, "3"));
+        cluster.complete(
+                cluster.backup(TestCluster.CRIT, 1), 7, Map.of(JobRecord.LEFT_OUT_KEY, "3"));
         assertThat(kinds(evening)).containsExactly("incomplete-backup of client crit");
     }
 
@@ -148,7 +149,7 @@ class BackupFreshnessTest {
     void aProgramThatFailedAfterABackupIsToldUntilItWorks() {
         cluster.delete(TestCluster.NONCRIT);
         cluster.complete(
-                cluster.backup(TestCluster.CRIT, 1), 5, Map.of(JobRecord.AFTER_FAILED, "true"));
+                cluster.backup(TestCluster.CRIT, 1), 5, Map.of(JobRecord.AFTER_FAILED_KEY, "true"));
         assertThat(kinds(DUE)).containsExactly("program-failed of client crit");
         cluster.complete(cluster.backup(TestCluster.CRIT, 2));
         assertThat(kinds(DUE)).isEmpty();

@@ -29,7 +29,7 @@ class ClientUploadQuotaTest {
                         JobState.FAILED,
                         Optional.empty(),
                         Optional.empty(),
-                        JobTotals.NONE.withStored(bytes),
+                        JobTotals.NONE.withBytesStored(bytes),
                         "",
                         Optional.empty()));
     }

@@ -27,7 +27,7 @@ final class CapacityForecaster {
 
     /** Returns the first epoch day that the forecast uses. */
     static long firstDay(Instant now) {
-        return BackupHistoryStore.day(now.toEpochMilli() * 1000) - WINDOW_DAYS;
+        return BackupHistoryStore.epochDay(now.toEpochMilli() * 1000) - WINDOW_DAYS;
     }
 
     /** @param fills the daily usage of all stores since {@link #firstDay}, oldest first */

@@ -53,7 +53,7 @@ final class HistoryRunExtractor {
     }
 
     private static Outcome completedOutcome(JobRecord job, Outcome atOne, Outcome atBoth) {
-        if (job.row().filter(JobRecord::isWhole).isEmpty()) {
+        if (job.row().filter(JobRecord::hasAllSources).isEmpty()) {
             return Outcome.FAILED;
         }
         return job.isProtected() ? atBoth : atOne;
@@ -83,7 +83,7 @@ final class HistoryRunExtractor {
         ClusterState state = queries.state();
         Instant known =
                 Instant.ofEpochMilli(
-                        state.keepsJobsFrom().map(JobRecord::openedMicros).orElse(0L) / 1000);
+                        state.jobHistoryStart().map(JobRecord::openedMicros).orElse(0L) / 1000);
         Instant from = known.isAfter(after) ? known : after;
         Map<String, List<Instant>> starts = new HashMap<>();
         return queries.clients().stream()

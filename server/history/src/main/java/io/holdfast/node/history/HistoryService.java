@@ -184,7 +184,7 @@ public final class HistoryService implements HistoryApi {
                 queryFirstReachable(
                         queries(),
                         new HashSet<>(),
-                        database -> database.fills(CapacityForecaster.firstDay(now)));
+                        database -> database.storeFills(CapacityForecaster.firstDay(now)));
         return stores.get().stream()
                 .map(store ->
                         fills.map(all -> CapacityForecaster.forecast(store, all, now))
@@ -238,7 +238,7 @@ public final class HistoryService implements HistoryApi {
             BackupHistoryStore database, List<StateQueries.Client> clients, int days, Instant now)
             throws RemoteException {
         long micros = now.toEpochMilli() * 1000;
-        long today = BackupHistoryStore.day(micros);
+        long today = BackupHistoryStore.epochDay(micros);
         DailyOutcomeTotals tally = new DailyOutcomeTotals(clients, today, days);
         if (clients.isEmpty()) {
             return tally;
@@ -247,7 +247,7 @@ public final class HistoryService implements HistoryApi {
                 || (clients.size() <= MAX_FILTERED_CLIENTS && days <= CACHED_DAYS)) {
             database.sums(clientFilter(clients), tally.firstDay()).forEach(tally::addDay);
         } else {
-            for (var day : database.digests(tally.firstDay()).entrySet()) {
+            for (var day : database.digestsByDay(tally.firstDay()).entrySet()) {
                 cachedSums(database, day.getKey(), day.getValue()).forEach(tally::addDay);
                 cacheByDay.keySet().removeIf(old -> old <= today - CACHED_DAYS);
             }

@@ -139,8 +139,8 @@ public final class HistoryWriter {
 
     private static void copyDifferingDays(
             BackupHistoryStore from, BackupHistoryStore to, Instant now) throws RemoteException {
-        Map<Long, Long> there = to.digests(0);
-        for (var day : new TreeMap<>(from.digests(0)).reversed().entrySet()) {
+        Map<Long, Long> there = to.digestsByDay(0);
+        for (var day : new TreeMap<>(from.digestsByDay(0)).reversed().entrySet()) {
             if (!day.getValue().equals(there.get(day.getKey()))) {
                 List<HistoryRun> runs = from.runs(day.getKey(), HistoryRun.getDefaultInstance());
                 while (!runs.isEmpty()) {
@@ -150,7 +150,7 @@ public final class HistoryWriter {
             }
         }
         for (List<StoreFill> fills :
-                batches(from.fills(CapacityForecaster.firstDay(now)).stream()).toList()) {
+                batches(from.storeFills(CapacityForecaster.firstDay(now)).stream()).toList()) {
             to.addHistory(List.of(), fills);
         }
     }
@@ -185,7 +185,7 @@ public final class HistoryWriter {
 
     private void writeStoreUsage(Instant now) {
         long micros = now.toEpochMilli() * 1000;
-        long today = BackupHistoryStore.day(micros);
+        long today = BackupHistoryStore.epochDay(micros);
         for (StatusView.Store store : stores.get()) {
             if (store.reachable()
                     && !Objects.equals(lastUsageDay.put(store.endpoint(), today), today)) {

@@ -110,7 +110,7 @@ public final class JobQueries {
                                         begun[i],
                                         failed[i]))
                         .toList(),
-                state.keepsJobsFrom()
+                state.jobHistoryStart()
                         .map(JobRecord::openedMicros)
                         .filter(since -> since > search.from())
                         .map(Moment::of)
@@ -163,13 +163,13 @@ public final class JobQueries {
     }
 
     private String backupOutcome(JobRecord job, CatalogRecord piece) {
-        if (!JobRecord.isWhole(piece) || lostJobs.contains(job.id())) {
+        if (!JobRecord.hasAllSources(piece) || lostJobs.contains(job.id())) {
             return "failed";
         }
         if (job.isExpired()) {
             return "expired";
         }
-        return isProtected.test(job) && state.keeper(piece.piece()).isEmpty()
+        return isProtected.test(job) && state.soleKeepingSite(piece.piece()).isEmpty()
                 ? "both-sites"
                 : "one-site";
     }
@@ -198,7 +198,7 @@ public final class JobQueries {
     /** Estimates the completed fraction. Empty once the job has outgrown its reference job. */
     private Optional<Double> fractionDone(JobRecord job, JobView.Progress progress) {
         return referenceJob(job)
-                .filter(_ -> !job.isLog())
+                .filter(_ -> !job.isLogShipping())
                 .map(JobRecord::totals)
                 // With only a few files, a single one may take all the time.
                 .filter(whole -> !job.level().equals("incremental") || whole.files() >= 100)

@@ -80,7 +80,7 @@ public final class PortalJobFeed implements FeedApi {
 
     /** Returns the pseudonymous id under which the feed lists a client or job. */
     public static long opaqueId(SealingKey sealingKey, Object id) {
-        return ByteBuffer.wrap(Base64.getUrlDecoder().decode(sealingKey.mark("feed " + id)))
+        return ByteBuffer.wrap(Base64.getUrlDecoder().decode(sealingKey.keyedHash("feed " + id)))
                 .getLong();
     }
 
@@ -131,7 +131,8 @@ public final class PortalJobFeed implements FeedApi {
                 byClient.values().stream()
                         .sorted(Comparator.comparingLong(Followed::system))
                         .toList();
-        Known now = new Known(inputs, new Roster(sealingKey.mark("roster " + all), all), byClient);
+        Known now =
+                new Known(inputs, new Roster(sealingKey.keyedHash("roster " + all), all), byClient);
         cachedRoster = now;
         return now;
     }
@@ -171,7 +172,7 @@ public final class PortalJobFeed implements FeedApi {
         for (Endpoint at : HistoryWriter.databases(queries, queries.state().epoch().site())) {
             try {
                 BackupHistoryStore database = catalogs.apply(at);
-                String name = sealingKey.mark("database " + database.incarnation());
+                String name = sealingKey.keyedHash("database " + database.incarnation());
                 long seq = before.getOrDefault(name, 0L);
                 List<HistoryRun> some = database.runsAfter(seq, only);
                 some.forEach(run -> toFeedRun(run, systems).ifPresent(runs::add));
@@ -210,10 +211,12 @@ public final class PortalJobFeed implements FeedApi {
     }
 
     private Optional<Run> toFeedRun(HistoryRun run, Known systems) {
-        long day = BackupHistoryStore.day(run.getMicros());
+        long day = BackupHistoryStore.epochDay(run.getMicros());
         return Optional.ofNullable(systems.byClient().get(run.getClient()))
                 .filter(system ->
-                        day >= BackupHistoryStore.day(clock.millis() * 1000) - system.keepDays())
+                        day
+                                >= BackupHistoryStore.epochDay(clock.millis() * 1000)
+                                        - system.keepDays())
                 .map(system ->
                         new Run(
                                 system.system(),

@@ -73,7 +73,7 @@ final class RestorePointFinder {
         singleSiteCounts =
                 Stream.concat(
                                 state.expiries().stream()
-                                        .filter(e -> !e.isEverywhere())
+                                        .filter(e -> !e.isExpiredEverywhere())
                                         .map(ExpiredPiece::client),
                                 state.unprotectedPieces().stream().map(JobRecord::client))
                         .collect(Collectors.groupingBy(client -> client, Collectors.counting()));

@@ -88,18 +88,18 @@ public final class GroupRestorePlanner {
                 "a rule names no reference");
         require(
                 plan.retrySeconds() >= 0
-                        && plan.retrySeconds() <= GroupRestoreOrderCrypto.LIFE.toSeconds(),
+                        && plan.retrySeconds() <= GroupRestoreOrderCrypto.ORDER_TTL.toSeconds(),
                 "devices can be tried again for at most "
-                        + TimeSpan.of(GroupRestoreOrderCrypto.LIFE));
+                        + TimeSpan.of(GroupRestoreOrderCrypto.ORDER_TTL));
         requireBelowJobLimit(queries.state(), plan.id());
         List<CatalogRecord> pieces = plan.pieces().stream().map(rowLookup).toList();
         List<ReferenceBackup> references =
                 pieces.stream().map(row -> toReferenceBackup(queries, plan, row)).toList();
         String order = plan.order();
-        Instant expiry = now.plus(GroupRestoreOrderCrypto.LIFE);
+        Instant expiry = now.plus(GroupRestoreOrderCrypto.ORDER_TTL);
         if (order != null) {
             GroupRestoreOrderCrypto.Terms signed =
-                    GroupRestoreOrderCrypto.read(
+                    GroupRestoreOrderCrypto.parseUnverified(
                             GroupOrder.parseFrom(Base64.getDecoder().decode(order)));
             require(
                     signed.job().equals(plan.id())
@@ -107,9 +107,9 @@ public final class GroupRestorePlanner {
                             && rootsMatch(signed, pieces),
                     "it does not match the signed request");
             require(
-                    signed.end().isAfter(now),
+                    signed.expiry().isAfter(now),
                     "the signed request has expired; is your clock right?");
-            expiry = Collections.min(List.of(expiry, signed.end()));
+            expiry = Collections.min(List.of(expiry, signed.expiry()));
         }
         List<Device> devices = targetDevices(queries, plan);
         GroupRestoreRecord job =
@@ -117,7 +117,7 @@ public final class GroupRestorePlanner {
                         plan.id(),
                         GroupRestoreRecord.find(queries.state(), plan.id())
                                 .map(GroupRestoreRecord::version)
-                                .orElse(StateCommand.NEW),
+                                .orElse(StateCommand.MUST_NOT_EXIST),
                         new GroupRestoreRecord.Terms(
                                 plan.referenceGroup(),
                                 plan.to(),
@@ -225,7 +225,7 @@ public final class GroupRestorePlanner {
             int count = (bytes.size() - ID_BYTES) / GroupRestoreOrderCrypto.PAD_BYTES;
             require(
                     count >= 1
-                            && count <= GroupRestoreOrderCrypto.MOST_PADS
+                            && count <= GroupRestoreOrderCrypto.MAX_PADS
                             && bytes.size() == ID_BYTES + count * GroupRestoreOrderCrypto.PAD_BYTES,
                     "a key has " + bytes.size() + " bytes");
             pads.put(

@@ -161,7 +161,7 @@ public final class GroupRestorer implements Runnable {
 
     /** False during a switchover, which waits for writes to stop. The other site then continues the jobs. */
     private boolean mayWork() {
-        return site.mayCommand() && site.state().draining().isEmpty();
+        return site.mayCommand() && site.state().pendingSwitchover().isEmpty();
     }
 
     private GroupRestoreRecord reload(GroupRestoreRecord job) {

@@ -47,7 +47,7 @@ final class AgentReportQuota {
             if (lines.length() <= TRUNCATED_FIELD_CHARS) {
                 return lines;
             }
-            return field.equals(JobRecord.LACKS)
+            return field.equals(JobRecord.MISSING_SOURCES_KEY)
                     ? MissingSourceDetector.sources(job).stream()
                             .filter(source ->
                                     lines.lines()

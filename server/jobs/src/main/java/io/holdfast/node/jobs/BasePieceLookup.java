@@ -37,7 +37,7 @@ final class BasePieceLookup {
             NodeRpcClients rpcClients,
             UUID client) {
         ClusterState state = queries.state();
-        if (state.backedMicros(client).isEmpty()
+        if (state.lastGoodBackupMicros(client).isEmpty()
                 || state.jobsOf(client).stream().anyMatch(JobRecord::isGoodBackup)) {
             return ticket;
         }

@@ -48,7 +48,7 @@ public record ClientUploadQuota(long limit, long sent, long sinceMicros) {
                                                         AgentReportTruncator.clampCount(
                                                                 sum + more)),
                                 queries.state()
-                                        .keepsJobsFrom()
+                                        .jobHistoryStart()
                                         .map(JobRecord::openedMicros)
                                         .filter(kept -> kept > since)
                                         .orElse(since)));

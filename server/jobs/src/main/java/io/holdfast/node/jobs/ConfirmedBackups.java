@@ -52,7 +52,7 @@ final class ConfirmedBackups {
                 queries.state(),
                 Stream.concat(
                         catalogs.history(client),
-                        catalogs.rowsFromClusterState(CatalogFilter.all().ofClient(client))));
+                        catalogs.rowsFromClusterState(CatalogFilter.all().withClient(client))));
     }
 
     /** Returns the parts of a source whose last confirmed backup came from the client's other machine. */

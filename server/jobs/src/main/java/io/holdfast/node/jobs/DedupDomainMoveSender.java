@@ -41,7 +41,7 @@ public final class DedupDomainMoveSender {
 
     /** Returns the client's newest move, if it is not withheld and leads to the client's configured domain. */
     public static Optional<DomainMove> deliverableMove(StateQueries queries, Resource client) {
-        return DedupDomainMoveFields.move(client)
+        return DedupDomainMoveFields.latestMove(client)
                 .filter(_ -> !waitsForDr(queries.state(), client))
                 .filter(move ->
                         queries.client(client.id())
@@ -110,7 +110,7 @@ public final class DedupDomainMoveSender {
                                     rpcClients
                                             .agent(JobPlanner.agentOf(queries, job), job.client())
                                             .getChannel())
-                            .withMaxInboundMessageSize(CertificateChainParser.MAX_ANSWER)
+                            .withMaxInboundMessageSize(CertificateChainParser.MAX_RESPONSE_BYTES)
                             .withDeadlineAfter(RPC_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
                             .tell(TellRequest.newBuilder().setMove(move.get()).build());
         } catch (StatusRuntimeException e) {

@@ -72,7 +72,7 @@ public interface DeviceConnection extends AutoCloseable {
 
         private static RemoteException toRemoteException(StatusRuntimeException cause) {
             RemoteException error = AgentReportTruncator.wrapError(cause);
-            return error instanceof RemoteException.Refused refused && refused.stale()
+            return error instanceof RemoteException.Refused refused && refused.isStaleEpoch()
                     ? new RemoteException.Unavailable(String.valueOf(error.getMessage()), cause)
                     : error;
         }

@@ -67,7 +67,8 @@ public final class DeviceSettingsJobRunner {
 
     static boolean isSettingsJob(JobRecord job) {
         Job.Pair pair = job.job().pairs().getFirst();
-        return SettingsPieceCodec.isNamedBy(job.isBackup() ? pair.input() : pair.output());
+        return SettingsPieceCodec.isSettingsIdentifier(
+                job.isBackup() ? pair.input() : pair.output());
     }
 
     /**
@@ -139,7 +140,7 @@ public final class DeviceSettingsJobRunner {
         PieceHeader header;
         try {
             header =
-                    SettingsPieceCodec.requireOrdered(
+                    SettingsPieceCodec.requireMatchesOrder(
                             reply.getPiece(),
                             reply.getTag(),
                             ordered,
@@ -199,7 +200,7 @@ public final class DeviceSettingsJobRunner {
 
     /** Converts a storage or catalog error to a failed outcome. Rethrows a refusal for a stale epoch. */
     private static Outcome failedOutcome(String what, RemoteException e) throws RemoteException {
-        if (e instanceof RemoteException.Refused refused && refused.stale()) {
+        if (e instanceof RemoteException.Refused refused && refused.isStaleEpoch()) {
             throw e;
         }
         return Outcome.newBuilder()
@@ -252,7 +253,7 @@ public final class DeviceSettingsJobRunner {
     }
 
     private static void store(StorageTarget storage, SettingsPiece piece) throws RemoteException {
-        StorageSession session = storage.replicate(UUID.randomUUID());
+        StorageSession session = storage.openReplicationSession(UUID.randomUUID());
         try (StorageClient.PutStream frames = storage.put(session)) {
             frames.put(piece.getData().toByteArray());
             frames.put(piece.getRoot().toByteArray());
@@ -316,7 +317,7 @@ public final class DeviceSettingsJobRunner {
 
     private static SettingsPiece fetch(StorageTarget storage, ChunkId piece)
             throws RemoteException {
-        StorageSession session = storage.replicate(UUID.randomUUID());
+        StorageSession session = storage.openReplicationSession(UUID.randomUUID());
         try {
             byte[] header = storage.read(session, piece);
             byte[] root = storage.read(session, onlyChild(header));

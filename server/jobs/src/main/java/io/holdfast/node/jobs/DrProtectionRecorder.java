@@ -131,7 +131,7 @@ public final class DrProtectionRecorder {
                 state.epoch(),
                 queries.mbr().revision(),
                 state.resources(Resource.Type.REVOCATION).size(),
-                state.storageMoves(),
+                state.failedOverStorages(),
                 PoolQueries.all(state));
     }
 
@@ -142,7 +142,7 @@ public final class DrProtectionRecorder {
     List<JobRecord> storedAtBothSites(StateQueries queries, List<JobRecord> waiting) {
         Site active = queries.state().epoch().site();
         ReplicationWaitRules awaited = new ReplicationWaitRules(queries.state());
-        Predicate<JobRecord> isHere = job -> job.epoch().site() == active && awaited.includes(job);
+        Predicate<JobRecord> isHere = job -> job.epoch().site() == active && awaited.isAwaited(job);
         List<JobRecord> there = storedAt(queries, waiting, active.peer());
         Set<JobRecord> found =
                 Set.copyOf(
@@ -190,7 +190,7 @@ public final class DrProtectionRecorder {
             return false;
         }
         Set<UUID> missing =
-                state.reports().stream()
+                state.divergenceReports().stream()
                         .flatMap(report -> report.resources().stream())
                         .flatMap(item -> item.theirs().stream())
                         .filter(resource -> resource.type() == Resource.Type.DOMAIN_KEY)
@@ -247,7 +247,7 @@ public final class DrProtectionRecorder {
                 BitSet missing =
                         rpcClients
                                 .storage(storage)
-                                .lacks(
+                                .missingPieces(
                                         asked.getFirst().id(),
                                         asked.stream()
                                                 .map(job -> job.pieceHeader().orElseThrow())
@@ -271,7 +271,7 @@ public final class DrProtectionRecorder {
     public boolean isShownProtected(ClusterState state, UUID job) {
         return state.job(job)
                         .map(JobRecord::isProtected)
-                        .orElseGet(() -> state.hasFilledDr() && state.isForgotten(job))
+                        .orElseGet(() -> state.hasSyncedDr() && state.isJobDropped(job))
                 && isShownProtected(job);
     }
 
@@ -286,7 +286,7 @@ public final class DrProtectionRecorder {
 
     /** Whether the backups of jobs that the cluster state has dropped may be shown as DR_PROTECTED. */
     public boolean areDroppedJobsProtected(ClusterState state) {
-        return state.hasFilledDr() && !isOtherSiteDamaged.getAsBoolean();
+        return state.hasSyncedDr() && !isOtherSiteDamaged.getAsBoolean();
     }
 
     private boolean isShownProtected(UUID job) {

@@ -145,13 +145,13 @@ public final class ExpiryLockPlanner {
         Identifier input = backup.pairs().getFirst().input();
         CatalogFilter filter =
                 CatalogFilter.all()
-                        .ofClient(client.id())
-                        .ofDataPiece(Source.place(input))
+                        .withClient(client.id())
+                        .withDataPiece(Source.place(input))
                         .between(ChronoUnit.MICROS.between(Instant.EPOCH, since), Long.MAX_VALUE);
         Map<UUID, CatalogRecord> rows = new HashMap<>();
         state.jobsOf(client.id()).stream()
                 .flatMap(job -> job.row().stream())
-                .filter(filter::passes)
+                .filter(filter::matches)
                 .forEach(row -> rows.put(row.piece(), row));
         try {
             catalogs.apply(filter).forEach(row -> rows.put(row.piece(), row.record()));
@@ -176,8 +176,8 @@ public final class ExpiryLockPlanner {
                         new Earlier(
                                 Instant.EPOCH.plus(row.backupTimeMicros(), ChronoUnit.MICROS),
                                 PolicyResource.lock(row.optional()),
-                                JobRecord.isWhole(row)
-                                        && !row.optional().containsKey(JobRecord.LEFT_OUT)
+                                JobRecord.hasAllSources(row)
+                                        && !row.optional().containsKey(JobRecord.LEFT_OUT_KEY)
                                         && !BackupFactsReader.of(state, row).label().isWarning()))
                 .toList();
     }

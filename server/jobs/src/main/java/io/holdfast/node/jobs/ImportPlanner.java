@@ -129,7 +129,7 @@ public final class ImportPlanner {
         fields.put(CatalogRecord.KEEP_UNTIL, Long.toString(keepUntilMicros(job)));
         if (!JobPlanner.coversAllSources(
                 reported.getOrDefault(CatalogRecord.SOURCES, "/").lines().toList(), client)) {
-            fields.put(JobRecord.PARTIAL, "true");
+            fields.put(JobRecord.PARTIAL_KEY, "true");
         }
         return fields;
     }

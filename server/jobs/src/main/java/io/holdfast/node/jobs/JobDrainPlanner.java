@@ -118,7 +118,7 @@ public final class JobDrainPlanner {
 
     /** Returns the checkpointed backups to resume: no switchover is in progress, and the active site backs up their client. */
     static List<JobRecord> resumableBackups(ClusterState state) {
-        if (!state.isSeeded() || state.draining().isPresent()) {
+        if (!state.isSeeded() || state.pendingSwitchover().isPresent()) {
             return List.of();
         }
         StateQueries queries = StateQueries.of(state);

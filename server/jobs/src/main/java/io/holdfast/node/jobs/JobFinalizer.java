@@ -121,7 +121,7 @@ final class JobFinalizer {
                             counted,
                             state == JobState.CHECKPOINTED
                                     ? JobDrainPlanner.checkpointMessage(
-                                            job, stateStore.state().draining())
+                                            job, stateStore.state().pendingSwitchover())
                                     : state.isComplete()
                                             ? outcome.getMessage()
                                             : failureMessage(job, outcome),
@@ -383,7 +383,7 @@ final class JobFinalizer {
     private static List<Endpoint> storageEndpoints(StateQueries queries, Identifier location) {
         Endpoint now = queries.toPhysical(location).endpoint();
         boolean moved =
-                queries.state().storageMoves().stream()
+                queries.state().failedOverStorages().stream()
                         .anyMatch(m -> m.storage().equals(location.endpoint()));
         Stream<Endpoint> others =
                 moved
@@ -448,10 +448,10 @@ final class JobFinalizer {
                         CatalogRecord.IMPORT_SERIES, Long.toHexString(outcome.getImportSeries()));
             }
             if (outcome.getAfterFailed()) {
-                fields.put(JobRecord.AFTER_FAILED, "true");
+                fields.put(JobRecord.AFTER_FAILED_KEY, "true");
             }
             if (outcome.getLeftOut() > 0) {
-                fields.put(JobRecord.LEFT_OUT, Long.toString(outcome.getLeftOut()));
+                fields.put(JobRecord.LEFT_OUT_KEY, Long.toString(outcome.getLeftOut()));
             }
             CatalogRecord record =
                     JobPlanner.catalogRow(queries, job, outcome.getSourceBytes(), fields);
@@ -461,7 +461,7 @@ final class JobFinalizer {
                 return row;
             } catch (RemoteException.Refused e) {
                 stateStore.onRefusal("catalog of job " + job.id(), e);
-                if (!e.stale()) {
+                if (!e.isStaleEpoch()) {
                     throw e;
                 }
                 throw new InterruptedException("overtaken"); // the next leader finishes the job
@@ -547,9 +547,10 @@ final class JobFinalizer {
      */
     private StateCommand.JobEnded withReason(StateCommand.JobEnded ended, EndReason reason) {
         Optional<JobRecord> job = stateStore.state().job(ended.job());
-        if (ended.state() == JobState.CHECKPOINTED && job.filter(JobRecord::isLog).isPresent()) {
-            return ended.with(
-                    JobState.CANCELLED, EndMessage.stored("Stopped for a switchover", reason));
+        if (ended.state() == JobState.CHECKPOINTED
+                && job.filter(JobRecord::isLogShipping).isPresent()) {
+            return ended.withOutcome(
+                    JobState.CANCELLED, EndMessage.encode("Stopped for a switchover", reason));
         }
         if (ended.state() == JobState.FAILED
                 && reason.isDisconnection()
@@ -557,9 +558,9 @@ final class JobFinalizer {
                         .flatMap(j -> StateQueries.of(stateStore.state()).client(j.client()))
                         .filter(client -> client.view().roaming())
                         .isPresent()) {
-            return ended.with(
+            return ended.withOutcome(
                     JobState.CANCELLED,
-                    EndMessage.stored(
+                    EndMessage.encode(
                             "Interrupted: the client is away, and is backed up when it is connected again. ("
                                     + ended.message()
                                             .replaceFirst("[.;] (Start|Check|Data|run) .*", "")
@@ -567,7 +568,7 @@ final class JobFinalizer {
                             EndReason.INTERRUPTED));
         }
         return ended.state() == JobState.FAILED || ended.state() == JobState.CANCELLED
-                ? ended.with(ended.state(), EndMessage.stored(ended.message(), reason))
+                ? ended.withOutcome(ended.state(), EndMessage.encode(ended.message(), reason))
                 : ended;
     }
 
@@ -592,9 +593,9 @@ final class JobFinalizer {
                             .toList();
             return PoolResponses.of(
                             stores,
-                            PoolResponses.PROMPT,
+                            PoolResponses.SHORT_GRACE,
                             at -> rpcClients.gcClient(Endpoint.parse(at)).endJob(job.id()))
-                    .given()
+                    .successes()
                     .values()
                     .stream()
                     .flatMap(Optional::stream)
@@ -612,7 +613,7 @@ final class JobFinalizer {
                 ended.state(),
                 ended.row(),
                 ended.pieceHeader(),
-                ended.totals().withStored(sent),
+                ended.totals().withBytesStored(sent),
                 ended.message(),
                 ended.stored());
     }
@@ -641,7 +642,7 @@ final class JobFinalizer {
         }
         progressTracker.appendError(
                 ended.job(), AgentReportQuota.TRUNCATION_NOTICE + ": " + ended.message());
-        return ended.with(ended.state(), AgentReportTruncator.truncateLine(ended.message()));
+        return ended.withOutcome(ended.state(), AgentReportTruncator.truncateLine(ended.message()));
     }
 
     private void acknowledgeToAgent(JobRecord job) {

@@ -50,7 +50,7 @@ public final class JobMachine {
     static long backupTimeMicros(JobRecord backup) {
         return JobPlanner.location(backup.job())
                 .param(OTHER_MACHINE_PARAM)
-                .filter(_ -> !backup.isLog())
+                .filter(_ -> !backup.isLogShipping())
                 .map(Long::parseLong)
                 .orElse(backup.openedMicros());
     }

@@ -359,7 +359,7 @@ public final class JobPlanner {
             optional.put(CatalogRecord.SOURCES, String.join("\n", parts));
         }
         if (!coversAllSources(pair.input(), client.view())) {
-            optional.put(JobRecord.PARTIAL, "true");
+            optional.put(JobRecord.PARTIAL_KEY, "true");
         }
         optional.put("job", job.id().toString());
         optional.put("epoch", job.epoch().toString());
@@ -624,7 +624,7 @@ public final class JobPlanner {
         Client client = clientOf(queries, job);
         CatalogRecord row = catalogRow(queries, job, 0, Map.of());
         List<JobRecord> before =
-                job.isLog()
+                job.isLogShipping()
                         ? NamedSourcePlanner.previousBackups(queries.state(), job, row)
                         : baseJobs(queries.state(), job).toList();
         // Skip failed backups, whose sizes are unverified.
@@ -653,8 +653,8 @@ public final class JobPlanner {
     static Stream<JobRecord> baseJobs(ClusterState state, JobRecord backup) {
         return state.jobsOf(backup.client()).stream()
                 .filter(j -> j.pieceHeader().isPresent() && j.expiredMicros() == 0)
-                .filter(j -> backup.isLog() || !j.isLog())
-                .limit(backup.isLog() ? Long.MAX_VALUE : MAX_BASE_PIECES);
+                .filter(j -> backup.isLogShipping() || !j.isLogShipping())
+                .limit(backup.isLogShipping() ? Long.MAX_VALUE : MAX_BASE_PIECES);
     }
 
     /** Builds a ticket that lets an agent read one piece. */

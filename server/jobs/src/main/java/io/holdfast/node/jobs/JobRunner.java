@@ -305,7 +305,8 @@ public final class JobRunner implements AutoCloseable {
         try {
             String message =
                     verdict.state() == JobState.CHECKPOINTED
-                            ? JobDrainPlanner.checkpointMessage(job, stateStore.state().draining())
+                            ? JobDrainPlanner.checkpointMessage(
+                                    job, stateStore.state().pendingSwitchover())
                             : "";
             progressTracker.appendError(job.id(), verdict.message());
             finalizer.commitEnd(
@@ -460,7 +461,7 @@ public final class JobRunner implements AutoCloseable {
                         e.getMessage() + ". " + e.next());
                 return;
             } catch (RemoteException.Refused e) {
-                if (e.stale()) {
+                if (e.isStaleEpoch()) {
                     stateStore.onRefusal("catalog of job " + id, e);
                     return;
                 }
@@ -529,7 +530,7 @@ public final class JobRunner implements AutoCloseable {
             try {
                 sendStopRequest(job, stopped.get());
             } catch (RemoteException.Refused e) {
-                if (e.stale()) {
+                if (e.isStaleEpoch()) {
                     throw new HigherEpoch(e);
                 }
                 throw e;
@@ -621,7 +622,7 @@ public final class JobRunner implements AutoCloseable {
         }
         if (job.continues().isEmpty()
                 || follower.timeouts.isStopRequested()
-                || stateStore.state().draining().isPresent()) {
+                || stateStore.state().pendingSwitchover().isPresent()) {
             return reported;
         }
         String message =
@@ -682,7 +683,7 @@ public final class JobRunner implements AutoCloseable {
                     null);
         } catch (StatusRuntimeException e) {
             RemoteException remote = AgentReportTruncator.wrapError(e);
-            if (remote instanceof RemoteException.Refused refused && refused.stale()) {
+            if (remote instanceof RemoteException.Refused refused && refused.isStaleEpoch()) {
                 throw new HigherEpoch(refused);
             }
             if (responded && !(remote instanceof RemoteException.Refused)) {

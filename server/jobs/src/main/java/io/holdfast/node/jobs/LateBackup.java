@@ -24,7 +24,7 @@ import java.util.stream.Stream;
 public record LateBackup(CatalogRecord row, List<String> sources) {
     /** Returns the newest late backup of each client. */
     public static Stream<LateBackup> all(ClusterState state) {
-        return state.reports().isEmpty()
+        return state.divergenceReports().isEmpty()
                 ? Stream.empty()
                 : StateQueries.of(state).clients().stream()
                         .filter(client -> client.view().drAddress().isPresent())
@@ -46,7 +46,7 @@ public record LateBackup(CatalogRecord row, List<String> sources) {
 
     private static List<String> missedSources(
             ClusterState state, JobRecord job, BackupFacts backup) {
-        if (state.reports().stream()
+        if (state.divergenceReports().stream()
                 .noneMatch(report -> report.epoch().compareTo(job.epoch()) >= 0)) {
             return List.of();
         }

@@ -54,7 +54,8 @@ record MissingSourceDetector(String source, Kind kind, long previousCount, long 
     private static final String MOUNTED_KEY = "mounted";
 
     /** All keys that {@link #catalogFields} may return. */
-    static final List<String> FIELD_KEYS = List.of(SOURCE_FILES_KEY, MOUNTED_KEY, JobRecord.LACKS);
+    static final List<String> FIELD_KEYS =
+            List.of(SOURCE_FILES_KEY, MOUNTED_KEY, JobRecord.MISSING_SOURCES_KEY);
 
     /** Limited because the cluster state stores the mount points with every backup. */
     private static final int MAX_MOUNTED_CHARS = 4_000;
@@ -224,7 +225,7 @@ record MissingSourceDetector(String source, Kind kind, long previousCount, long 
     /** Returns a source's file count in a backup; empty if the source is absent or incomplete there. */
     private static Optional<Long> fileCount(JobRecord job, String source) {
         Map<String, String> optional = job.row().map(CatalogRecord::optional).orElseThrow();
-        if (optional.getOrDefault(JobRecord.LACKS, "")
+        if (optional.getOrDefault(JobRecord.MISSING_SOURCES_KEY, "")
                 .lines()
                 .anyMatch(lost -> ClientResource.isIn(lost, source))) {
             return Optional.empty();
@@ -275,7 +276,7 @@ record MissingSourceDetector(String source, Kind kind, long previousCount, long 
         }
         if (!findings.isEmpty()) {
             fields.put(
-                    JobRecord.LACKS,
+                    JobRecord.MISSING_SOURCES_KEY,
                     findings.stream()
                             .map(MissingSourceDetector::source)
                             .collect(Collectors.joining("\n")));
@@ -311,7 +312,7 @@ record MissingSourceDetector(String source, Kind kind, long previousCount, long 
     static List<String> missingSources(CatalogRecord row, List<String> wanted) {
         String root = row.root().endsWith("/") ? row.root() : row.root() + "/";
         return wanted.isEmpty()
-                ? row.optional().getOrDefault(JobRecord.LACKS, "").lines().toList()
+                ? row.optional().getOrDefault(JobRecord.MISSING_SOURCES_KEY, "").lines().toList()
                 : wanted.stream()
                         .flatMap(path -> missingSources(row, root + path).stream())
                         .distinct()
@@ -321,7 +322,7 @@ record MissingSourceDetector(String source, Kind kind, long previousCount, long 
     /** Returns the missing or incomplete sources that overlap a path on the client. */
     private static List<String> missingSources(CatalogRecord row, String path) {
         return row.optional()
-                .getOrDefault(JobRecord.LACKS, "")
+                .getOrDefault(JobRecord.MISSING_SOURCES_KEY, "")
                 .lines()
                 .filter(lost -> ClientResource.overlap(path, Source.path(lost)))
                 .toList();

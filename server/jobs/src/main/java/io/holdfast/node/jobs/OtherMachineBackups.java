@@ -44,7 +44,7 @@ record OtherMachineBackups(
 
     /** Backs up the other machine if needed, before a job takes its slots. A new leader may safely repeat the call. */
     void runBefore(JobRecord job, BooleanSupplier isStopped) throws InterruptedException {
-        if (!(job.isLiveBackup() || job.isLog())
+        if (!(job.isLiveBackup() || job.isLogShipping())
                 || JobMachine.isOnOtherMachine(job)
                 || job.state() != JobState.OPEN) {
             return;
@@ -53,7 +53,7 @@ record OtherMachineBackups(
         confirmer.confirmReplicated(job);
         try {
             StateQueries queries = StateQueries.of(stateStore.state());
-            if (job.isLog() || JobMachine.unconfirmedSources(queries, job).isEmpty()) {
+            if (job.isLogShipping() || JobMachine.unconfirmedSources(queries, job).isEmpty()) {
                 return;
             }
             // A folder that was named by hand may not exist on the other machine.

@@ -99,7 +99,7 @@ public final class OwnerRestoreParams {
                                                         OwnerPermitCrypto.of(owner.resource())))
                                 .get(client.id()))
                 .filter(keys ->
-                        keys.containsAll(OwnerPermitCrypto.encoded(AgentPublicKey.all(client))))
+                        keys.containsAll(OwnerPermitCrypto.encodeKeys(AgentPublicKey.all(client))))
                 .isPresent();
     }
 }

@@ -70,7 +70,7 @@ record SuspectBackupMarker(RaftClusterStateStore stateStore, NodeRpcClients rpcC
         BackupMarks marks = BackupMarks.of(queries.state(), backup.client());
         CatalogFilter earlier =
                 CatalogFilter.all()
-                        .ofClient(backup.client())
+                        .withClient(backup.client())
                         .between(Long.MIN_VALUE, backup.backupTimeMicros());
         try {
             return new MergedCatalogReader(rpcClients, queries, queries.state().epoch().site())

@@ -70,7 +70,7 @@ final class MethodPackageMirror {
 
     /** Removes this copy of a package if it is damaged. */
     void verify(String sha256) throws IOException {
-        if (fileStore.has(sha256) && !fileStore.proves(sha256)) {
+        if (fileStore.has(sha256) && !fileStore.verifyOrDelete(sha256)) {
             LOG.warn("Package {} was damaged here, and is fetched again", sha256);
         }
     }

@@ -468,7 +468,8 @@ public final class MethodPushService implements MethodApi, JobRunner.Preparation
         Path file = mirror.fileStore().file(place.sha256());
         try {
             String content =
-                    Base64.getEncoder().encodeToString(PackageFileStore.part(file, place.offset()));
+                    Base64.getEncoder()
+                            .encodeToString(PackageFileStore.readPart(file, place.offset()));
             return new Part(place.sha256(), Files.size(file), place.offset(), content);
         } catch (IOException e) {
             throw new ApiException(

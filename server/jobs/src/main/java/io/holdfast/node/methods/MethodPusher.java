@@ -141,7 +141,7 @@ final class MethodPusher {
     }
 
     private Optional<Release> dueVersion() {
-        return rollout.due(
+        return rollout.versionToPush(
                 client, installedVersion().flatMap(Release::parse), lastReply.getSha256());
     }
 
@@ -161,7 +161,7 @@ final class MethodPusher {
         if (!lastReply.getPlatform().isEmpty()
                 && !lastReply.getStatementsDigest().equals(statements.digest())) {
             for (List<SignedAdminStatement> some :
-                    Lists.partition(statements.all(), SignedAdminStatement.STATEMENTS_AT_ONCE)) {
+                    Lists.partition(statements.all(), SignedAdminStatement.MAX_PER_REQUEST)) {
                 lastReply =
                         agent.query(
                                 newQuery()
@@ -211,7 +211,7 @@ final class MethodPusher {
                             + title
                             + "; install a newer one manually, once");
         }
-        Optional<MethodRollout.Item> item = rollout.item(version, lastReply.getPlatform());
+        Optional<MethodRollout.Item> item = rollout.findPackage(version, lastReply.getPlatform());
         if (item.isEmpty()) {
             return failed(
                     "There is no package of "
@@ -274,7 +274,7 @@ final class MethodPusher {
                                         .setOffset(offset)
                                         .setArchive(
                                                 ByteString.copyFrom(
-                                                        PackageFileStore.part(file, offset))));
+                                                        PackageFileStore.readPart(file, offset))));
             }
         } catch (StatusRuntimeException e) {
             if (e.getStatus().getCode() == Status.Code.DATA_LOSS) {

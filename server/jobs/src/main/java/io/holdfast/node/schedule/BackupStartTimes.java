@@ -42,7 +42,7 @@ public final class BackupStartTimes {
     public BackupStartTimes(StateQueries queries, Instant now) {
         this.queries = queries;
         this.now = now;
-        this.oldestRetainedJob = queries.state().keepsJobsFrom().map(JobRecord::id);
+        this.oldestRetainedJob = queries.state().jobHistoryStart().map(JobRecord::id);
     }
 
     private Optional<Plan> plan(Client client) {
@@ -91,7 +91,7 @@ public final class BackupStartTimes {
         UUID job = JobScheduler.jobId(client.id(), start.toEpochMilli());
         return queries.state().job(job).isPresent()
                 || (oldestRetainedJob.filter(first -> job.compareTo(first) < 0).isPresent()
-                        && queries.state().backedMicros(client.id()).orElse(0L)
+                        && queries.state().lastGoodBackupMicros(client.id()).orElse(0L)
                                 >= start.toEpochMilli() * 1000);
     }
 

@@ -164,7 +164,7 @@ final class DueBackupQueue {
         for (Client client :
                 ready.keySet().stream().flatMap(id -> queries.client(id).stream()).toList()) {
             Endpoint storage = storageOf.apply(client);
-            if (queries.state().draining().isPresent()) {
+            if (queries.state().pendingSwitchover().isPresent()) {
                 reasons.add(WaitReason.SWITCHOVER);
             } else if (!unreachableCatalogs.isEmpty()
                     && queries.currentAddress(queries.catalog(client).address())
@@ -298,7 +298,7 @@ final class DueBackupQueue {
                     .filter(JobRecord::isLiveBackup)
                     .findFirst()
                     .map(JobRecord::openedMicros)
-                    .or(() -> queries.state().backedMicros(client.id()))
+                    .or(() -> queries.state().lastGoodBackupMicros(client.id()))
                     .orElse(0L);
         }
 

@@ -276,7 +276,7 @@ public final class JobScheduler {
                         && !job.recovered()
                         && job.epoch().site() != state.epoch().site();
         return (interrupted || stranded)
-                && state.backedMicros(job.client()).orElse(0L) <= job.openedMicros();
+                && state.lastGoodBackupMicros(job.client()).orElse(0L) <= job.openedMicros();
     }
 
     private static Optional<JobRecord> lastScheduledBackup(StateQueries queries, Client client) {

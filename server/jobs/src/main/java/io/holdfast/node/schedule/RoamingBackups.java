@@ -36,7 +36,7 @@ final class RoamingBackups {
         }
         Instant lastAttempt =
                 last.map(JobRecord::openedMicros)
-                        .or(() -> queries.state().backedMicros(client.id()))
+                        .or(() -> queries.state().lastGoodBackupMicros(client.id()))
                         .map(micros -> Instant.ofEpochMilli(micros / 1000))
                         .orElseGet(() -> BackupStartTimes.addedAt(client));
         long dayAgo = now.minus(Duration.ofDays(1)).toEpochMilli() * 1000;

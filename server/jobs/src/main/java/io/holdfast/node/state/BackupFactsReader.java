@@ -53,10 +53,10 @@ public final class BackupFactsReader {
     }
 
     private static String stateOf(ClusterState state, CatalogRecord row) {
-        if (state.expiry(row.piece()).filter(ExpiredPiece::isEverywhere).isPresent()) {
+        if (state.expiry(row.piece()).filter(ExpiredPiece::isExpiredEverywhere).isPresent()) {
             return "EXPIRED";
         }
-        if (state.ending(row.piece()).isPresent()) {
+        if (state.pendingExpiry(row.piece()).isPresent()) {
             return "ENDING";
         }
         Optional<JobRecord> job =
@@ -64,7 +64,7 @@ public final class BackupFactsReader {
         if (job.isPresent() && state.lostPieces().contains(job.get().id())) {
             return "LOST";
         }
-        return job.filter(maker -> maker.recovered() && !maker.isLog()).isPresent()
+        return job.filter(maker -> maker.recovered() && !maker.isLogShipping()).isPresent()
                 ? "RECOVERED_FROM_DIVERGENCE"
                 : "NORMAL";
     }

@@ -55,7 +55,7 @@ public record BackupMarks(UUID client, List<BackupMarks.MarkedBackup> entries, l
     public static BackupMarks of(ClusterState state, UUID client) {
         return state.resource(Resource.Type.OWNER_NOTE, NAME_PREFIX + client)
                 .map(BackupMarks::parse)
-                .orElseGet(() -> new BackupMarks(client, List.of(), StateCommand.NEW));
+                .orElseGet(() -> new BackupMarks(client, List.of(), StateCommand.MUST_NOT_EXIST));
     }
 
     /** Returns the marks of each client that has any. */

@@ -79,7 +79,7 @@ public record CatalogResponses<T>(
                         server ->
                                 rpcClients
                                         .catalog(server)
-                                        .listAll(CatalogFilter.all().ofClient(client)),
+                                        .listAll(CatalogFilter.all().withClient(client)),
                 batchSize);
     }
 
@@ -135,7 +135,8 @@ public record CatalogResponses<T>(
             NodeRpcClients rpcClients, StateQueries queries, UUID client) {
         return queryAll(
                 activeServers(queries),
-                server -> rpcClients.catalog(server).listAll(CatalogFilter.all().ofClient(client)));
+                server ->
+                        rpcClients.catalog(server).listAll(CatalogFilter.all().withClient(client)));
     }
 
     private static List<Endpoint> activeServers(StateQueries queries) {
@@ -154,7 +155,8 @@ public record CatalogResponses<T>(
         boolean stale =
                 failures.values().stream()
                         .anyMatch(e ->
-                                e instanceof RemoteException.Refused refused && refused.stale());
+                                e instanceof RemoteException.Refused refused
+                                        && refused.isStaleEpoch());
         throw new ApiException(
                 stale ? ApiException.Kind.STALE_EPOCH : ApiException.Kind.UNAVAILABLE,
                 failures.entrySet().stream()

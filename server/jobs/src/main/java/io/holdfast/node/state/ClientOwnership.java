@@ -106,7 +106,7 @@ public final class ClientOwnership {
                         account.derived()
                                 .get(
                                         IS_OWNER_KEY,
-                                        () -> UserAccount.of(account.resource()).isOwner()))
+                                        () -> UserAccount.of(account.resource()).isDataOwner()))
                 .map(VersionedResource::resource);
     }
 

@@ -75,7 +75,7 @@ public record MachinesInService(
                 client,
                 info.getOrDefault(CHANGES_KEY, "").lines().map(Change::parse).toList(),
                 info.getOrDefault(REPLICATED_KEY, "").lines().collect(Collectors.toSet()),
-                note.map(VersionedResource::version).orElse(StateCommand.NEW));
+                note.map(VersionedResource::version).orElse(StateCommand.MUST_NOT_EXIST));
     }
 
     /** The machine that a client's name refers to while a site is active. */

@@ -97,7 +97,8 @@ public final class MasterBackupRecordFile implements AutoCloseable {
             Mbr mbr =
                     MbrFormat.parse(
                             text,
-                            ClusterFolderLayout.publicKey(identityDir.resolve("cluster-pub.pem")));
+                            ClusterFolderLayout.readEdOrEcPublicKey(
+                                    identityDir.resolve("cluster-pub.pem")));
             MasterBackupRecordFile opened =
                     new MasterBackupRecordFile(
                             file,
@@ -105,7 +106,7 @@ public final class MasterBackupRecordFile implements AutoCloseable {
                             ClusterFolderLayout.readClusterKey(identityDir),
                             retryDelay,
                             mbr);
-            opened.initRecoveryKeys(MbrRecoveryKeys.in(text));
+            opened.initRecoveryKeys(MbrRecoveryKeys.fromMbrText(text));
             return opened;
         } catch (FormatException e) {
             throw new IOException(
@@ -122,7 +123,7 @@ public final class MasterBackupRecordFile implements AutoCloseable {
     private synchronized void initRecoveryKeys(Optional<MbrRecoveryKeys> existing) {
         recoveryKeys = existing;
         Path home = identityDir.resolveSibling("");
-        if (!Files.isDirectory(ClusterFolderLayout.members(home))) {
+        if (!Files.isDirectory(ClusterFolderLayout.memberCaFolder(home))) {
             return;
         }
         try {
@@ -138,7 +139,7 @@ public final class MasterBackupRecordFile implements AutoCloseable {
 
     /** Rewrites the file's recovery keys if the sealed issuer in {@code home} has changed. */
     synchronized void refreshRecoveryKeys(Path home) throws IOException {
-        EscrowedFiles issuer = EscrowedFiles.issuer(home);
+        EscrowedFiles issuer = EscrowedFiles.readMemberCa(home);
         if (recoveryKeys.filter(own -> own.issuer().equals(issuer)).isEmpty()) {
             KeyPair pair =
                     new KeyPair(
@@ -168,11 +169,11 @@ public final class MasterBackupRecordFile implements AutoCloseable {
      * Adopts a new MBR and writes it, retrying in the background on failure. Ignores an older MBR, so that replaying the log
      * cannot bring back old sites.
      *
-     * @param promise the highest epoch that this node has accepted; see {@link TopologyChangeSteps#hasLost}
+     * @param promise the highest epoch that this node has accepted; see {@link TopologyChangeSteps#isMbrFileSuperseded}
      */
     public synchronized void update(Mbr next, Epoch promise) {
         if (next.isOlderThan(current)
-                && !TopologyChangeSteps.hasLost(
+                && !TopologyChangeSteps.isMbrFileSuperseded(
                         current.epoch(),
                         next.epoch(),
                         next.revision() > current.revision(),

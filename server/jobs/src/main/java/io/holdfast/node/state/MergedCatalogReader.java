@@ -69,9 +69,9 @@ public final class MergedCatalogReader {
             Endpoint at = queries.addressAt(catalog.address(), site).orElse(catalog.address());
             RemoteException error = responses.failures().get(at);
             if (error != null) {
-                CatalogFilter own = filter.ofOrigin(catalog.name());
+                CatalogFilter own = filter.withOrigin(catalog.name());
                 Optional<List<CatalogPiece>> there =
-                        queryOtherSite(catalog, other -> other.newest(own, limit));
+                        queryOtherSite(catalog, other -> other.listNewest(own, limit));
                 there.ifPresent(pieces -> rows.addAll(rows(pieces)));
                 rowsFromClusterState(own).forEach(rows::add);
                 silent.add(describeUnreachable(catalog.name(), at, error, there.isPresent()));
@@ -115,7 +115,7 @@ public final class MergedCatalogReader {
 
     private List<CatalogRow> page(UUID client, long beforeMicros, int rows) {
         CatalogFilter filter =
-                CatalogFilter.all().ofClient(client).between(Long.MIN_VALUE, beforeMicros);
+                CatalogFilter.all().withClient(client).between(Long.MIN_VALUE, beforeMicros);
         Rows known = newestAvailable(filter, rows);
         return known.unreachable().stream().allMatch(catalog -> catalog.standIn() != null)
                 ? known.rows()
@@ -124,7 +124,7 @@ public final class MergedCatalogReader {
 
     /** Finds an unexpired piece's row in the cluster state or at the other site, for when its catalog is unreachable. */
     Optional<CatalogRow> fallbackRow(UUID piece) {
-        if (queries.state().expiry(piece).filter(ExpiredPiece::isEverywhere).isPresent()) {
+        if (queries.state().expiry(piece).filter(ExpiredPiece::isExpiredEverywhere).isPresent()) {
             return Optional.empty();
         }
         return rowsFromClusterState(CatalogFilter.all())
@@ -151,9 +151,9 @@ public final class MergedCatalogReader {
      */
     public boolean isNeeded(CatalogResource catalog) {
         ClusterState state = queries.state();
-        CatalogFilter own = CatalogFilter.all().ofOrigin(catalog.name());
+        CatalogFilter own = CatalogFilter.all().withOrigin(catalog.name());
         if (state.jobs().stream().anyMatch(job -> willWriteTo(job, catalog))
-                || !queryBothSites(catalog, one -> one.newest(own, 1)).isEmpty()) {
+                || !queryBothSites(catalog, one -> one.listNewest(own, 1)).isEmpty()) {
             return true;
         }
         return !state.expiries().isEmpty()
@@ -176,7 +176,7 @@ public final class MergedCatalogReader {
                                 .flatMap(at -> queries.addressAt(catalog.address(), at).stream())
                                 .toList(),
                         server -> query.execute(rpcClients.catalog(server, FALLBACK_TIMEOUT)));
-        return queries.state().keepsJobsFrom().isPresent()
+        return queries.state().jobHistoryStart().isPresent()
                 ? responses.requireAny()
                 : responses.found();
     }
@@ -184,7 +184,7 @@ public final class MergedCatalogReader {
     private CatalogResponses<CatalogPiece> queryNewest(CatalogFilter filter, int limit) {
         return CatalogResponses.queryAll(
                 NodeRpcClients.resolveAll(queries, queries.catalogAddresses(), site),
-                server -> rpcClients.catalog(server).newest(filter, limit));
+                server -> rpcClients.catalog(server).listNewest(filter, limit));
     }
 
     private interface Question {
@@ -220,7 +220,7 @@ public final class MergedCatalogReader {
                                 && job.expiredMicros() == 0)
                 .map(job ->
                         new CatalogRow(job.row().orElseThrow(), job.pieceHeader().orElseThrow()))
-                .filter(row -> filter.passes(row.record()));
+                .filter(row -> filter.matches(row.record()));
     }
 
     private CatalogApi.Silent describeUnreachable(

@@ -43,7 +43,7 @@ public final class MixedVersionGuard {
                             requireRelease(
                                     needed, resource.type().word() + " '" + resource.name() + "'"));
         } else if (command instanceof StateCommand.JobOpened job
-                && job.level().equals(JobRecord.IMPORT)) {
+                && job.level().equals(JobRecord.IMPORT_LEVEL)) {
             // A node of 0.2 would treat an import as a current backup.
             requireRelease(new Release(0, 3, 0), "the import");
         }
@@ -98,7 +98,7 @@ public final class MixedVersionGuard {
         // A leader of 0.2 would not bring the move to the client's agents, and their backups would
         // fail.
         return resource.type() == Resource.Type.CLIENT
-                        && resource.optional().containsKey(DedupDomainMoveFields.MOVE)
+                        && resource.optional().containsKey(DedupDomainMoveFields.MOVE_KEY)
                 ? Optional.of(new Release(0, 3, 0))
                 : Optional.empty();
     }

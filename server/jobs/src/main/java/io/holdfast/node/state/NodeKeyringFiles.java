@@ -63,7 +63,7 @@ public final class NodeKeyringFiles implements RaftHostEventListener {
     /** Brings the files up to date with this state. */
     public synchronized void synchronize(ClusterState state) {
         Optional<Seen> now =
-                state.resource(Resource.Type.DOMAIN_KEY, ClusterFolderCreator.DOMAIN_KEY)
+                state.resource(Resource.Type.DOMAIN_KEY, ClusterFolderCreator.DEFAULT_DOMAIN_KEY)
                         .map(VersionedResource::resource)
                         .map(holder -> new Seen(holder, state.epoch()));
         if (now.isEmpty() || now.get().equals(lastApplied)) {
@@ -72,8 +72,8 @@ public final class NodeKeyringFiles implements RaftHostEventListener {
         try {
             DomainKeyResource holder = DomainKeyResource.of(now.get().domainKey());
             targetKeyring = KeyringSlots.keyring(holder).orElse(null);
-            if (targetKeyring != null && folder.hasIssuer()) {
-                folder.adopt(holder, state.epoch());
+            if (targetKeyring != null && folder.hasMemberCa()) {
+                folder.updateFrom(holder, state.epoch());
                 mbrFile.refreshRecoveryKeys(folder.home());
             }
             lastApplied = now.get();
@@ -101,13 +101,14 @@ public final class NodeKeyringFiles implements RaftHostEventListener {
     private boolean isInAllFiles(Keyring keyring) {
         Optional<Keyring> expected = Optional.of(keyring);
         try {
-            if ((folder.hasIssuer() && !folder.keyring().equals(expected))
+            if ((folder.hasMemberCa() && !folder.keyring().equals(expected))
                     || !matchesKeyring(
                             TextFiles.decode(Files.readAllBytes(config.mbr())), keyring)) {
                 return false;
             }
-            if (config.is(NodeConfig.STORAGE)) {
-                for (Path copy : StoreKeysFile.copies(new NodeStoreBinding(config).folder())) {
+            if (config.hasRole(NodeConfig.STORAGE)) {
+                for (Path copy :
+                        StoreKeysFile.copyPaths(new NodeStoreBinding(config).storeFolder())) {
                     if (StoreKeysFile.readCopy(copy, _ -> {})
                             .filter(keys ->
                                     keys.keyring().equals(expected)
@@ -125,7 +126,7 @@ public final class NodeKeyringFiles implements RaftHostEventListener {
 
     /** True for an MBR without recovery keys, because no passphrase unlocks anything in it. */
     private static boolean matchesKeyring(String mbrText, Keyring keyring) {
-        return MbrRecoveryKeys.in(mbrText)
+        return MbrRecoveryKeys.fromMbrText(mbrText)
                 .map(keys -> keys.issuer().keyring().equals(Optional.of(keyring)))
                 .orElse(true);
     }

@@ -108,7 +108,7 @@ public final class NodeRpcClients implements AutoCloseable {
                                 PoolQueries.poolMap(clusterState.get(), storage)
                                         .map(PoolMap::print)
                                         .orElse(""))
-                        .setEndMicros(JobTickets.endMicros(clock))
+                        .setEndMicros(JobTickets.expiryMicros(clock))
                         .build(),
                 tls);
     }
@@ -238,12 +238,12 @@ public final class NodeRpcClients implements AutoCloseable {
 
     /** Drops the channels to an endpoint that have failed to connect, and would repeat that failure to the next caller. */
     public void dropFailedChannels(Endpoint endpoint) {
-        channels.forgetFailed(endpoint);
+        channels.evictFailed(endpoint);
     }
 
     /** Closes the channels to agents that have been revoked since they connected. */
     public void closeRevokedChannels() {
-        channels.cutRevoked();
+        channels.evictRevoked();
     }
 
     /** Returns a client for a storage address, which may stand for a single store or a pool. */
@@ -256,12 +256,12 @@ public final class NodeRpcClients implements AutoCloseable {
     /** Finds a piece at a storage address, including on members that are leaving its pool and still hold the piece. */
     public Optional<StoredPiece> findPiece(Endpoint endpoint, ChunkId header)
             throws RemoteException {
-        Optional<StoredPiece> found = storage(endpoint).piece(header);
+        Optional<StoredPiece> found = storage(endpoint).findPiece(header);
         for (PoolMap.Member leaver :
                 PoolQueries.poolAt(clusterState.get(), endpoint)
                         .map(PoolResource::leaving)
                         .orElse(List.of())) {
-            found = found.isPresent() ? found : store(leaver.endpoint()).piece(header);
+            found = found.isPresent() ? found : store(leaver.endpoint()).findPiece(header);
         }
         return found;
     }

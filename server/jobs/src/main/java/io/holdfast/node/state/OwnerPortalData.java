@@ -99,7 +99,9 @@ public final class OwnerPortalData {
                                         Stream.of(
                                                         account.info()
                                                                 .getOrDefault(
-                                                                        UserAccount.DETAIL, ""),
+                                                                        UserAccount
+                                                                                .AUTH_DETAIL_FIELD,
+                                                                        ""),
                                                         account.name())
                                                 .filter(name -> name.contains("@"))
                                                 .findFirst()

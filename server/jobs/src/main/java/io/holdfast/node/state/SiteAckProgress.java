@@ -35,7 +35,7 @@ public final class SiteAckProgress {
     /** @param floorIndex the applied index when this node became leader */
     public SiteAckProgress(@Nullable SiteAckWaiter ackWaiter, long floorIndex) {
         this.ackWaiter = ackWaiter;
-        this.ackTracker = ackWaiter == null ? null : ackWaiter.book();
+        this.ackTracker = ackWaiter == null ? null : ackWaiter.tracker();
         this.floorIndex = floorIndex;
     }
 

@@ -90,7 +90,7 @@ public final class StateQueries {
     /** Maps the addresses of failed-over storages, and of their devices, to the site that serves them. */
     private Map<Endpoint, Site> storageOverrides() {
         Map<Endpoint, Site> overrides = new HashMap<>();
-        for (FailedOverStorage move : state.storageMoves()) {
+        for (FailedOverStorage move : state.failedOverStorages()) {
             if (move.isActive()) {
                 overrides.put(move.storage(), move.servedAt());
                 devices().stream()
@@ -275,7 +275,7 @@ public final class StateQueries {
                         .flatMap(name -> state.resource(Resource.Type.POLICY, name));
         return Stream.of(state.resource(client), group, policy)
                 .flatMap(Optional::stream)
-                .mapToLong(VersionedResource::ruledMicros)
+                .mapToLong(VersionedResource::retentionChangedMicros)
                 .max()
                 .orElse(0);
     }
@@ -341,7 +341,7 @@ public final class StateQueries {
 
     /** Resolves an identifier as if everything were served at one site. */
     AddressResolution resolve(Identifier logical, Site site) {
-        return resolve(logical, EndpointSiteMap.at(site));
+        return resolve(logical, EndpointSiteMap.allAt(site));
     }
 
     /** A survivor's identifiers resolve unchanged: neither it nor the systems that they name have moved. */
@@ -384,7 +384,7 @@ public final class StateQueries {
     private Optional<Endpoint> endpoint(Endpoint local, EndpointSiteMap siteMap) {
         return isSurvivorAt(local, siteMap)
                 ? Optional.of(local)
-                : AddressResolver.endpoint(local, siteMap, state.addresses())
+                : AddressResolver.resolveEndpoint(local, siteMap, state.addresses())
                         .map(at -> applyNodeMove(local, at));
     }
 
@@ -420,7 +420,8 @@ public final class StateQueries {
 
     /** Returns the only site that still keeps a piece. Empty if both or neither do, or if that site was declared lost. */
     public Optional<Site> onlySiteKeeping(UUID piece) {
-        return state.keeper(piece).filter(site -> !state.isAbandoned(site) && !state.hasOneSite());
+        return state.soleKeepingSite(piece)
+                .filter(site -> !state.isAbandoned(site) && !state.hasOneSite());
     }
 
     /** Resolves a read of a piece at the only site that keeps it, if any, and otherwise as usual. */
@@ -442,7 +443,7 @@ public final class StateQueries {
 
     /** Where a local endpoint is served at a site; empty when nothing maps it. */
     public Optional<Endpoint> addressAt(Endpoint local, Site site) {
-        return endpoint(local, EndpointSiteMap.at(site));
+        return endpoint(local, EndpointSiteMap.allAt(site));
     }
 
     /** Where a local endpoint is served now; empty when nothing maps it. */

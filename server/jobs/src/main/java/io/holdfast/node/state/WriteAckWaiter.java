@@ -125,7 +125,7 @@ public final class WriteAckWaiter {
      */
     public void checkAckPolicy(String subject) {
         ClusterState state = leader.state();
-        if (state.bindingPolicy() == AckPolicy.PROTECTION && isOtherSiteAway()) {
+        if (state.effectiveAckPolicy() == AckPolicy.PROTECTION && isOtherSiteAway()) {
             addCount(Outcome.REFUSED, 1);
             throw new ApiException(
                     ApiException.Kind.REFUSED,
@@ -134,7 +134,7 @@ public final class WriteAckWaiter {
                             + ": the cluster's ack policy is protection, and site "
                             + state.epoch().site().peer().word()
                             + " has acknowledged nothing since "
-                            + Moment.of(state.repl().sinceMicros()).iso()
+                            + Moment.of(state.replicationStatus().sinceMicros()).iso()
                             + " (replication is "
                             + leader.replication()
                             + ")",
@@ -165,9 +165,11 @@ public final class WriteAckWaiter {
                 WriteAckRules.Lead lead = leader.leadership(lineage);
                 boolean isLeader = lead != WriteAckRules.Lead.LOST;
                 AckPolicy policy =
-                        policyApplies ? leader.state().bindingPolicy() : AckPolicy.AVAILABILITY;
+                        policyApplies
+                                ? leader.state().effectiveAckPolicy()
+                                : AckPolicy.AVAILABILITY;
                 WriteAckRules answer =
-                        WriteAckRules.of(
+                        WriteAckRules.decide(
                                 isLeader
                                         && leader.protectedIndex() >= index
                                         && !leader.state().hasOneSite(),
@@ -287,7 +289,7 @@ public final class WriteAckWaiter {
     /** Computes the {@link RpoAtRisk} of a cluster state. Pure. */
     public static RpoAtRisk atRisk(
             ClusterState state, long protectedIndex, long applied, long nowMicros) {
-        ReplicationStatus repl = state.repl();
+        ReplicationStatus repl = state.replicationStatus();
         long since =
                 repl.mode() == ReplicationStatus.Mode.SYNC || repl.sinceMicros() == 0
                         ? nowMicros

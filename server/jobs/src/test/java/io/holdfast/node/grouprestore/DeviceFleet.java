@@ -146,7 +146,7 @@ public final class DeviceFleet implements GroupRestorer.ActiveSite {
         Map<PublicKey, byte[]> known = new ConcurrentHashMap<>();
         return other -> {
             if (!known.containsKey(other)) {
-                known.put(other, GroupRestoreOrderCrypto.Agreement.of(key).with(other));
+                known.put(other, GroupRestoreOrderCrypto.Agreement.of(key).sharedSecret(other));
             }
             return known.get(other);
         };
@@ -248,7 +248,7 @@ public final class DeviceFleet implements GroupRestorer.ActiveSite {
             try {
                 reply = device.write(request.build(), this);
             } catch (IOException e) {
-                throw AgentReportTruncator.wrapError(DeviceSettingsService.told(e));
+                throw AgentReportTruncator.wrapError(DeviceSettingsService.toRpcError(e));
             }
             if (lost > 0) {
                 lost--;
@@ -308,7 +308,7 @@ public final class DeviceFleet implements GroupRestorer.ActiveSite {
         }
 
         @Override
-        public void keep(DeviceSettingsHandler.Obeyed order) {
+        public void save(DeviceSettingsHandler.Obeyed order) {
             last = Optional.of(order);
         }
     }

@@ -92,7 +92,7 @@ final class DeviceNetwork implements AutoCloseable {
                 reply.onNext(call.call());
                 reply.onCompleted();
             } catch (Exception e) {
-                reply.onError(DeviceSettingsService.told(e));
+                reply.onError(DeviceSettingsService.toRpcError(e));
             }
         }
     }

@@ -47,8 +47,8 @@ class DedupDomainMoveSenderTest {
                 TestCluster.client("db1", "127.10.11.24:3456", "")
                         .toResource(UUID.randomUUID())
                         .withOptional(
-                                AgentPublicKey.field(Site.LOCAL),
-                                new AgentPublicKey(Instant.EPOCH, recorded).print());
+                                AgentPublicKey.fieldName(Site.LOCAL),
+                                new AgentPublicKey(Instant.EPOCH, recorded).toFieldValue());
         return DedupDomainMoveSender.failureOf(client, Site.LOCAL, move, reply)
                 .map(e -> e.getMessage() + ". " + e.next());
     }

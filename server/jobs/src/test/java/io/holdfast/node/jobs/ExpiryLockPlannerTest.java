@@ -186,7 +186,7 @@ class ExpiryLockPlannerTest {
                 planned(
                         2,
                         filter ->
-                                filter.passes(row)
+                                filter.matches(row)
                                         ? List.of(new CatalogRow(row, TestCluster.chunkId(1)))
                                         : List.of());
         assertThat(ExpiryLockPlanner.lockOf(listed)).contains(Duration.ofDays(35));

@@ -45,7 +45,8 @@ class JobDrainPlannerTest {
         TestCluster cluster = TestCluster.create();
         JobRecord job = cluster.backup(TestCluster.CRIT, 1);
         cluster.apply(new StateCommand.SwitchPrepare(Site.DR, "tidy", "ada", 0));
-        String message = JobDrainPlanner.checkpointMessage(job, cluster.state().draining());
+        String message =
+                JobDrainPlanner.checkpointMessage(job, cluster.state().pendingSwitchover());
         assertThat(message)
                 .isEqualTo("Checkpointed by the switchover to dr; what it had stored is kept");
         JobRecord stopped = cluster.end(job, JobState.CHECKPOINTED, message);

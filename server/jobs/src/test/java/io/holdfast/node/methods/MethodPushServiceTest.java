@@ -115,7 +115,7 @@ class MethodPushServiceTest implements MethodPushService.Peers {
         Release one = new Release(1, 0, 0);
         MethodRollout tar =
                 MethodRollout.none("tar")
-                        .with(
+                        .withPackage(
                                 new MethodRollout.Item(
                                         one,
                                         "acme",
@@ -123,7 +123,7 @@ class MethodPushServiceTest implements MethodPushService.Peers {
                                         JoinToken.digest("x"),
                                         1))
                         .staged(one, 100, List.of())
-                        .at(Instant.EPOCH);
+                        .withTimestamp(Instant.EPOCH);
         cluster.put(
                         TestCluster.client("crit", "127.10.11.22:" + agent.port(), "")
                                 .toResource(TestCluster.CRIT))
@@ -233,7 +233,7 @@ class MethodPushServiceTest implements MethodPushService.Peers {
                 reply -> {
                     cluster.put(
                             SignedAdminStatement.sign(
-                                            MethodRollout.none("tar").at(now),
+                                            MethodRollout.none("tar").withTimestamp(now),
                                             PKI.of("operator", "ada"))
                                     .toResource());
                     reply.onNext(PushReply.getDefaultInstance());

@@ -59,7 +59,8 @@ class MethodPusherTest {
                         return PushReply.newBuilder().setAcknowledged(acknowledges).build();
                     }
                 };
-        MethodRollout rollout = MethodRollout.none("tar").with(ITEM).staged(ONE, 100, List.of());
+        MethodRollout rollout =
+                MethodRollout.none("tar").withPackage(ITEM).staged(ONE, 100, List.of());
         MethodStatements said = new MethodStatements(List.of(), Map.of("tar", rollout), "");
         return new MethodPusher(
                         agent,

@@ -25,7 +25,7 @@ class MixedVersionGuardTest {
     void anAlertWithAReportWaitsForTheLastNode() {
         StateCommand report =
                 put(
-                        EditableResourceType.ALERT.resource(
+                        EditableResourceType.ALERT.toResource(
                                 new UUID(7, 7),
                                 "ops",
                                 Map.of("via", "slack", "report", "daily"),
@@ -41,7 +41,7 @@ class MixedVersionGuardTest {
         Resource client =
                 TestCluster.create().state().resource(TestCluster.CRIT).orElseThrow().resource();
         mixed.requireSupported(put(client));
-        StateCommand moved = put(client.withOptional(DedupDomainMoveFields.MOVE, "AA=="));
+        StateCommand moved = put(client.withOptional(DedupDomainMoveFields.MOVE_KEY, "AA=="));
         // Without Raft: the command must not get so far.
         RaftClusterStateStore log =
                 new RaftClusterStateStore(
@@ -72,7 +72,7 @@ class MixedVersionGuardTest {
                         "2h");
         StateCommand device =
                 put(
-                        EditableResourceType.DEVICE.resource(
+                        EditableResourceType.DEVICE.toResource(
                                 new UUID(7, 7), "pool", fields, "", Optional.empty()));
         assertThatThrownBy(() -> mixed.requireSupported(device))
                 .hasMessageContaining("device 'pool': it needs 0.3");

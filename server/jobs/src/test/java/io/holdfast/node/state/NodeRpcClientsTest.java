@@ -28,8 +28,8 @@ class NodeRpcClientsTest {
                 TestCluster.client("crit", HOME.toString(), drAddress.toString())
                         .toResource(TestCluster.CRIT);
         for (Map.Entry<Site, PublicKey> key : keys.entrySet()) {
-            String text = new AgentPublicKey(Instant.EPOCH, key.getValue()).print();
-            client = client.withOptional(AgentPublicKey.field(key.getKey()), text);
+            String text = new AgentPublicKey(Instant.EPOCH, key.getValue()).toFieldValue();
+            client = client.withOptional(AgentPublicKey.fieldName(key.getKey()), text);
         }
         return client;
     }

@@ -22,7 +22,7 @@ class SiteAckProgressTest {
     private void acknowledge(long index) {
         UUID disk = new UUID(1, 1);
         book.admit("d1", disk);
-        book.enter(
+        book.recordAck(
                 new SiteAck(LINEAGE, TestCluster.FIRST, index, "d1", disk, TestCluster.FIRST),
                 index);
     }

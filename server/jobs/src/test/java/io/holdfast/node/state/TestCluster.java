@@ -89,7 +89,7 @@ public final class TestCluster {
         TestCluster cluster = new TestCluster(ClusterState.empty());
         cluster.apply(FIRST, StateCommand.EpochChange.first(FIRST, LOCAL_LINEAGE, "init"));
         cluster.apply(new StateCommand.PutMbr(mbr()));
-        ReferentialIntegrity.inOrder(resources()).forEach(cluster::put);
+        ReferentialIntegrity.inDependencyOrder(resources()).forEach(cluster::put);
         return cluster;
     }
 
@@ -292,7 +292,7 @@ public final class TestCluster {
     public TestCluster handOver(String member, TestCluster lost) {
         UUID lineage = lost.state.epochs().getLast().change().lineage();
         DivergenceReport report =
-                DivergenceDetector.report(
+                DivergenceDetector.buildReport(
                         member,
                         lineage,
                         DivergenceDetector.forkOf(lineage, lost.state, state).orElseThrow(),
@@ -342,7 +342,7 @@ public final class TestCluster {
                 new RevocationResource("of " + client + " at " + now(), signed, "ada", "")
                         .toResource(
                                 UUID.nameUUIDFromBytes(signed.getBytes(StandardCharsets.UTF_8))),
-                StateCommand.NEW);
+                StateCommand.MUST_NOT_EXIST);
     }
 
     /** Opens a backup. */

@@ -67,7 +67,7 @@ final class FrameIntegrityCheck {
             }
             List<ChunkId> elsewhere = new ArrayList<>();
             for (ChunkId child : read(store.id(waiting.next()))) {
-                if (view.pooling().isPooled() && store.find(child) < 0) {
+                if (view.poolMembership().isPooled() && store.find(child) < 0) {
                     elsewhere.add(child);
                 } else {
                     enqueue(child, seen, waiting);

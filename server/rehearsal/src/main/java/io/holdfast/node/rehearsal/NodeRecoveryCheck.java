@@ -37,19 +37,19 @@ final class NodeRecoveryCheck {
                             text,
                             ClusterFolderLayout.readPublicKey(
                                     node.identity().resolve("cluster-pub.pem")));
-            if (MbrRecoveryKeys.in(text).isEmpty()) {
+            if (MbrRecoveryKeys.fromMbrText(text).isEmpty()) {
                 run.addGap(
                         "The MBR "
                                 + node.mbr()
                                 + " has no keys, so no recovery can begin with it. "
-                                + MbrRecoveryKeys.HOW_TO_GET);
+                                + MbrRecoveryKeys.MISSING_KEYS_ADVICE);
             }
         } catch (IOException | FormatException e) {
             run.addProblem("The MBR " + node.mbr() + " is not usable: " + ErrorText.of(e));
         }
         Optional<StateBackupFile> copy =
                 StateBackupFile.read(
-                        new NodeStoreBinding(node).folder(),
+                        new NodeStoreBinding(node).storeFolder(),
                         ClusterFolderLayout.readClusterKey(node.identity()),
                         run::addProblem);
         if (copy.isEmpty()) {
@@ -95,7 +95,9 @@ final class NodeRecoveryCheck {
         ClusterState state = sandbox.tail().materialize();
         long listed = sandbox.catalog().status().pieces();
         long elsewhere =
-                state.expiries().stream().filter(e -> !e.isEverywhere() && e.isAt(site)).count()
+                state.expiries().stream()
+                                .filter(e -> !e.isExpiredEverywhere() && e.isExpiredAt(site))
+                                .count()
                         + state.lostPieces().size();
         if (same + elsewhere < listed) {
             run.addProblem(

@@ -172,11 +172,11 @@ final class RehearsalRun {
         snapshot =
                 new RehearsalView.Snapshot(
                         sandbox.tail().lastIndex(),
-                        before.repl().mode().name(),
+                        before.replicationStatus().mode().name(),
                         before.resources().size(),
                         sandbox.catalog().status().pieces(),
                         protectedJobs.size(),
-                        before.atRisk().size());
+                        before.jobsAtRisk().size());
         recordStep(
                 "snapshot",
                 "log entry " + snapshot.entries() + ", " + snapshot.pieces() + " backups");
@@ -192,7 +192,7 @@ final class RehearsalRun {
         recordStep("first write", "acknowledged in the sandbox");
 
         StateQueries queries = StateQueries.of(active);
-        RequestContext context = WireCodec.rehearsal(sandbox.cluster(), active.epoch());
+        RequestContext context = WireCodec.rehearsalContext(sandbox.cluster(), active.epoch());
         probeAgents(sandbox, queries, context);
         checkAddressMapping(queries);
         recordStep("rewriting", Counts.of(clients.size(), "client"));
@@ -228,7 +228,7 @@ final class RehearsalRun {
     /** Whether the job's backup has expired at this site while the other site keeps it. */
     private boolean hasExpiredHere(ClusterState state, JobRecord job) {
         return JobPlanner.pieceOf(job.job())
-                .flatMap(state::keeper)
+                .flatMap(state::soleKeepingSite)
                 .filter(keeper -> keeper != config.site())
                 .isPresent();
     }

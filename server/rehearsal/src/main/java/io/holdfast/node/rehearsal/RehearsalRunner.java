@@ -197,14 +197,14 @@ public final class RehearsalRunner implements AutoCloseable {
         }
         if (PoolQueries.storageAddressOf(
                         stateStore.state(),
-                        config.listen().at(config.listen().storage().orElseThrow()))
+                        config.listen().endpointAt(config.listen().storage().orElseThrow()))
                 .isEmpty()) {
             throw refused(
                     "its storage has left the pool, and a sandbox needs catalog and store on one node",
                     "Name it among the device's storages again; see: holdfast storage pool");
         }
         TlsMaterial tls = identity();
-        tls.reachesAgentsBy(agentProxy);
+        tls.setAgentProxy(agentProxy);
         RehearsalRun run =
                 new RehearsalRun(
                         id,

@@ -146,7 +146,7 @@ final class RehearsalSandbox implements AutoCloseable {
                             GrpcServerHost.builder(source.tls())
                                     .listen(
                                             new InetSocketAddress(
-                                                    BindAddressChooser.host(source.host()), 0))
+                                                    BindAddressChooser.bindHost(source.host()), 0))
                                     .service(service, Set.of(PeerIdentity.AGENT))
                                     .start());
             storagePort = storage.port();
@@ -168,7 +168,7 @@ final class RehearsalSandbox implements AutoCloseable {
         for (int i = 0; i < MAX_PORT_ATTEMPTS; i++) {
             int port = FIRST_PORT + random.nextInt(PORT_COUNT);
             try (ServerSocket probe = new ServerSocket()) {
-                probe.bind(new InetSocketAddress(BindAddressChooser.host(host), port));
+                probe.bind(new InetSocketAddress(BindAddressChooser.bindHost(host), port));
                 return port;
             } catch (IOException taken) {
                 last = taken;
@@ -214,7 +214,7 @@ final class RehearsalSandbox implements AutoCloseable {
                         .setNamespace(EpochNamespace.DRILL)
                         .setEpoch(epoch.encoded())
                         .setStorage(production.tls().identity().id())
-                        .setEndMicros(JobTickets.endMicros(production.clock()))
+                        .setEndMicros(JobTickets.expiryMicros(production.clock()))
                         .build(),
                 production.tls());
     }

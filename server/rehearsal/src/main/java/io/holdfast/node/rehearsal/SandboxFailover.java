@@ -153,7 +153,8 @@ final class SandboxFailover {
             case SiteEffect.OpenLineage(Epoch epoch) -> {
                 sandbox.raft()
                         .createLineage(
-                                new RaftGroupSpec(lineage, List.of(sandbox.raft().self(true, 1))));
+                                new RaftGroupSpec(
+                                        lineage, List.of(sandbox.raft().localMember(true, 1))));
                 stepListener.accept("open lineage", lineage.toString());
                 events.add(new SiteEvent.LineageOpen(epoch));
             }

@@ -52,7 +52,7 @@ public final class StandaloneSandbox {
                 before.mbr().orElseThrow().nodes(promise.site().peer()).stream()
                         .map(NodeAddress::id)
                         .collect(Collectors.toSet());
-        long timeoutMillis = SiteStateMachineConfig.ATTEMPT_MILLIS;
+        long timeoutMillis = SiteStateMachineConfig.DEFAULT_ATTEMPT_MILLIS;
         try (RaftHost raft =
                 RaftHost.start(
                         node,

@@ -106,7 +106,7 @@ class RehearsalSandboxTest {
                             throw new AssertionError(why);
                         });
         raft.createLineage(
-                new RaftGroupSpec(TestCluster.LOCAL_LINEAGE, List.of(raft.self(true, 1))));
+                new RaftGroupSpec(TestCluster.LOCAL_LINEAGE, List.of(raft.localMember(true, 1))));
         catalog =
                 CatalogDatabase.open(
                         CatalogDatabaseConfig.embedded(
@@ -179,7 +179,7 @@ class RehearsalSandboxTest {
             ClusterState active = site.promote(TestCluster.FIRST, 1);
             assertThat(active.epoch()).isEqualTo(new Epoch(2, Site.DR));
             assertThat(active.resources()).hasSameSizeAs(cluster.state().resources());
-            assertThat(active.suspended()).containsOnlyKeys(TestCluster.NONCRIT);
+            assertThat(active.suspendedClients()).containsOnlyKeys(TestCluster.NONCRIT);
             assertThat(site.lineage())
                     .isNotEqualTo(RaftGroupSpec.idOf(TestCluster.CLUSTER, active.epoch()));
             assertThat(site.write(new StateCommand.AuditNote("a", "b", "c")).index()).isPositive();
@@ -188,7 +188,7 @@ class RehearsalSandboxTest {
         }
         assertThat(data.resolve("rehearsal")).doesNotExist();
         assertThat(bytes()).isEqualTo(before);
-        assertThat(raft.lineages()).containsExactly(TestCluster.LOCAL_LINEAGE);
+        assertThat(raft.openLineages()).containsExactly(TestCluster.LOCAL_LINEAGE);
         assertThat(raft.appliedIndex(TestCluster.LOCAL_LINEAGE)).isEqualTo(applied);
         assertThat(raft.state(TestCluster.LOCAL_LINEAGE).epoch()).isEqualTo(TestCluster.FIRST);
     }

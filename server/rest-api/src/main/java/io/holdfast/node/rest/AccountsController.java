@@ -30,27 +30,28 @@ class AccountsController {
     @Get("/accounts")
     @AllowNodes("answers an operator with what the leader knows")
     PeopleApi.Accounts accounts(HttpRequest<?> request, @QueryValue @Nullable String name) {
-        return ControllerSupport.as(request, () -> api.accounts(name));
+        return ControllerSupport.asCaller(request, () -> api.accounts(name));
     }
 
     /** Creates an account, or replaces its certificate or key. */
     @Post("/accounts")
     Saved<AccountView> putAccount(HttpRequest<?> request, @Body PeopleApi.AccountChange body) {
-        return ControllerSupport.as(request, () -> api.putAccount(whole(body)));
+        return ControllerSupport.asCaller(request, () -> api.putAccount(requireComplete(body)));
     }
 
     /** Removes an account. */
     @Delete("/accounts/{id}")
     Saved<AccountView> deleteAccount(HttpRequest<?> request, String id) {
-        return ControllerSupport.as(
-                request, () -> api.deleteAccount(ControllerSupport.uuid("user or token", id)));
+        return ControllerSupport.asCaller(
+                request, () -> api.deleteAccount(ControllerSupport.parseUuid("user or token", id)));
     }
 
     /** Re-encrypts the caller's own account. */
     @Post("/accounts/own")
     Saved<AccountView> changeOwnAccount(
             HttpRequest<?> request, @Body PeopleApi.AccountChange body) {
-        return ControllerSupport.as(request, () -> api.changeOwnAccount(whole(body)));
+        return ControllerSupport.asCaller(
+                request, () -> api.changeOwnAccount(requireComplete(body)));
     }
 
     /** Records ended sessions and used codes. */
@@ -58,16 +59,17 @@ class AccountsController {
     @AllowNodes(
             "tells of a log-out when the person's key is closed; it can name no session or code that it has not seen")
     Saved<UUID> useUp(HttpRequest<?> request, @Body PeopleApi.UsedUp body) {
-        ControllerSupport.required("account", body.account());
-        ControllerSupport.required("marks", body.marks());
-        return ControllerSupport.as(request, () -> api.useUp(body));
+        ControllerSupport.requireField("account", body.account());
+        ControllerSupport.requireField("marks", body.marks());
+        return ControllerSupport.asCaller(request, () -> api.useUp(body));
     }
 
-    private static PeopleApi.AccountChange whole(PeopleApi.AccountChange body) {
-        ControllerSupport.required("id", body.id());
-        ControllerSupport.required("name", body.name());
-        ControllerSupport.required("replaces", body.replaces());
-        ControllerSupport.required("fields", body.fields()).forEach(ControllerSupport::required);
+    private static PeopleApi.AccountChange requireComplete(PeopleApi.AccountChange body) {
+        ControllerSupport.requireField("id", body.id());
+        ControllerSupport.requireField("name", body.name());
+        ControllerSupport.requireField("replaces", body.replaces());
+        ControllerSupport.requireField("fields", body.fields())
+                .forEach(ControllerSupport::requireField);
         return body;
     }
 }

@@ -23,7 +23,7 @@ class AlertsController {
     /** Sends a test alert from every node. */
     @Post("/alerts/tests")
     List<AlertApi.AlertTried> testAlert(HttpRequest<?> request, @Body AlertApi.AlertTrial body) {
-        ControllerSupport.required("alert", body.alert());
-        return ControllerSupport.as(request, () -> api.testAlert(body));
+        ControllerSupport.requireField("alert", body.alert());
+        return ControllerSupport.asCaller(request, () -> api.testAlert(body));
     }
 }

@@ -24,33 +24,33 @@ class ApprovalsController {
     /** Returns whether two-person approval is enabled, the approvers, and the requests. */
     @Get
     ApprovalApi.Approvals approvals(HttpRequest<?> request) {
-        return ControllerSupport.as(request, api::approvals);
+        return ControllerSupport.asCaller(request, api::approvals);
     }
 
     /** Approves a request. The last approval executes it. */
     @Post("/approve")
     Saved<ApprovalApi.Request> approve(HttpRequest<?> request, @Body ApprovalApi.Verdict body) {
-        ControllerSupport.required("request", body.request());
-        return ControllerSupport.as(request, () -> api.approve(body));
+        ControllerSupport.requireField("request", body.request());
+        return ControllerSupport.asCaller(request, () -> api.approve(body));
     }
 
     /** Rejects a request. */
     @Post("/reject")
     Saved<ApprovalApi.Request> reject(HttpRequest<?> request, @Body ApprovalApi.Verdict body) {
-        ControllerSupport.required("request", body.request());
-        return ControllerSupport.as(request, () -> api.reject(body));
+        ControllerSupport.requireField("request", body.request());
+        return ControllerSupport.asCaller(request, () -> api.reject(body));
     }
 
     /** Requests enabling or disabling two-person approval. */
     @Post("/switch")
     Saved<ApprovalApi.Request> switchFourEyes(
             HttpRequest<?> request, @Body ApprovalApi.Switch body) {
-        return ControllerSupport.as(request, () -> api.switchFourEyes(body));
+        return ControllerSupport.asCaller(request, () -> api.switchFourEyes(body));
     }
 
     /** Requests adding the caller to the approvers. */
     @Post("/join")
     Saved<ApprovalApi.Request> joinFourEyes(HttpRequest<?> request, @Body ApprovalApi.Join body) {
-        return ControllerSupport.as(request, () -> api.joinFourEyes(body));
+        return ControllerSupport.asCaller(request, () -> api.joinFourEyes(body));
     }
 }

@@ -34,7 +34,7 @@ class AuditController {
             @QueryValue @Nullable Long since,
             @QueryValue @Nullable Long before,
             @QueryValue(defaultValue = "50") int limit) {
-        return ControllerSupport.as(
+        return ControllerSupport.asCaller(
                 request,
                 () -> api.audit(new AuditApi.AuditFilter(who, text, result, since, before, limit)));
     }
@@ -43,21 +43,21 @@ class AuditController {
     @AllowNodes("fetches what its own copy lacks")
     @Get("/parts/{part}")
     List<String> auditPart(HttpRequest<?> request, long part) {
-        return ControllerSupport.as(request, () -> api.auditPart(part));
+        return ControllerSupport.asCaller(request, () -> api.auditPart(part));
     }
 
     /** Has every node verify its copy of the audit log. */
     @AllowNodes("asks the other nodes for an operator")
     @Get("/proofs")
     List<AuditApi.AuditProof> verifyAudit(HttpRequest<?> request) {
-        return ControllerSupport.as(request, api::verifyAudit);
+        return ControllerSupport.asCaller(request, api::verifyAudit);
     }
 
     /** For nodes only: appends the calling node's audit events. */
     @AllowNodes("hands the leader what it has noted")
     @Post("/deeds")
     AuditApi.AuditSize enterDeeds(HttpRequest<?> request, @Body AuditApi.NotedDeeds body) {
-        ControllerSupport.required("lines", body.lines());
-        return ControllerSupport.as(request, () -> api.enterDeeds(body));
+        ControllerSupport.requireField("lines", body.lines());
+        return ControllerSupport.asCaller(request, () -> api.enterDeeds(body));
     }
 }

@@ -5,26 +5,26 @@ import java.util.Map;
 
 /** Counters by key, with a limit for each and one for the number of keys. Not thread-safe. */
 final class BoundedCounters<K> {
-    private final int each;
-    private final int holders;
-    private final Map<K, Integer> held = new HashMap<>();
+    private final int maxPerKey;
+    private final int maxKeys;
+    private final Map<K, Integer> counts = new HashMap<>();
 
-    BoundedCounters(int each, int holders) {
-        this.each = each;
-        this.holders = holders;
+    BoundedCounters(int maxPerKey, int maxKeys) {
+        this.maxPerKey = maxPerKey;
+        this.maxKeys = maxKeys;
     }
 
     /** Increments a key's counter; returns false if that would exceed either limit. */
-    boolean take(K who) {
-        int has = held.getOrDefault(who, 0);
-        if (has == each || (has == 0 && held.size() == holders)) {
+    boolean tryAcquire(K key) {
+        int count = counts.getOrDefault(key, 0);
+        if (count == maxPerKey || (count == 0 && counts.size() == maxKeys)) {
             return false;
         }
-        held.put(who, has + 1);
+        counts.put(key, count + 1);
         return true;
     }
 
-    void giveBack(K who) {
-        held.computeIfPresent(who, (_, has) -> has == 1 ? null : has - 1);
+    void release(K key) {
+        counts.computeIfPresent(key, (_, count) -> count == 1 ? null : count - 1);
     }
 }

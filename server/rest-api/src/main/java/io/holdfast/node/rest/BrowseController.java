@@ -36,26 +36,26 @@ class BrowseController {
             @QueryValue(defaultValue = "0") int skip) {
         var comparison =
                 new BrowseApi.Comparison(
-                        ControllerSupport.uuid("backup", id),
-                        ControllerSupport.uuid("backup", since),
+                        ControllerSupport.parseUuid("backup", id),
+                        ControllerSupport.parseUuid("backup", since),
                         Objects.toString(path, ""),
                         skip);
-        return ControllerSupport.as(request, () -> api.changes(comparison));
+        return ControllerSupport.asCaller(request, () -> api.changes(comparison));
     }
 
     /** Returns whether downloads are enabled for a backup's client. */
     @AllowOwners
     @Get("/pieces/{id}/downloadable")
     BrowseApi.Downloadable downloadable(HttpRequest<?> request, String id) {
-        UUID piece = ControllerSupport.uuid("backup", id);
-        return ControllerSupport.as(request, () -> api.downloadable(piece));
+        UUID piece = ControllerSupport.parseUuid("backup", id);
+        return ControllerSupport.asCaller(request, () -> api.downloadable(piece));
     }
 
     /** Begins the download of a file, or of a folder as zip. The request must be signed. */
     @AllowOwners
     @Post("/downloads")
     BrowseApi.Download startDownload(HttpRequest<?> request, @Body BrowseApi.DownloadRequest body) {
-        return ControllerSupport.as(request, () -> api.startDownload(body));
+        return ControllerSupport.asCaller(request, () -> api.startDownload(body));
     }
 
     /** Returns the next bytes of a download. */
@@ -64,7 +64,7 @@ class BrowseController {
     @Get("/downloads/{id}")
     BrowseApi.Block readDownload(
             HttpRequest<?> request, String id, @QueryValue(defaultValue = "0") long offset) {
-        var block = new BrowseApi.BlockRequest(ControllerSupport.uuid("download", id), offset);
-        return ControllerSupport.as(request, () -> api.readDownload(block));
+        var block = new BrowseApi.BlockRequest(ControllerSupport.parseUuid("download", id), offset);
+        return ControllerSupport.asCaller(request, () -> api.readDownload(block));
     }
 }

@@ -30,7 +30,7 @@ class CatalogsController {
             @QueryValue @Nullable String client,
             @QueryValue(defaultValue = "100") int limit,
             @QueryValue @Nullable Long until) {
-        return ControllerSupport.as(
+        return ControllerSupport.asCaller(
                 request,
                 () -> api.listPieces(new Requests.PieceFilter(client, limit, true, until)));
     }

@@ -29,21 +29,21 @@ class CertificatesController {
     @Get("/certificates")
     @AllowNodes("a node lists what the others have issued, too")
     List<CertificateView> certificates(HttpRequest<?> request) {
-        return ControllerSupport.as(request, api::certificates);
+        return ControllerSupport.asCaller(request, api::certificates);
     }
 
     /** Issues a PEM certificate for the enrolled key of a client's agent. */
     @Post("/certificates/agents")
     List<String> certifyAgent(HttpRequest<?> request, @Body CertificateApi.AgentToCertify body) {
-        ControllerSupport.required("client", body.client());
-        ControllerSupport.required("site", body.site());
-        return List.of(ControllerSupport.as(request, () -> api.certifyAgent(body)));
+        ControllerSupport.requireField("client", body.client());
+        ControllerSupport.requireField("site", body.site());
+        return List.of(ControllerSupport.asCaller(request, () -> api.certifyAgent(body)));
     }
 
     /** Installs renewed certificates for the nodes' existing keys. */
     @Post("/certificates/renewals")
     List<String> renewCertificates(HttpRequest<?> request, @Body CertificateApi.Renewals body) {
-        return ControllerSupport.as(request, () -> api.renewCertificates(body));
+        return ControllerSupport.asCaller(request, () -> api.renewCertificates(body));
     }
 
     /** Revokes certificates. The operator is taken from the certificate. */
@@ -51,9 +51,9 @@ class CertificatesController {
     Saved<ResourceView> revoke(HttpRequest<?> request, @Body CertificateApi.Revoke body) {
         CertificateApi.Revoke complete =
                 new CertificateApi.Revoke(
-                        ControllerSupport.required("signed", body.signed()),
+                        ControllerSupport.requireField("signed", body.signed()),
                         RestAuthFilter.caller(request).id(),
                         Optional.ofNullable(body.reason()).orElse(""));
-        return ControllerSupport.as(request, () -> api.revoke(complete));
+        return ControllerSupport.asCaller(request, () -> api.revoke(complete));
     }
 }

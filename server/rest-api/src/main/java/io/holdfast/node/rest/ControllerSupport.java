@@ -15,12 +15,12 @@ final class ControllerSupport {
     private ControllerSupport() {}
 
     /** Calls with the request's peer as the current caller. */
-    static <T> T as(HttpRequest<?> request, Supplier<T> call) {
+    static <T> T asCaller(HttpRequest<?> request, Supplier<T> call) {
         Caller caller = RestAuthFilter.caller(request);
         // A portal's reads always serve an open page.
-        boolean glances = caller.rights().isOwner() && caller.signed() == null;
+        boolean isPageRead = caller.rights().isOwner() && caller.signed() == null;
         return ScopedValue.where(Caller.CURRENT, caller)
-                .call(() -> origin(request).during(glances ? () -> Glance.at(call) : call));
+                .call(() -> origin(request).during(isPageRead ? () -> Glance.at(call) : call));
     }
 
     static Origin origin(HttpRequest<?> request) {
@@ -31,23 +31,23 @@ final class ControllerSupport {
      * Refuses a forwarded request, even if an operator signed it: the action is meant only for the node that the operator
      * chose.
      */
-    static void requireDirect(HttpRequest<?> request, String what) {
+    static void requireNotForwarded(HttpRequest<?> request, String action) {
         Caller caller = RestAuthFilter.caller(request);
         if (caller.forwardedBy() != null) {
             throw new Forbidden(
-                    " " + what + " of " + caller + ": it is never forwarded.",
+                    " " + action + " of " + caller + ": it is never forwarded.",
                     "Ask this node itself.");
         }
     }
 
     /** Returns the operation id from the body, or else from the request's signature. */
-    static @Nullable UUID operation(HttpRequest<?> request, @Nullable UUID inBody) {
+    static @Nullable UUID operationId(HttpRequest<?> request, @Nullable UUID inBody) {
         Caller.Signed signed = RestAuthFilter.caller(request).signed();
         return inBody != null || signed == null ? inBody : signed.operation();
     }
 
     /** Returns a body field's value, or throws a usage error if the client left it out. */
-    static <T> T required(String field, @Nullable T value) {
+    static <T> T requireField(String field, @Nullable T value) {
         return Optional.ofNullable(value)
                 .orElseThrow(() ->
                         new ApiException(
@@ -57,13 +57,13 @@ final class ControllerSupport {
     }
 
     /** Parses an id from the URL, or throws a usage error that names its {@code kind}. */
-    static UUID uuid(String what, String text) {
+    static UUID parseUuid(String kind, String text) {
         try {
             return UUID.fromString(text);
         } catch (IllegalArgumentException e) {
             throw new ApiException(
                     ApiException.Kind.USAGE,
-                    "'" + text + "' is not the id of a " + what + ".",
+                    "'" + text + "' is not the id of a " + kind + ".",
                     "Expected a UUID.",
                     null,
                     null,

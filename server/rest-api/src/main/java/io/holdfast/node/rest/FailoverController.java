@@ -39,26 +39,26 @@ class FailoverController {
     /** Previews a failover at this node. Changes nothing. */
     @Get("/failover/preflight")
     PreflightView preflight(HttpRequest<?> request) {
-        return ControllerSupport.as(request, api::failoverPreflight);
+        return ControllerSupport.asCaller(request, api::failoverPreflight);
     }
 
     /** Makes this node's site the active one. The operator is taken from the certificate. */
     @Post("/failover")
     FailoverView failover(HttpRequest<?> request, @Body Requests.Failover body) {
-        ControllerSupport.requireDirect(request, "a failover");
+        ControllerSupport.requireNotForwarded(request, "a failover");
         Requests.Failover complete =
                 new Requests.Failover(
                         body.force(),
                         RestAuthFilter.caller(request).id(),
                         Optional.ofNullable(body.reason()).orElse(""),
-                        ControllerSupport.operation(request, body.operation()));
-        return ControllerSupport.as(request, () -> api.failover(complete));
+                        ControllerSupport.operationId(request, body.operation()));
+        return ControllerSupport.asCaller(request, () -> api.failover(complete));
     }
 
     /** Lists what the lost site acknowledged and may be missing here. */
     @Get("/failover/loss-ledger")
     LossLedgerView lossLedger(HttpRequest<?> request) {
-        return ControllerSupport.as(request, api::lossLedger);
+        return ControllerSupport.asCaller(request, api::lossLedger);
     }
 
     /** Enables or disables automatic failover. The operator is taken from the certificate. */
@@ -70,7 +70,7 @@ class FailoverController {
                         body.requires(),
                         RestAuthFilter.caller(request).id(),
                         Optional.ofNullable(body.reason()).orElse(""));
-        return ControllerSupport.as(request, () -> api.autoFailover(complete));
+        return ControllerSupport.asCaller(request, () -> api.autoFailover(complete));
     }
 
     /** Sets the policy for writes that cannot be PROTECTED. The operator is taken from the certificate. */
@@ -78,10 +78,10 @@ class FailoverController {
     Saved<StatusView> ackPolicy(HttpRequest<?> request, @Body Requests.ChooseAckPolicy body) {
         Requests.ChooseAckPolicy complete =
                 new Requests.ChooseAckPolicy(
-                        ControllerSupport.required("policy", body.policy()),
+                        ControllerSupport.requireField("policy", body.policy()),
                         RestAuthFilter.caller(request).id(),
                         Optional.ofNullable(body.reason()).orElse(""));
-        return ControllerSupport.as(request, () -> api.ackPolicy(complete));
+        return ControllerSupport.asCaller(request, () -> api.ackPolicy(complete));
     }
 
     /** Hands the cluster over to the other site. The operator is taken from the certificate. */
@@ -89,28 +89,28 @@ class FailoverController {
     SwitchoverView switchover(HttpRequest<?> request, @Body Requests.Switchover body) {
         Requests.Switchover complete =
                 new Requests.Switchover(
-                        ControllerSupport.required("to", body.to()),
+                        ControllerSupport.requireField("to", body.to()),
                         RestAuthFilter.caller(request).id(),
                         Optional.ofNullable(body.reason()).orElse(""),
-                        ControllerSupport.operation(request, body.operation()),
+                        ControllerSupport.operationId(request, body.operation()),
                         body.drainSeconds(),
                         body.barrierSeconds());
-        return ControllerSupport.as(request, () -> api.switchover(complete));
+        return ControllerSupport.asCaller(request, () -> api.switchover(complete));
     }
 
     /** Returns the progress of a failover or switchover that this node is serving. */
     @AllowNodes("tells an operator how far the leader is")
     @Get("/moves/{operation}")
     MoveView move(HttpRequest<?> request, String operation) {
-        UUID id = ControllerSupport.uuid("failover or switchover", operation);
-        return ControllerSupport.as(request, () -> api.move(id));
+        UUID id = ControllerSupport.parseUuid("failover or switchover", operation);
+        return ControllerSupport.asCaller(request, () -> api.move(id));
     }
 
     /** Returns the reconciliation report of a returned site. */
     @AllowNodes("shows an operator what the leader knows")
     @Get("/reconcile")
     ReconcileView reconcile(HttpRequest<?> request) {
-        return ControllerSupport.as(request, api::reconcileReport);
+        return ControllerSupport.asCaller(request, api::reconcileReport);
     }
 
     /** Applies one of the returned site's changes here. The operator is taken from the certificate. */
@@ -118,10 +118,10 @@ class FailoverController {
     Saved<ReconcileView.Setting> reapply(HttpRequest<?> request, @Body Requests.Reapply body) {
         Requests.Reapply complete =
                 new Requests.Reapply(
-                        ControllerSupport.required("item", body.item()),
+                        ControllerSupport.requireField("item", body.item()),
                         body.oursVersion(),
                         RestAuthFilter.caller(request).id());
-        return ControllerSupport.as(request, () -> api.reconcileApply(complete));
+        return ControllerSupport.asCaller(request, () -> api.reconcileApply(complete));
     }
 
     /** Signs all reconciliation reports. The operator is taken from the certificate. */
@@ -132,20 +132,20 @@ class FailoverController {
                         RestAuthFilter.caller(request).id(),
                         Optional.ofNullable(body.reason()).orElse(""),
                         body.dropRevocations());
-        return ControllerSupport.as(request, () -> api.reconcileSign(complete));
+        return ControllerSupport.asCaller(request, () -> api.reconcileSign(complete));
     }
 
     /** Returns the active site and the status of the other one, from local data. */
     @AllowOwners
     @Get("/sites/standing")
     StandingView standing(HttpRequest<?> request) {
-        return ControllerSupport.as(request, api::standing);
+        return ControllerSupport.asCaller(request, api::standing);
     }
 
     /** Returns the expected effect of a failover, from local data. */
     @Get("/sites/outlook")
     OutlookView outlook(HttpRequest<?> request) {
-        return ControllerSupport.as(request, api::outlook);
+        return ControllerSupport.asCaller(request, api::outlook);
     }
 
     /** Adds or removes a site, or a storage node. */
@@ -153,32 +153,32 @@ class FailoverController {
     Saved<String> changeSite(HttpRequest<?> request, @Body SiteApi.SiteChange body) {
         SiteApi.SiteChange complete =
                 new SiteApi.SiteChange(
-                        ControllerSupport.required("site", body.site()),
-                        ControllerSupport.required("hosts", body.hosts()),
+                        ControllerSupport.requireField("site", body.site()),
+                        ControllerSupport.requireField("hosts", body.hosts()),
                         body.node(),
                         body.move());
-        return ControllerSupport.as(request, () -> api.changeSite(complete));
+        return ControllerSupport.asCaller(request, () -> api.changeSite(complete));
     }
 
     /** Lists the storage services, and which site's store their jobs use. */
     @AllowNodes("shows an operator what the leader knows")
     @Get("/storages")
     List<StorageView> storages(HttpRequest<?> request) {
-        return ControllerSupport.as(request, api::storages);
+        return ControllerSupport.asCaller(request, api::storages);
     }
 
     /** Redirects a lost storage service's jobs to the other site's store. */
     @Post("/storages/failover")
     Saved<StorageView> storageFailover(HttpRequest<?> request, @Body Requests.StorageMove body) {
-        Requests.StorageMove complete = complete(request, body);
-        return ControllerSupport.as(request, () -> api.storageFailover(complete));
+        Requests.StorageMove complete = withOperator(request, body);
+        return ControllerSupport.asCaller(request, () -> api.storageFailover(complete));
     }
 
     /** Returns jobs to a repaired storage service. */
     @Post("/storages/failback")
     Saved<StorageView> storageFailback(HttpRequest<?> request, @Body Requests.StorageMove body) {
-        Requests.StorageMove complete = complete(request, body);
-        return ControllerSupport.as(request, () -> api.storageFailback(complete));
+        Requests.StorageMove complete = withOperator(request, body);
+        return ControllerSupport.asCaller(request, () -> api.storageFailback(complete));
     }
 
     /** Starts verifying the stores, or returns the progress. */
@@ -186,14 +186,16 @@ class FailoverController {
     VerificationView verify(HttpRequest<?> request, @Body Requests.Verify body) {
         Requests.Verify complete =
                 new Requests.Verify(
-                        ControllerSupport.required("run", body.run()), body.piece(), body.heal());
-        return ControllerSupport.as(request, () -> api.verify(complete));
+                        ControllerSupport.requireField("run", body.run()),
+                        body.piece(),
+                        body.heal());
+        return ControllerSupport.asCaller(request, () -> api.verify(complete));
     }
 
-    private static Requests.StorageMove complete(
+    private static Requests.StorageMove withOperator(
             HttpRequest<?> request, Requests.StorageMove body) {
         return new Requests.StorageMove(
-                ControllerSupport.required("device", body.device()),
+                ControllerSupport.requireField("device", body.device()),
                 body.force(),
                 RestAuthFilter.caller(request).id(),
                 Optional.ofNullable(body.reason()).orElse(""));

@@ -33,7 +33,7 @@ class FilesController {
             @QueryValue @Nullable Long at,
             @QueryValue(defaultValue = "50") int limit,
             @QueryValue @Nullable String scope) {
-        return ControllerSupport.as(
+        return ControllerSupport.asCaller(
                 request,
                 () -> api.find(new FindApi.Search(pattern, exact, client, at, limit, scope)));
     }

@@ -13,12 +13,12 @@ final class Forbidden extends RuntimeException {
      * @param reason the text that follows "Refused" in the message
      * @param next advice on what to do
      */
-    Forbidden(String why, String next) {
-        super("Refused" + why);
+    Forbidden(String reason, String next) {
+        super("Refused" + reason);
         this.next = next;
     }
 
-    ErrorView view() {
+    ErrorView toErrorView() {
         return new ErrorView(
                 "forbidden",
                 ApiException.Kind.REFUSED,

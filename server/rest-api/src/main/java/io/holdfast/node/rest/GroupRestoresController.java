@@ -28,36 +28,36 @@ class GroupRestoresController {
     /** Prepares a group restore, without contacting any device. */
     @Post
     Saved<GroupRestore> prepare(HttpRequest<?> request, @Body GroupPlan body) {
-        ControllerSupport.required("id", body.id());
-        ControllerSupport.required("referenceGroup", body.referenceGroup());
-        ControllerSupport.required("to", body.to());
-        return ControllerSupport.as(request, () -> api.prepareGroupRestore(body));
+        ControllerSupport.requireField("id", body.id());
+        ControllerSupport.requireField("referenceGroup", body.referenceGroup());
+        ControllerSupport.requireField("to", body.to());
+        return ControllerSupport.asCaller(request, () -> api.prepareGroupRestore(body));
     }
 
     /** Starts a job that the caller has prepared. */
     @Post("/start")
     Saved<GroupRestore> start(HttpRequest<?> request, @Body GroupStart body) {
-        ControllerSupport.required("id", body.id());
-        return ControllerSupport.as(request, () -> api.startGroupRestore(body));
+        ControllerSupport.requireField("id", body.id());
+        return ControllerSupport.asCaller(request, () -> api.startGroupRestore(body));
     }
 
     /** Cancels a group restore. */
     @Post("/{id}/cancel")
     Saved<GroupRestore> cancel(HttpRequest<?> request, String id) {
-        UUID job = ControllerSupport.uuid("group restore", id);
-        return ControllerSupport.as(request, () -> api.cancelGroupRestore(job));
+        UUID job = ControllerSupport.parseUuid("group restore", id);
+        return ControllerSupport.asCaller(request, () -> api.cancelGroupRestore(job));
     }
 
     /** Lists group restores, newest first, without their devices. */
     @Get
     List<GroupRestore> list(HttpRequest<?> request) {
-        return ControllerSupport.as(request, api::groupRestores);
+        return ControllerSupport.asCaller(request, api::groupRestores);
     }
 
     /** Returns one group restore, with each device's result. */
     @Get("/{id}")
     GroupRestore one(HttpRequest<?> request, String id) {
-        UUID job = ControllerSupport.uuid("group restore", id);
-        return ControllerSupport.as(request, () -> api.groupRestore(job));
+        UUID job = ControllerSupport.parseUuid("group restore", id);
+        return ControllerSupport.asCaller(request, () -> api.groupRestore(job));
     }
 }

@@ -32,14 +32,14 @@ class HistoryController {
             HttpRequest<?> request,
             @QueryValue @Nullable String client,
             @QueryValue(defaultValue = "28") int days) {
-        return ControllerSupport.as(
+        return ControllerSupport.asCaller(
                 request, () -> api.history(new HistoryApi.Period(client, days)));
     }
 
     /** Forecasts when each store of both sites will be full. */
     @Get("/history/stores")
     List<StoreForecast> stores(HttpRequest<?> request) {
-        return ControllerSupport.as(request, api::storeForecasts);
+        return ControllerSupport.asCaller(request, api::storeForecasts);
     }
 
     /** Searches recent jobs, 50 at a time, with counts. */
@@ -54,7 +54,7 @@ class HistoryController {
             @QueryValue @Nullable Long until,
             @QueryValue(defaultValue = "0") int skip) {
         var search = new JobSearchApi.Search(text, client, kind, outcome, from, until, skip);
-        return ControllerSupport.as(request, () -> api.searchJobs(search));
+        return ControllerSupport.asCaller(request, () -> api.searchJobs(search));
     }
 
     /** Returns a job's progress over time. */
@@ -62,7 +62,7 @@ class HistoryController {
     @AllowOwners
     @Get("/jobs/{id}/course")
     JobSearchApi.Course course(HttpRequest<?> request, String id) {
-        UUID job = ControllerSupport.uuid("job", id);
-        return ControllerSupport.as(request, () -> api.jobCourse(job));
+        UUID job = ControllerSupport.parseUuid("job", id);
+        return ControllerSupport.asCaller(request, () -> api.jobCourse(job));
     }
 }

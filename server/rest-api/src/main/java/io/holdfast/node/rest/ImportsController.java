@@ -23,12 +23,12 @@ class ImportsController {
     /** Opens the job that imports one backup. */
     @Post
     ImportApi.ImportJob startImport(HttpRequest<?> request, @Body ImportApi.ImportRequest body) {
-        return ControllerSupport.as(request, () -> api.startImport(body));
+        return ControllerSupport.asCaller(request, () -> api.startImport(body));
     }
 
     /** Reports an import's progress or end. */
     @Post("/reports")
     JobView reportImport(HttpRequest<?> request, @Body ImportApi.ImportReport body) {
-        return ControllerSupport.as(request, () -> api.reportImport(body));
+        return ControllerSupport.asCaller(request, () -> api.reportImport(body));
     }
 }

@@ -33,9 +33,9 @@ class JobsController {
     @Post("/backups")
     @Status(HttpStatus.ACCEPTED)
     JobView backup(HttpRequest<?> request, @Body Requests.Backup body) {
-        ControllerSupport.required("client", body.client());
-        ControllerSupport.required("level", body.level());
-        return ControllerSupport.as(request, () -> api.startBackup(body));
+        ControllerSupport.requireField("client", body.client());
+        ControllerSupport.requireField("level", body.level());
+        return ControllerSupport.asCaller(request, () -> api.startBackup(body));
     }
 
     /** Starts a restore; 202 with its job. */
@@ -43,10 +43,10 @@ class JobsController {
     @Post("/restores")
     @Status(HttpStatus.ACCEPTED)
     JobView restore(HttpRequest<?> request, @Body Requests.Restore body) {
-        ControllerSupport.required("piece", body.piece());
-        ControllerSupport.required("targetClient", body.targetClient());
-        ControllerSupport.required("targetPath", body.targetPath());
-        return ControllerSupport.as(request, () -> api.startRestore(body));
+        ControllerSupport.requireField("piece", body.piece());
+        ControllerSupport.requireField("targetClient", body.targetClient());
+        ControllerSupport.requireField("targetPath", body.targetPath());
+        return ControllerSupport.asCaller(request, () -> api.startRestore(body));
     }
 
     /** Jobs, newest first, without their logs. */
@@ -57,7 +57,7 @@ class JobsController {
             @QueryValue @Nullable String client,
             @QueryValue JobView.@Nullable State state,
             @QueryValue(defaultValue = "100") int limit) {
-        return ControllerSupport.as(
+        return ControllerSupport.asCaller(
                 request, () -> api.jobs(new Requests.JobFilter(client, state, limit)));
     }
 
@@ -66,15 +66,15 @@ class JobsController {
     @AllowOwners
     @Get("/jobs/{id}")
     JobView one(HttpRequest<?> request, String id) {
-        UUID job = ControllerSupport.uuid("job", id);
-        return ControllerSupport.as(request, () -> api.job(job));
+        UUID job = ControllerSupport.parseUuid("job", id);
+        return ControllerSupport.asCaller(request, () -> api.job(job));
     }
 
     /** Asks a running job to stop. */
     @AllowOwners
     @Post("/jobs/{id}/cancel")
     JobView cancel(HttpRequest<?> request, String id) {
-        UUID job = ControllerSupport.uuid("job", id);
-        return ControllerSupport.as(request, () -> api.cancelJob(job));
+        UUID job = ControllerSupport.parseUuid("job", id);
+        return ControllerSupport.asCaller(request, () -> api.cancelJob(job));
     }
 }

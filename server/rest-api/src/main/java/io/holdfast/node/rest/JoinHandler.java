@@ -11,15 +11,15 @@ public interface JoinHandler {
      * Returns the install script of a valid agent invitation. Anyone who knows the id may fetch the script and the agent
      * archive.
      */
-    Optional<String> script(UUID invitation);
+    Optional<String> installScript(UUID invitation);
 
     /**
      * Assigns an invitation to the first client that proves its token. That client may retry.
      *
-     * @param from the client's address, for the audit log
+     * @param remoteAddress the client's address, for the audit log
      */
-    Json claim(JoinRequest request, String from);
+    Json claim(JoinRequest request, String remoteAddress);
 
     /** Closes the invitation that the caller has claimed. */
-    Json done(JoinRequest request);
+    Json completeJoin(JoinRequest request);
 }

@@ -68,34 +68,35 @@ import org.slf4j.LoggerFactory;
  */
 public final class JoinServer implements AutoCloseable {
     static final int MAX_WIRE_BYTES = 16 << 10;
-    private static final int REQUEST_SECONDS = 10;
-    private static final int ANSWER_SECONDS = 60;
-    private static final int DOWNLOAD_SECONDS = 1800;
-    private static final int DOWNLOADS = 32;
+    private static final int REQUEST_TIMEOUT_SECONDS = 10;
+    private static final int RESPONSE_TIMEOUT_SECONDS = 60;
+    private static final int DOWNLOAD_TIMEOUT_SECONDS = 1800;
+    private static final int MAX_DOWNLOADERS = 32;
     private static final int MAX_LINE_BYTES = 256;
     private static final int MAX_HEADER_BYTES = 2048;
-    private static final Pattern FETCH =
+    private static final Pattern FETCH_PATTERN =
             Pattern.compile("GET /join/([0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12})(/agent)?");
     private static final Logger LOG = LoggerFactory.getLogger(JoinServer.class);
 
     private final SslContext tls;
     private final JoinHandler handler;
-    private final Supplier<Optional<Path>> archive;
-    private final EventLoopGroup loop;
-    private final HandshakeMemoryLimiter sent = new HandshakeMemoryLimiter();
-    private final BoundedCounters<UUID> downloads = new BoundedCounters<>(2, DOWNLOADS);
+    private final Supplier<Optional<Path>> agentArchive;
+    private final EventLoopGroup eventLoop;
+    private final HandshakeMemoryLimiter handshakeLimiter = new HandshakeMemoryLimiter();
+    private final BoundedCounters<UUID> downloads = new BoundedCounters<>(2, MAX_DOWNLOADERS);
     private int port;
 
-    private JoinServer(TlsMaterial own, JoinHandler handler, Supplier<Optional<Path>> archive)
+    private JoinServer(
+            TlsMaterial material, JoinHandler handler, Supplier<Optional<Path>> agentArchive)
             throws IOException {
         this.tls =
-                SslContextBuilder.forServer(own.keyManagerWithRoot())
+                SslContextBuilder.forServer(material.keyManagerWithRoot())
                         .protocols("TLSv1.3")
                         .sessionCacheSize(1)
                         .build();
         this.handler = handler;
-        this.archive = archive;
-        this.loop =
+        this.agentArchive = agentArchive;
+        this.eventLoop =
                 new MultiThreadIoEventLoopGroup(
                         1, new DefaultThreadFactory("join-door", true), NioIoHandler.newFactory());
     }
@@ -103,58 +104,60 @@ public final class JoinServer implements AutoCloseable {
     /** Opens a node's join port. @throws IOException when its port is taken */
     public static JoinServer open(NodeConfig config, TlsMaterial tls, JoinHandler handler)
             throws IOException {
-        Endpoint at = Invitation.door(config.listen().at(config.listen().rest()));
+        Endpoint address =
+                Invitation.joinEndpoint(config.listen().endpointAt(config.listen().rest()));
         return open(
-                new InetSocketAddress(BindAddressChooser.host(at.host()), at.requirePort()),
+                new InetSocketAddress(
+                        BindAddressChooser.bindHost(address.host()), address.requirePort()),
                 tls,
                 handler,
                 Invitation::agentArchive);
     }
 
     static JoinServer open(
-            InetSocketAddress at,
+            InetSocketAddress address,
             TlsMaterial tls,
             JoinHandler handler,
-            Supplier<Optional<Path>> archive)
+            Supplier<Optional<Path>> agentArchive)
             throws IOException {
-        JoinServer door = new JoinServer(tls, handler, archive);
+        JoinServer server = new JoinServer(tls, handler, agentArchive);
         ChannelFuture bound =
                 new ServerBootstrap()
-                        .group(door.loop)
+                        .group(server.eventLoop)
                         .channel(NioServerSocketChannel.class)
                         .handler(new HttpConnectionLimiter.Acceptor(ConnectionLimiter.MAX_PENDING))
                         .childHandler(
                                 new ChannelInitializer<Channel>() {
                                     @Override
                                     protected void initChannel(Channel channel) {
-                                        door.meet(channel);
+                                        server.initPipeline(channel);
                                     }
                                 })
-                        .bind(at)
+                        .bind(address)
                         .awaitUninterruptibly();
         if (!bound.isSuccess()) {
-            door.close();
+            server.close();
             throw new IOException(
                     "The join service cannot listen at "
-                            + at.getHostString()
+                            + address.getHostString()
                             + ":"
-                            + at.getPort()
+                            + address.getPort()
                             + ", two ports above the REST API: "
                             + bound.cause().getMessage()
                             + ". Stop what holds the port",
                     bound.cause());
         }
-        door.port = ((InetSocketAddress) bound.channel().localAddress()).getPort();
-        return door;
+        server.port = ((InetSocketAddress) bound.channel().localAddress()).getPort();
+        return server;
     }
 
     int port() {
         return port;
     }
 
-    private void meet(Channel channel) {
-        Connection visit = new Connection(channel);
-        channel.closeFuture().addListener(_ -> visit.over());
+    private void initPipeline(Channel channel) {
+        Connection connection = new Connection(channel);
+        channel.closeFuture().addListener(_ -> connection.cancelDeadline());
         channel.pipeline()
                 .addLast(
                         new Meter(),
@@ -163,21 +166,21 @@ public final class JoinServer implements AutoCloseable {
                                 MAX_LINE_BYTES, MAX_HEADER_BYTES, JoinRequest.MAX_BYTES),
                         new HttpObjectAggregator(JoinRequest.MAX_BYTES, true),
                         new ChunkedWriteHandler(),
-                        visit);
-        sent.bound(channel.pipeline());
-        TlsRecordLimiter.bound(channel);
-        RequestHeaderLimiter.bound(channel.pipeline());
+                        connection);
+        handshakeLimiter.install(channel.pipeline());
+        TlsRecordLimiter.install(channel);
+        RequestHeaderLimiter.install(channel.pipeline());
     }
 
     /** Closes a connection that sends more bytes than a handshake and a request need. */
     private static final class Meter extends ChannelInboundHandlerAdapter {
-        private long bytes;
+        private long receivedBytes;
 
         @Override
         public void channelRead(ChannelHandlerContext context, Object message) {
             ByteBuf read = (ByteBuf) message;
-            bytes += read.readableBytes();
-            if (bytes > MAX_WIRE_BYTES) {
+            receivedBytes += read.readableBytes();
+            if (receivedBytes > MAX_WIRE_BYTES) {
                 read.release();
                 var _ = context.close();
             } else {
@@ -190,34 +193,37 @@ public final class JoinServer implements AutoCloseable {
     private final class Connection extends SimpleChannelInboundHandler<FullHttpRequest> {
         private final Channel channel;
         private Future<?> deadline;
-        private boolean asked;
+        private boolean requestReceived;
 
         Connection(Channel channel) {
             this.channel = channel;
-            this.deadline = cutIn(channel, REQUEST_SECONDS);
+            this.deadline = scheduleClose(channel, REQUEST_TIMEOUT_SECONDS);
         }
 
-        private static Future<?> cutIn(Channel channel, int seconds) {
+        private static Future<?> scheduleClose(Channel channel, int seconds) {
             return channel.eventLoop()
-                    .schedule(() -> HttpConnectionLimiter.cut(channel), seconds, TimeUnit.SECONDS);
+                    .schedule(
+                            () -> HttpConnectionLimiter.closeImmediately(channel),
+                            seconds,
+                            TimeUnit.SECONDS);
         }
 
-        private void allow(int seconds) {
+        private void resetDeadline(int seconds) {
             deadline.cancel(false);
-            deadline = cutIn(channel, seconds);
+            deadline = scheduleClose(channel, seconds);
         }
 
-        void over() {
+        void cancelDeadline() {
             deadline.cancel(false);
         }
 
         @Override
         protected void channelRead0(ChannelHandlerContext context, FullHttpRequest request)
                 throws IOException {
-            if (asked || !channel.isActive()) {
+            if (requestReceived || !channel.isActive()) {
                 return;
             }
-            asked = true;
+            requestReceived = true;
             String call =
                     request.decoderResult().isSuccess()
                             ? request.method() + " " + request.uri()
@@ -225,13 +231,13 @@ public final class JoinServer implements AutoCloseable {
             String body = request.content().toString(StandardCharsets.UTF_8);
             String from =
                     ((InetSocketAddress) channel.remoteAddress()).getAddress().getHostAddress();
-            Matcher fetch = FETCH.matcher(call);
+            Matcher fetch = FETCH_PATTERN.matcher(call);
             if (fetch.matches()) {
-                fetch(UUID.fromString(fetch.group(1)), fetch.group(2) != null);
-            } else if (call.equals("POST " + JoinRequest.CLAIM)) {
-                decide(body, knock -> handler.claim(knock, from));
-            } else if (call.equals("POST " + JoinRequest.DONE)) {
-                decide(body, handler::done);
+                serveScriptOrAgent(UUID.fromString(fetch.group(1)), fetch.group(2) != null);
+            } else if (call.equals("POST " + JoinRequest.CLAIM_PATH)) {
+                handleJoinRequest(body, joinRequest -> handler.claim(joinRequest, from));
+            } else if (call.equals("POST " + JoinRequest.DONE_PATH)) {
+                handleJoinRequest(body, handler::completeJoin);
             } else {
                 refuse(
                         HttpResponseStatus.NOT_FOUND,
@@ -239,13 +245,13 @@ public final class JoinServer implements AutoCloseable {
             }
         }
 
-        private void decide(String body, Function<JoinRequest, Json> decision) {
-            allow(ANSWER_SECONDS);
+        private void handleJoinRequest(String body, Function<JoinRequest, Json> action) {
+            resetDeadline(RESPONSE_TIMEOUT_SECONDS);
             Thread.startVirtualThread(() -> {
                 try {
-                    JoinRequest knock = JoinRequest.parse(body);
-                    Json answer = decision.apply(knock);
-                    proven(knock.invitation());
+                    JoinRequest joinRequest = JoinRequest.parse(body);
+                    Json answer = action.apply(joinRequest);
+                    markAuthenticated(joinRequest.invitation());
                     send(HttpResponseStatus.OK, answer.print());
                 } catch (ApiException e) {
                     refuse(
@@ -264,39 +270,39 @@ public final class JoinServer implements AutoCloseable {
             });
         }
 
-        private void proven(UUID invitation) {
+        private void markAuthenticated(UUID invitation) {
             HttpConnectionLimiter.authenticate(channel, "invitation/" + invitation);
         }
 
-        private void fetch(UUID invitation, boolean program) throws IOException {
-            Optional<String> script = handler.script(invitation);
+        private void serveScriptOrAgent(UUID invitation, boolean wantsAgent) throws IOException {
+            Optional<String> script = handler.installScript(invitation);
             if (script.isEmpty()) {
                 refuse(
                         HttpResponseStatus.GONE,
                         "This join command was used, or has expired. Ask for a new one");
                 return;
             }
-            proven(invitation);
-            if (program) {
-                download(invitation);
+            markAuthenticated(invitation);
+            if (wantsAgent) {
+                sendAgentArchive(invitation);
             } else {
                 send(HttpResponseStatus.OK, script.get());
             }
         }
 
-        private void download(UUID invitation) throws IOException {
-            Optional<Path> file = archive.get();
+        private void sendAgentArchive(UUID invitation) throws IOException {
+            Optional<Path> file = agentArchive.get();
             if (file.isEmpty()) {
                 refuse(
                         HttpResponseStatus.NOT_FOUND,
                         "This node's installation has no agent archive");
-            } else if (!downloads.take(invitation)) {
+            } else if (!downloads.tryAcquire(invitation)) {
                 refuse(
                         HttpResponseStatus.SERVICE_UNAVAILABLE,
                         "Too many agent downloads at the moment");
             } else {
-                channel.closeFuture().addListener(_ -> downloads.giveBack(invitation));
-                allow(DOWNLOAD_SECONDS);
+                channel.closeFuture().addListener(_ -> downloads.release(invitation));
+                resetDeadline(DOWNLOAD_TIMEOUT_SECONDS);
                 ChunkedNioFile chunks = new ChunkedNioFile(file.get().toFile());
                 send(HttpResponseStatus.OK, chunks.length(), new HttpChunkedInput(chunks));
             }
@@ -324,13 +330,13 @@ public final class JoinServer implements AutoCloseable {
         @Override
         public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
             LOG.debug("Closed the connection from {}", channel.remoteAddress(), cause);
-            HttpConnectionLimiter.cut(channel);
+            HttpConnectionLimiter.closeImmediately(channel);
         }
     }
 
     /** Closes the port and all connections. */
     @Override
     public void close() {
-        loop.shutdownGracefully(0, 1, TimeUnit.SECONDS).awaitUninterruptibly();
+        eventLoop.shutdownGracefully(0, 1, TimeUnit.SECONDS).awaitUninterruptibly();
     }
 }

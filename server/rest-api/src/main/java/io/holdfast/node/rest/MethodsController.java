@@ -26,7 +26,7 @@ class MethodsController {
     /** The packages that this node has, and which version of a method it has seen at each agent. */
     @Get
     MethodApi.Repository methods(HttpRequest<?> request, @QueryValue @Nullable String name) {
-        return ControllerSupport.as(request, () -> api.methods(name));
+        return ControllerSupport.asCaller(request, () -> api.methods(name));
     }
 
     /** Downloads a part of a package. */
@@ -34,22 +34,22 @@ class MethodsController {
     @Get("/packages/{sha256}")
     MethodApi.Part packagePart(
             HttpRequest<?> request, String sha256, @QueryValue(defaultValue = "0") long offset) {
-        return ControllerSupport.as(
+        return ControllerSupport.asCaller(
                 request, () -> api.packagePart(new MethodApi.PartAt(sha256, offset)));
     }
 
     /** Uploads the next part of a package. */
     @Post("/packages")
     MethodApi.Received uploadPackage(HttpRequest<?> request, @Body MethodApi.Part body) {
-        ControllerSupport.required("sha256", body.sha256());
-        ControllerSupport.required("content", body.content());
-        return ControllerSupport.as(request, () -> api.uploadPackage(body));
+        ControllerSupport.requireField("sha256", body.sha256());
+        ControllerSupport.requireField("content", body.content());
+        return ControllerSupport.asCaller(request, () -> api.uploadPackage(body));
     }
 
     /** Asks a client's agent at this node's site for its methods, and pushes what it lacks. */
     @Post("/pushes")
     List<MethodApi.Check> pushMethods(HttpRequest<?> request, @Body MethodApi.Push body) {
-        ControllerSupport.required("client", body.client());
-        return ControllerSupport.as(request, () -> api.pushMethods(body));
+        ControllerSupport.requireField("client", body.client());
+        return ControllerSupport.asCaller(request, () -> api.pushMethods(body));
     }
 }

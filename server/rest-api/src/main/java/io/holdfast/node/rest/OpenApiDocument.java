@@ -20,19 +20,19 @@ import org.yaml.snakeyaml.Yaml;
  * required, so this class unmarks the fields that a request may leave out.
  */
 final class OpenApiDocument {
-    private static final String GENERATED = "META-INF/swagger/holdfast-v1.yml";
+    private static final String GENERATED_RESOURCE = "META-INF/swagger/holdfast-v1.yml";
 
     /** The controllers take the operator from the certificate, and an absent reason as an empty one. */
-    private static final Set<String> FILLED_IN = Set.of("operator", "reason");
+    private static final Set<String> SERVER_FILLED_FIELDS = Set.of("operator", "reason");
 
     private OpenApiDocument() {}
 
     static String yaml() throws IOException {
         ObjectMapper mapper = new ObjectMapper();
         try (InputStream in =
-                OpenApiDocument.class.getClassLoader().getResourceAsStream(GENERATED)) {
+                OpenApiDocument.class.getClassLoader().getResourceAsStream(GENERATED_RESOURCE)) {
             if (in == null) {
-                throw new IOException("this build has no " + GENERATED);
+                throw new IOException("this build has no " + GENERATED_RESOURCE);
             }
             JsonNode document = mapper.valueToTree(new Yaml().load(in));
             for (JsonNode body : document.findValues("requestBody")) {
@@ -52,7 +52,12 @@ final class OpenApiDocument {
             type = Class.forName(NodeApi.class.getPackageName() + "." + name.replace('.', '$'));
         } catch (ClassNotFoundException e) {
             throw new IOException(
-                    "the request " + name + " in " + GENERATED + " is not a class of the API", e);
+                    "the request "
+                            + name
+                            + " in "
+                            + GENERATED_RESOURCE
+                            + " is not a class of the API",
+                    e);
         }
         List<String> optional =
                 Stream.of(type.getRecordComponents())
@@ -73,6 +78,6 @@ final class OpenApiDocument {
         JsonSetter setter = field.getAccessor().getAnnotation(JsonSetter.class);
         return field.getType() == boolean.class
                 || (setter != null && setter.nulls() == Nulls.AS_EMPTY)
-                || FILLED_IN.contains(field.getName());
+                || SERVER_FILLED_FIELDS.contains(field.getName());
     }
 }

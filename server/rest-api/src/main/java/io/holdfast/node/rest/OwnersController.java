@@ -28,72 +28,72 @@ class OwnersController {
     @AllowOwners
     @Get("/systems")
     List<OwnerApi.Owned> systems(HttpRequest<?> request) {
-        return ControllerSupport.as(request, api::systems);
+        return ControllerSupport.asCaller(request, api::systems);
     }
 
     /** The verdicts on a client's restore tests, with their signatures. */
     @AllowOwners
     @Get("/verdicts")
     List<OwnerApi.Verdict> verdicts(HttpRequest<?> request, @QueryValue String client) {
-        return ControllerSupport.as(request, () -> api.verdicts(client));
+        return ControllerSupport.asCaller(request, () -> api.verdicts(client));
     }
 
     /** Returns the result of a restore test. */
     @AllowOwners
     @Get("/tests/{id}")
     OwnerApi.RestoreTest restoreTest(HttpRequest<?> request, String id) {
-        UUID job = ControllerSupport.uuid("job", id);
-        return ControllerSupport.as(request, () -> api.restoreTest(job));
+        UUID job = ControllerSupport.parseUuid("job", id);
+        return ControllerSupport.asCaller(request, () -> api.restoreTest(job));
     }
 
     /** Stores an owner's verdict on a restore test. */
     @AllowOwners
     @Post("/verdicts")
     Saved<OwnerApi.Verdict> judge(HttpRequest<?> request, @Body OwnerApi.Judgement body) {
-        ControllerSupport.required(
-                "test.job", ControllerSupport.required("test", body.test()).job());
-        ControllerSupport.required("comment", body.comment());
-        return ControllerSupport.as(request, () -> api.judge(body));
+        ControllerSupport.requireField(
+                "test.job", ControllerSupport.requireField("test", body.test()).job());
+        ControllerSupport.requireField("comment", body.comment());
+        return ControllerSupport.asCaller(request, () -> api.judge(body));
     }
 
     /** Lists the messages between a client's owners and the backup team. */
     @AllowOwners
     @Get("/messages")
     List<OwnerApi.Message> messages(HttpRequest<?> request, @QueryValue String client) {
-        return ControllerSupport.as(request, () -> api.messages(client));
+        return ControllerSupport.asCaller(request, () -> api.messages(client));
     }
 
     /** Adds a message to a client's thread. */
     @AllowOwners
     @Post("/messages")
     Saved<OwnerApi.Message> write(HttpRequest<?> request, @Body OwnerApi.Writing body) {
-        ControllerSupport.required("client", body.client());
-        ControllerSupport.required("text", body.text());
-        return ControllerSupport.as(request, () -> api.writeMessage(body));
+        ControllerSupport.requireField("client", body.client());
+        ControllerSupport.requireField("text", body.text());
+        return ControllerSupport.asCaller(request, () -> api.writeMessage(body));
     }
 
     /** Records an owner's response to client handovers. */
     @AllowOwners
     @Post("/handovers")
     Saved<List<UUID>> acknowledge(HttpRequest<?> request, @Body OwnerApi.Acknowledgement body) {
-        ControllerSupport.required("ids", body.ids());
-        return ControllerSupport.as(request, () -> api.acknowledge(body));
+        ControllerSupport.requireField("ids", body.ids());
+        return ControllerSupport.asCaller(request, () -> api.acknowledge(body));
     }
 
     /** Returns the calling data owner's settings. */
     @AllowOwners
     @Get("/settings")
     OwnerApi.Chosen settings(HttpRequest<?> request) {
-        return ControllerSupport.as(request, api::settings);
+        return ControllerSupport.asCaller(request, api::settings);
     }
 
     /** Updates the calling data owner's settings. */
     @AllowOwners
     @Post("/settings")
     Saved<OwnerApi.Chosen> change(HttpRequest<?> request, @Body OwnerApi.Settings body) {
-        ControllerSupport.required("tell", body.tell());
-        ControllerSupport.required("to", body.to());
-        ControllerSupport.required("dates", body.dates());
-        return ControllerSupport.as(request, () -> api.changeSettings(body));
+        ControllerSupport.requireField("tell", body.tell());
+        ControllerSupport.requireField("to", body.to());
+        ControllerSupport.requireField("dates", body.dates());
+        return ControllerSupport.asCaller(request, () -> api.changeSettings(body));
     }
 }

@@ -37,7 +37,7 @@ class PiecesController {
             @QueryValue(defaultValue = "100") int limit,
             @QueryValue(defaultValue = "false") boolean partial,
             @QueryValue @Nullable Long until) {
-        return ControllerSupport.as(
+        return ControllerSupport.asCaller(
                 request, () -> api.pieces(new Requests.PieceFilter(client, limit, partial, until)));
     }
 
@@ -46,23 +46,23 @@ class PiecesController {
     @AllowOwners
     @Get("/{id}")
     PieceView one(HttpRequest<?> request, String id) {
-        UUID piece = ControllerSupport.uuid("backup", id);
-        return ControllerSupport.as(request, () -> api.piece(piece));
+        UUID piece = ControllerSupport.parseUuid("backup", id);
+        return ControllerSupport.asCaller(request, () -> api.piece(piece));
     }
 
     /** Returns a backup's header, from which an operator with the passphrase creates a read grant. */
     @AllowNodes("shows an operator what the leader knows")
     @Get("/{id}/header")
     SealedPiece header(HttpRequest<?> request, String id) {
-        UUID piece = ControllerSupport.uuid("backup", id);
-        return ControllerSupport.as(request, () -> api.sealedPiece(piece));
+        UUID piece = ControllerSupport.parseUuid("backup", id);
+        return ControllerSupport.asCaller(request, () -> api.sealedPiece(piece));
     }
 
     /** Returns encrypted frames of a backup, for a caller who has opened its header with the passphrase. */
     @Get("/{id}/frames")
     PieceApi.FrameList frames(HttpRequest<?> request, String id, @QueryValue String ids) {
-        UUID piece = ControllerSupport.uuid("backup", id);
-        return ControllerSupport.as(
+        UUID piece = ControllerSupport.parseUuid("backup", id);
+        return ControllerSupport.asCaller(
                 request, () -> api.frames(new PieceApi.FrameRequest(piece, ids)));
     }
 
@@ -77,8 +77,8 @@ class PiecesController {
             @QueryValue(defaultValue = "false") boolean recursive,
             @QueryValue @Nullable String via,
             @QueryValue @Nullable String grant) {
-        UUID piece = ControllerSupport.uuid("backup", id);
-        return ControllerSupport.as(
+        UUID piece = ControllerSupport.parseUuid("backup", id);
+        return ControllerSupport.asCaller(
                 request,
                 () ->
                         api.ls(

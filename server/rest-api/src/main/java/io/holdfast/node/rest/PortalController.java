@@ -20,55 +20,56 @@ import org.jspecify.annotations.Nullable;
 @Hidden
 class PortalController {
 
-    private final PortalSessionResolver portals;
+    private final PortalSessionResolver sessionResolver;
 
     PortalController(PortalSessionResolver portals) {
-        this.portals = portals;
+        this.sessionResolver = portals;
     }
 
-    private <T> T ask(HttpRequest<?> request, Function<PortalApi, T> call) {
+    private <T> T callPortalApi(HttpRequest<?> request, Function<PortalApi, T> call) {
         return ControllerSupport.origin(request)
-                .during(() -> call.apply(portals.desk(RestAuthFilter.session(request))));
+                .during(() ->
+                        call.apply(sessionResolver.portalApi(RestAuthFilter.session(request))));
     }
 
     @Get("/node")
     PortalApi.Greeting greet(HttpRequest<?> request) {
-        return ask(request, PortalApi::greet);
+        return callPortalApi(request, PortalApi::greet);
     }
 
     @Post("/password")
     PortalApi.Entry password(HttpRequest<?> request, @Body PortalApi.Typed typed) {
-        return ask(request, desk -> desk.password(typed));
+        return callPortalApi(request, desk -> desk.password(typed));
     }
 
     @Post("/code")
     PortalApi.Entry code(HttpRequest<?> request, @Body PortalApi.Typed typed) {
-        return ask(request, desk -> desk.code(typed));
+        return callPortalApi(request, desk -> desk.code(typed));
     }
 
     @Post("/link")
     PortalApi.Invited invited(HttpRequest<?> request, @Body PortalApi.Typed typed) {
-        return ask(request, desk -> desk.invited(typed));
+        return callPortalApi(request, desk -> desk.invited(typed));
     }
 
     @Post("/first")
     PortalApi.Entry choose(HttpRequest<?> request, @Body PortalApi.Typed typed) {
-        return ask(request, desk -> desk.choose(typed));
+        return callPortalApi(request, desk -> desk.choose(typed));
     }
 
     @Post("/sso")
     PortalApi.Departure leave(HttpRequest<?> request, @Body PortalApi.Trip trip) {
-        return ask(request, desk -> desk.leave(trip));
+        return callPortalApi(request, desk -> desk.leave(trip));
     }
 
     @Post("/sso/back")
     PortalApi.Arrival arrive(HttpRequest<?> request, @Body PortalApi.Trip trip) {
-        return ask(request, desk -> desk.arrive(trip));
+        return callPortalApi(request, desk -> desk.arrive(trip));
     }
 
     @Get("/feed/systems")
     FeedApi.Roster roster(HttpRequest<?> request) {
-        return ask(request, PortalApi::roster);
+        return callPortalApi(request, PortalApi::roster);
     }
 
     @Get("/feed/runs")
@@ -76,36 +77,36 @@ class PortalController {
             HttpRequest<?> request,
             @QueryValue(defaultValue = "") String cursor,
             @QueryValue @Nullable Long system) {
-        return ask(request, desk -> desk.runs(new FeedApi.Ask(cursor, system)));
+        return callPortalApi(request, desk -> desk.runs(new FeedApi.Ask(cursor, system)));
     }
 
     @Get("/self")
     PortalApi.Self self(HttpRequest<?> request) {
-        return ask(request, PortalApi::self);
+        return callPortalApi(request, PortalApi::self);
     }
 
     @Post("/self/out")
     PortalApi.Self signOut(HttpRequest<?> request) {
-        return ask(request, PortalApi::signOut);
+        return callPortalApi(request, PortalApi::signOut);
     }
 
     @Post("/self/password")
     PortalApi.Entry changePassword(HttpRequest<?> request, @Body PortalApi.Typed typed) {
-        return ask(request, desk -> desk.changePassword(typed));
+        return callPortalApi(request, desk -> desk.changePassword(typed));
     }
 
     @Post("/self/draft")
     PortalApi.Draft draft(HttpRequest<?> request, @Body PortalApi.Typed typed) {
-        return ask(request, desk -> desk.draft(typed));
+        return callPortalApi(request, desk -> desk.draft(typed));
     }
 
     @Post("/self/factor")
     PortalApi.Entry addFactor(HttpRequest<?> request, @Body PortalApi.Typed typed) {
-        return ask(request, desk -> desk.addFactor(typed));
+        return callPortalApi(request, desk -> desk.addFactor(typed));
     }
 
     @Post("/self/factor/off")
     PortalApi.Entry removeFactor(HttpRequest<?> request, @Body PortalApi.Typed typed) {
-        return ask(request, desk -> desk.removeFactor(typed));
+        return callPortalApi(request, desk -> desk.removeFactor(typed));
     }
 }

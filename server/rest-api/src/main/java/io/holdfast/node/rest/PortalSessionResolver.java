@@ -11,12 +11,12 @@ public interface PortalSessionResolver {
     PortalSessionResolver NONE =
             new PortalSessionResolver() {
                 @Override
-                public Optional<Identity> owner(String session) {
+                public Optional<Identity> findOwner(String session) {
                     return Optional.empty();
                 }
 
                 @Override
-                public PortalApi desk(String session) {
+                public PortalApi portalApi(String session) {
                     throw new ApiException(
                             ApiException.Kind.UNAVAILABLE,
                             "This node serves no portal",
@@ -25,13 +25,13 @@ public interface PortalSessionResolver {
             };
 
     /** Returns the identity and key of the data owner of a valid session; otherwise empty. */
-    Optional<Identity> owner(String session);
+    Optional<Identity> findOwner(String session);
 
     /** Returns the API through which owners sign in and out. The session may be empty. */
-    PortalApi desk(String session);
+    PortalApi portalApi(String session);
 
     /** Returns the error for a call that lacks a required owner session. */
-    static ApiException noSession() {
+    static ApiException noSessionError() {
         return ApiException.forbidden(
                 "Refused: no data owner is signed in, and a portal itself may do nothing",
                 "Sign in again");

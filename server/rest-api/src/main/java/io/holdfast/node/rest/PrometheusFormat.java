@@ -15,11 +15,11 @@ import java.util.List;
 
 /** Metrics in the text format of Prometheus. Pure. */
 final class PrometheusFormat {
-    static final String TYPE = "text/plain; version=0.0.4; charset=utf-8";
+    static final String CONTENT_TYPE = "text/plain; version=0.0.4; charset=utf-8";
 
     private PrometheusFormat() {}
 
-    static String of(MetricsView view) {
+    static String format(MetricsView view) {
         ByteArrayOutputStream out = new ByteArrayOutputStream();
         try {
             PrometheusTextFormatWriter.create()

@@ -24,6 +24,6 @@ class RehearsalController {
     @AllowNodes("the leader has the other site rehearse when it is due")
     @Post
     RehearsalView rehearse(HttpRequest<?> request, @Body Requests.Rehearsal body) {
-        return ControllerSupport.as(request, () -> api.rehearse(body));
+        return ControllerSupport.asCaller(request, () -> api.rehearse(body));
     }
 }

@@ -24,26 +24,26 @@ import javax.net.ssl.X509TrustManager;
  */
 final class RequestSignatureCheck {
     /** How far the clocks of an operator and of a node may be apart. */
-    static final Duration WINDOW = Duration.ofMinutes(5);
+    static final Duration MAX_CLOCK_SKEW = Duration.ofMinutes(5);
 
     /** More operations than can arrive while a signature is valid, at 22 ms per write. */
-    private static final int REMEMBERED = 50_000;
+    private static final int MAX_TRACKED_OPERATIONS = 50_000;
 
     private final TlsMaterial tls;
-    private final X509TrustManager operators;
+    private final X509TrustManager operatorTrust;
     private final InstantSource clock;
     private final SecureRandom random = new SecureRandom();
-    private final Map<UUID, String> contents =
+    private final Map<UUID, String> contentByOperation =
             new LinkedHashMap<>() {
                 @Override
                 protected boolean removeEldestEntry(Map.Entry<UUID, String> eldest) {
-                    return size() > REMEMBERED;
+                    return size() > MAX_TRACKED_OPERATIONS;
                 }
             };
 
     RequestSignatureCheck(TlsMaterial tls, InstantSource clock) {
         this.tls = tls;
-        this.operators = tls.trustManager(Set.of(PeerIdentity.OPERATOR));
+        this.operatorTrust = tls.trustManager(Set.of(PeerIdentity.OPERATOR));
         this.clock = clock;
     }
 
@@ -52,10 +52,10 @@ final class RequestSignatureCheck {
      *
      * @throws Forbidden with the reason
      */
-    PeerIdentity check(SignedRequest request) {
+    PeerIdentity verify(SignedRequest request) {
         PeerIdentity signer;
         try {
-            operators.checkClientTrusted(request.chain().toArray(X509Certificate[]::new), "EC");
+            operatorTrust.checkClientTrusted(request.chain().toArray(X509Certificate[]::new), "EC");
             signer = PeerIdentity.from(request.chain().getFirst());
         } catch (CertificateException e) {
             throw refused(
@@ -72,8 +72,8 @@ final class RequestSignatureCheck {
                             + " has changed it, or signs wrongly; see docs/api.md.");
         }
         requireRecent(request, signer);
-        synchronized (contents) {
-            String before = contents.putIfAbsent(request.operation(), request.content());
+        synchronized (contentByOperation) {
+            String before = contentByOperation.putIfAbsent(request.operation(), request.content());
             if (before != null && !before.equals(request.content())) {
                 throw refused(
                         request,
@@ -92,7 +92,7 @@ final class RequestSignatureCheck {
 
     private void requireRecent(SignedRequest request, PeerIdentity signer) {
         Instant now = clock.instant();
-        if (Duration.between(request.time(), now).abs().compareTo(WINDOW) > 0) {
+        if (Duration.between(request.time(), now).abs().compareTo(MAX_CLOCK_SKEW) > 0) {
             throw refused(
                     request,
                     "operator "
@@ -104,13 +104,13 @@ final class RequestSignatureCheck {
                             + " it is "
                             + now
                             + ", more than "
-                            + WINDOW.toMinutes()
+                            + MAX_CLOCK_SKEW.toMinutes()
                             + " minutes apart",
                     "Compare the clocks of both machines (timedatectl), then repeat it.");
         }
     }
 
-    private static Forbidden refused(SignedRequest request, String why, String next) {
-        return new Forbidden(" " + request + ": " + why + ".", next);
+    private static Forbidden refused(SignedRequest request, String reason, String advice) {
+        return new Forbidden(" " + request + ": " + reason + ".", advice);
     }
 }

@@ -37,26 +37,26 @@ class ResourcesController {
     @AllowNodes("shows an operator what the leader knows")
     @Get
     List<ResourceView> list(HttpRequest<?> request, @QueryValue @Nullable String type) {
-        return ControllerSupport.as(request, () -> api.resources(type));
+        return ControllerSupport.asCaller(request, () -> api.resources(type));
     }
 
     /** Writes a resource. Its version is that of the resource it replaces, or -1 to replace any version. */
     @AllowNodes("keeps the report of its own rehearsal")
     @Put("/{id}")
     Saved<ResourceView> put(HttpRequest<?> request, String id, @Body ResourceView resource) {
-        UUID named = ControllerSupport.uuid("resource", id);
-        if (!named.equals(ControllerSupport.required("id", resource.id()))) {
+        UUID named = ControllerSupport.parseUuid("resource", id);
+        if (!named.equals(ControllerSupport.requireField("id", resource.id()))) {
             throw new ApiException(
                     ApiException.Kind.USAGE,
                     "The path names resource " + named + " and the body " + resource.id() + ".",
                     "Use one id in both.");
         }
-        ControllerSupport.required("name", resource.name());
-        ControllerSupport.required("type", resource.type());
-        ControllerSupport.required("domain", resource.domain());
-        ControllerSupport.required("category", resource.category());
+        ControllerSupport.requireField("name", resource.name());
+        ControllerSupport.requireField("type", resource.type());
+        ControllerSupport.requireField("domain", resource.domain());
+        ControllerSupport.requireField("category", resource.category());
         Caller caller = RestAuthFilter.caller(request);
-        if (caller.isNode() && !isReportOf(caller.id(), resource)) {
+        if (caller.isNode() && !isRehearsalReportOf(caller.id(), resource)) {
             throw new Forbidden(
                     " "
                             + resource.type()
@@ -67,10 +67,10 @@ class ResourcesController {
                             + ": on its own behalf it keeps the reports of its rehearsals alone.",
                     "Let an operator sign it.");
         }
-        return ControllerSupport.as(request, () -> api.putResource(resource));
+        return ControllerSupport.asCaller(request, () -> api.putResource(resource));
     }
 
-    private static boolean isReportOf(String node, ResourceView resource) {
+    private static boolean isRehearsalReportOf(String node, ResourceView resource) {
         return resource.type().equals(Resource.Type.REHEARSAL.word())
                 && resource.name().endsWith(" " + node);
     }
@@ -78,26 +78,26 @@ class ResourcesController {
     /** Previews the impact of configuration changes. Changes nothing. */
     @Post("/forecast")
     ForecastView forecast(HttpRequest<?> request, @Body Requests.Changes changes) {
-        return ControllerSupport.as(request, () -> api.forecast(changes));
+        return ControllerSupport.asCaller(request, () -> api.forecast(changes));
     }
 
     /** Applies configuration changes in order; none if one would be refused. */
     @Post("/changes")
     Saved<List<ResourceView>> change(HttpRequest<?> request, @Body Requests.Changes changes) {
-        return ControllerSupport.as(request, () -> api.change(changes));
+        return ControllerSupport.asCaller(request, () -> api.change(changes));
     }
 
     /** Lists the clients with the times of their last and next backups. */
     @AllowNodes("shows an operator what the leader knows")
     @Get("/clients")
     List<ClientView> clients(HttpRequest<?> request) {
-        return ControllerSupport.as(request, api::clients);
+        return ControllerSupport.asCaller(request, api::clients);
     }
 
     /** Deletes a resource, and returns its id. Refused while other resources refer to it. */
     @Delete("/{id}")
     Saved<UUID> delete(HttpRequest<?> request, String id) {
-        UUID named = ControllerSupport.uuid("resource", id);
-        return ControllerSupport.as(request, () -> api.deleteResource(named));
+        UUID named = ControllerSupport.parseUuid("resource", id);
+        return ControllerSupport.asCaller(request, () -> api.deleteResource(named));
     }
 }

@@ -36,38 +36,39 @@ import org.jspecify.annotations.Nullable;
  */
 @ServerFilter(ServerFilter.MATCH_ALL_PATTERN)
 final class RestAuthFilter {
-    private static final String CALLER = "holdfast.caller";
-    private static final String PEER = "holdfast.peer";
-    private static final String CONTEXT = "Use the operator context that init wrote (--context).";
-    private static final byte[] NOTHING = {};
+    private static final String CALLER_ATTRIBUTE = "holdfast.caller";
+    private static final String PEER_ATTRIBUTE = "holdfast.peer";
+    private static final String CONTEXT_ADVICE =
+            "Use the operator context that init wrote (--context).";
+    private static final byte[] EMPTY_BODY = {};
 
-    private final RequestSignatureCheck signatures;
+    private final RequestSignatureCheck signatureCheck;
     private final TlsMaterial tls;
 
     private final SecurityAlarmSink alarms;
-    private final PortalSessionResolver portals;
-    private final RequestBodyLimiter allowance = new RequestBodyLimiter();
+    private final PortalSessionResolver sessionResolver;
+    private final RequestBodyLimiter bodyLimiter = new RequestBodyLimiter();
 
     RestAuthFilter(
-            RequestSignatureCheck signatures,
+            RequestSignatureCheck signatureCheck,
             TlsMaterial tls,
             SecurityAlarmSink alarms,
-            PortalSessionResolver portals) {
-        this.portals = portals;
-        this.signatures = signatures;
+            PortalSessionResolver sessionResolver) {
+        this.sessionResolver = sessionResolver;
+        this.signatureCheck = signatureCheck;
         this.tls = tls;
         this.alarms = alarms;
     }
 
     /** Returns the caller of an authenticated request. */
     static Caller caller(HttpRequest<?> request) {
-        return request.getAttribute(CALLER, Caller.class)
+        return request.getAttribute(CALLER_ATTRIBUTE, Caller.class)
                 .orElseThrow(() -> new IllegalStateException("request passed without an identity"));
     }
 
     /** Returns the name in the request's client certificate, even if the request was refused. */
-    static String name(HttpRequest<?> request) {
-        return request.getAttribute(PEER, PeerIdentity.class)
+    static String peerName(HttpRequest<?> request) {
+        return request.getAttribute(PEER_ATTRIBUTE, PeerIdentity.class)
                 .map(p -> p.role().equals(PeerIdentity.OPERATOR) ? p.id() : p.role() + " " + p.id())
                 .orElse("(nobody)");
     }
@@ -78,32 +79,34 @@ final class RestAuthFilter {
      */
     @RequestFilter
     @Order(1)
-    void weigh(HttpRequest<?> request) {
-        boolean untold =
+    void limitBodySize(HttpRequest<?> request) {
+        boolean lengthUnknown =
                 request.getHeaders().contains(HttpHeaders.TRANSFER_ENCODING)
                         || request.getHeaders().contains(HttpHeaders.CONTENT_ENCODING);
-        long bytes = untold ? RequestBodyLimiter.LARGEST : request.getContentLength();
-        if (bytes > RequestBodyLimiter.SMALL
-                && bounded(request).filter(who -> !allowance.take(who, bytes)).isPresent()) {
+        long bytes = lengthUnknown ? RequestBodyLimiter.MAX_BODY_BYTES : request.getContentLength();
+        if (bytes > RequestBodyLimiter.SMALL_BODY_BYTES
+                && rateLimitKey(request)
+                        .filter(who -> !bodyLimiter.tryAcquire(who, bytes))
+                        .isPresent()) {
             throw new ApiException(
                     ApiException.Kind.UNAVAILABLE,
                     "You have sent this node more than "
-                            + (RequestBodyLimiter.BYTES_A_MINUTE >> 20)
+                            + (RequestBodyLimiter.MAX_BYTES_PER_MINUTE >> 20)
                             + " MiB in a minute.",
                     "Try again in a minute.");
         }
     }
 
     /** Returns the sender's key for the body limit; empty for a node or an administrator. */
-    private static Optional<String> bounded(HttpRequest<?> request) {
+    private static Optional<String> rateLimitKey(HttpRequest<?> request) {
         try {
             X509Certificate certificate = certificate(request);
             PeerIdentity peer = PeerIdentity.from(certificate);
-            boolean free =
+            boolean exempt =
                     peer.role().equals(PeerIdentity.NODE)
                             || peer.role().equals(PeerIdentity.OPERATOR)
-                                    && CertifiedRights.orNone(certificate).isAdministrator();
-            return free ? Optional.empty() : Optional.of(peer.subject());
+                                    && CertifiedRights.ofOrNone(certificate).isAdministrator();
+            return exempt ? Optional.empty() : Optional.of(peer.subject());
         } catch (CertificateException e) {
             return Optional.of("");
         }
@@ -119,21 +122,22 @@ final class RestAuthFilter {
     @RequestFilter
     @Order(2)
     @ExecuteOn(TaskExecutors.BLOCKING)
-    void check(HttpRequest<?> request, @Body byte @Nullable [] body) {
+    void authenticate(HttpRequest<?> request, @Body byte @Nullable [] body) {
         PeerIdentity peer;
         Rights rights;
         try {
             X509Certificate certificate = certificate(request);
             peer = PeerIdentity.from(certificate);
-            request.setAttribute(PEER, peer);
+            request.setAttribute(PEER_ATTRIBUTE, peer);
             tls.revocations().check(certificate);
             rights = CertifiedRights.of(certificate);
         } catch (CertificateException e) {
-            throw new Forbidden(": " + e.getMessage(), CONTEXT);
+            throw new Forbidden(": " + e.getMessage(), CONTEXT_ADVICE);
         }
         try {
             request.setAttribute(
-                    CALLER, admit(peer, rights, request, body == null ? NOTHING : body));
+                    CALLER_ATTRIBUTE,
+                    resolveCaller(peer, rights, request, body == null ? EMPTY_BODY : body));
         } catch (Forbidden e) {
             // An operator may just have a wrong clock or context; from any other peer, a refused
             // request is suspicious.
@@ -144,12 +148,13 @@ final class RestAuthFilter {
         }
     }
 
-    private Caller admit(PeerIdentity peer, Rights rights, HttpRequest<?> request, byte[] body) {
+    private Caller resolveCaller(
+            PeerIdentity peer, Rights rights, HttpRequest<?> request, byte[] body) {
         if (peer.role().equals(PeerIdentity.PORTAL)) {
-            return throughPortal(peer, request, body);
+            return resolvePortalCaller(peer, request, body);
         }
-        if (isAtDesk(request)) {
-            throw new Forbidden(": only a portal signs data owners in", CONTEXT);
+        if (isPortalRoute(request)) {
+            throw new Forbidden(": only a portal signs data owners in", CONTEXT_ADVICE);
         }
         boolean isNode = peer.role().equals(PeerIdentity.NODE);
         if (!isNode && !peer.role().equals(PeerIdentity.OPERATOR)) {
@@ -158,12 +163,12 @@ final class RestAuthFilter {
                             + Letters.lower(peer.role())
                             + " "
                             + peer.id(),
-                    CONTEXT);
+                    CONTEXT_ADVICE);
         }
         String from = request.getRemoteAddress().getHostString();
         Caller caller =
-                signed(request, body)
-                        .map(signed -> signer(peer, signed, from))
+                readSignature(request, body)
+                        .map(signed -> verifySigner(peer, signed, from))
                         .orElseGet(() ->
                                 isNode
                                         ? new Caller(
@@ -174,7 +179,7 @@ final class RestAuthFilter {
                                                 Rights.NONE,
                                                 from)
                                         : Caller.operator(peer.id(), rights, from));
-        if (caller.isNode() && !isForNodes(request)) {
+        if (caller.isNode() && !allowsNodes(request)) {
             throw new Forbidden(
                     ": node "
                             + peer.id()
@@ -192,8 +197,8 @@ final class RestAuthFilter {
      * Authenticates a portal's request. A change is signed here with the owner's key, and then handled like an operator's
      * request.
      */
-    private Caller throughPortal(PeerIdentity portal, HttpRequest<?> request, byte[] body) {
-        if (isAtDesk(request)) {
+    private Caller resolvePortalCaller(PeerIdentity portal, HttpRequest<?> request, byte[] body) {
+        if (isPortalRoute(request)) {
             return new Caller(portal.role(), portal.id(), null);
         }
         if (RouteAttributes.getRouteInfo(request)
@@ -206,21 +211,25 @@ final class RestAuthFilter {
                             + request.getMethodName()
                             + " "
                             + request.getPath(),
-                    CONTEXT);
+                    CONTEXT_ADVICE);
         }
         Identity owner =
-                portals.owner(session(request)).orElseThrow(PortalSessionResolver::noSession);
+                sessionResolver
+                        .findOwner(session(request))
+                        .orElseThrow(PortalSessionResolver::noSessionError);
         Caller caller =
                 Caller.operator(
                         owner.id(),
-                        CertifiedRights.orNone(owner.chain().getFirst()),
+                        CertifiedRights.ofOrNone(owner.chain().getFirst()),
                         request.getRemoteAddress().getHostString());
         return request.getMethod() == HttpMethod.GET
                 ? caller
-                : caller.with(signatures.sign(owner, request.getMethodName(), path(request), body));
+                : caller.with(
+                        signatureCheck.sign(
+                                owner, request.getMethodName(), pathWithQuery(request), body));
     }
 
-    private static boolean isAtDesk(HttpRequest<?> request) {
+    private static boolean isPortalRoute(HttpRequest<?> request) {
         return RouteAttributes.getRouteInfo(request)
                 .filter(route -> route.getDeclaringType() == PortalController.class)
                 .isPresent();
@@ -231,25 +240,25 @@ final class RestAuthFilter {
         return Objects.requireNonNullElse(request.getHeaders().get(PortalApi.SESSION), "");
     }
 
-    private static String path(HttpRequest<?> request) {
+    private static String pathWithQuery(HttpRequest<?> request) {
         URI uri = request.getUri();
         return uri.getRawQuery() == null
                 ? uri.getRawPath()
                 : uri.getRawPath() + "?" + uri.getRawQuery();
     }
 
-    private static Optional<SignedRequest> signed(HttpRequest<?> request, byte[] body) {
+    private static Optional<SignedRequest> readSignature(HttpRequest<?> request, byte[] body) {
         return SignedRequest.read(
                 request.getMethodName(),
-                path(request),
+                pathWithQuery(request),
                 body,
                 name -> request.getHeaders().get(name));
     }
 
-    private Caller signer(PeerIdentity peer, SignedRequest request, String from) {
-        PeerIdentity signer = signatures.check(request);
-        boolean sentOn = peer.role().equals(PeerIdentity.NODE);
-        if (!sentOn && !peer.equals(signer)) {
+    private Caller verifySigner(PeerIdentity peer, SignedRequest request, String from) {
+        PeerIdentity signer = signatureCheck.verify(request);
+        boolean forwarded = peer.role().equals(PeerIdentity.NODE);
+        if (!forwarded && !peer.equals(signer)) {
             throw new Forbidden(
                     " " + request + ": " + signer + " signed it, and " + peer + " sends it.",
                     "Operators may only send requests that they signed themselves.");
@@ -257,14 +266,14 @@ final class RestAuthFilter {
         return new Caller(
                 signer.role(),
                 signer.id(),
-                sentOn ? peer.id() : null,
+                forwarded ? peer.id() : null,
                 request,
-                CertifiedRights.orNone(request.chain().getFirst()),
+                CertifiedRights.ofOrNone(request.chain().getFirst()),
                 from);
     }
 
     /** Also true for an unknown route, so that every caller gets a 404. */
-    private static boolean isForNodes(HttpRequest<?> request) {
+    private static boolean allowsNodes(HttpRequest<?> request) {
         return RouteAttributes.getRouteInfo(request)
                 .map(route -> route.getAnnotationMetadata().hasAnnotation(AllowNodes.class))
                 .orElse(true);

@@ -19,7 +19,7 @@ import jakarta.inject.Singleton;
 import java.util.Set;
 
 /**
- * Limits the connections of the REST API: the port has a {@link ConnectionLimiter}, a peer may have {@value HttpConnectionLimiter#MAX_OF_PEER}
+ * Limits the connections of the REST API: the port has a {@link ConnectionLimiter}, a peer may have {@value HttpConnectionLimiter#MAX_CONNECTIONS_PER_PEER}
  * connections, and each has a {@link RequestDeadlineHandler}.
  */
 @Singleton
@@ -27,11 +27,11 @@ final class RestConnectionLimits
         implements BeanCreatedEventListener<NettyServerCustomizer.Registry>, NettyServerCustomizer {
 
     /** The roles whose requests are buffered, for {@link RestAuthFilter} to check. */
-    private static final Set<String> ROLES =
+    private static final Set<String> ALLOWED_ROLES =
             Set.of(PeerIdentity.NODE, PeerIdentity.OPERATOR, PeerIdentity.PORTAL);
 
     private final SecurityAlarmSink alarms;
-    private final HandshakeMemoryLimiter sent = new HandshakeMemoryLimiter();
+    private final HandshakeMemoryLimiter handshakeLimiter = new HandshakeMemoryLimiter();
 
     RestConnectionLimits(SecurityAlarmSink alarms) {
         this.alarms = alarms;
@@ -47,51 +47,51 @@ final class RestConnectionLimits
     @Override
     public NettyServerCustomizer specializeForChannel(Channel channel, ChannelRole role) {
         return HttpConnectionLimiter.customizer(
-                this, channel, role, ConnectionLimiter.MAX_PENDING, this::bound);
+                this, channel, role, ConnectionLimiter.MAX_PENDING, this::installLimits);
     }
 
-    private void bound(Channel channel) {
+    private void installLimits(Channel channel) {
         channel.pipeline()
                 .addAfter(
                         ChannelPipelineCustomizer.HANDLER_HTTP_SERVER_CODEC,
                         "request-deadline",
                         new RequestDeadlineHandler());
         SslHandler tls = channel.pipeline().get(SslHandler.class);
-        sent.bound(channel.pipeline());
+        handshakeLimiter.install(channel.pipeline());
         tls.handshakeFuture()
-                .addListener(shaken -> {
-                    if (shaken.isSuccess()) {
-                        admit(channel, tls);
+                .addListener(handshake -> {
+                    if (handshake.isSuccess()) {
+                        admitOrClose(channel, tls);
                     }
                 });
     }
 
     /** Runs after the handshake: until then anyone can present another peer's certificate, and the alarm would blame that peer. */
-    private void admit(Channel channel, SslHandler tls) {
+    private void admitOrClose(Channel channel, SslHandler tls) {
         PeerIdentity peer = PeerIdentity.of(tls.engine().getSession());
-        if (!ROLES.contains(peer.role())) {
-            HttpConnectionLimiter.of(channel).reject(peer);
+        if (!ALLOWED_ROLES.contains(peer.role())) {
+            HttpConnectionLimiter.connectionOf(channel).reject(peer);
             alarms.raise(
                     peer.uri(),
                     SecurityAlarmSink.REQUEST,
                     "Refused " + peer + ": the REST API is for operators, nodes and portals");
-        } else if (HttpConnectionLimiter.of(channel)
-                .authenticate(peer, HttpConnectionLimiter.MAX_OF_PEER)) {
+        } else if (HttpConnectionLimiter.connectionOf(channel)
+                .authenticate(peer, HttpConnectionLimiter.MAX_CONNECTIONS_PER_PEER)) {
             return;
-        } else if (HttpConnectionLimiter.of(channel).isPending()) {
+        } else if (HttpConnectionLimiter.connectionOf(channel).isPending()) {
             alarms.raise(
                     peer.uri(),
                     SecurityAlarmSink.REQUEST,
                     "Refused a connection of "
                             + peer
                             + ": it has "
-                            + HttpConnectionLimiter.MAX_OF_PEER
+                            + HttpConnectionLimiter.MAX_CONNECTIONS_PER_PEER
                             + " open");
         }
         channel.pipeline()
                 .addAfter(
                         channel.pipeline().context(tls).name(), "unheard", new EarlyDataDropper());
-        HttpConnectionLimiter.cut(channel);
+        HttpConnectionLimiter.closeImmediately(channel);
     }
 
     /** Drops the data that arrived together with the end of a rejected peer's handshake. */

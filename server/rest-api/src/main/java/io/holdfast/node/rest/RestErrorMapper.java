@@ -51,13 +51,14 @@ final class RestErrorMapper {
             LOG.warn("{} from {}", exception.getMessage(), request.getRemoteAddress());
             audit.note(
                     new Deed(
-                            RestAuthFilter.name(request),
+                            RestAuthFilter.peerName(request),
                             "call API",
                             request.getMethodName() + " " + request.getPath(),
                             Deed.Result.REFUSED,
                             String.valueOf(exception.getMessage())),
                     ControllerSupport.origin(request));
-            return HttpResponse.<ErrorView>status(HttpStatus.FORBIDDEN).body(exception.view());
+            return HttpResponse.<ErrorView>status(HttpStatus.FORBIDDEN)
+                    .body(exception.toErrorView());
         }
     }
 

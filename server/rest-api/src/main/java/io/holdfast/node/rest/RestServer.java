@@ -45,10 +45,10 @@ import java.util.stream.Collectors;
                                         + " refused by mode or epoch, 504 outcome unknown, 503 certainly not done, try later."))
 public final class RestServer implements AutoCloseable {
     /** Property that the beans of this package require. */
-    static final String ENABLED = "holdfast.rest";
+    static final String ENABLED_PROPERTY = "holdfast.rest";
 
     /** How long a call waits for a permit; shorter than the client's response timeout. */
-    private static final Duration TURN = Duration.ofSeconds(20);
+    private static final Duration PERMIT_TIMEOUT = Duration.ofSeconds(20);
 
     /** Large, because the URL that lists another client's backup contains a read grant. */
     private static final int MAX_LINE_BYTES = 16 << 10;
@@ -75,17 +75,17 @@ public final class RestServer implements AutoCloseable {
             NodeApi api,
             SecurityAlarmSink alarms,
             Audit audit,
-            PortalSessionResolver portals)
+            PortalSessionResolver sessionResolver)
             throws IOException {
         return start(
-                BindAddressChooser.host(config.listen().host()),
+                BindAddressChooser.bindHost(config.listen().host()),
                 config.listen().rest(),
                 tls,
                 api,
                 alarms,
                 audit,
                 InstantSource.system(), // the clock that RestClient signs with
-                portals);
+                sessionResolver);
     }
 
     /** Starts the server; port 0 means any free port. {@code clock} checks the time of operators' signatures. */
@@ -97,29 +97,29 @@ public final class RestServer implements AutoCloseable {
             SecurityAlarmSink alarms,
             Audit audit,
             InstantSource clock,
-            PortalSessionResolver portals)
+            PortalSessionResolver sessionResolver)
             throws IOException {
         ApplicationContext context =
                 ApplicationContext.builder()
                         .deduceEnvironment(false)
                         .banner(false)
                         .singletons(
-                                inTurns(Apis.of(api)),
+                                limitConcurrency(Apis.of(api)),
                                 tls,
                                 alarms,
                                 audit,
-                                portals,
+                                sessionResolver,
                                 new RequestSignatureCheck(tls, clock))
                         .properties(
                                 Map.ofEntries(
-                                        Map.entry(ENABLED, true),
+                                        Map.entry(ENABLED_PROPERTY, true),
                                         Map.entry("micronaut.server.host", host),
                                         Map.entry("micronaut.server.ssl.enabled", true),
                                         Map.entry(
                                                 "micronaut.server.ssl.port", port == 0 ? -1 : port),
                                         Map.entry(
                                                 "micronaut.server.max-request-size",
-                                                RequestBodyLimiter.LARGEST),
+                                                RequestBodyLimiter.MAX_BODY_BYTES),
                                         Map.entry(
                                                 "micronaut.server.netty.max-initial-line-length",
                                                 MAX_LINE_BYTES),
@@ -154,15 +154,15 @@ public final class RestServer implements AutoCloseable {
     }
 
     /** Limits the concurrent calls of each user who is not an administrator. */
-    private static NodeApi inTurns(NodeApi api) {
-        LargeResponseLimiter turns = new LargeResponseLimiter(TURN);
+    private static NodeApi limitConcurrency(NodeApi api) {
+        LargeResponseLimiter limiter = new LargeResponseLimiter(PERMIT_TIMEOUT);
         return Apis.answering(call -> {
-            Optional<Caller> person =
+            Optional<Caller> user =
                     Caller.current().filter(c -> !c.isNode() && !c.rights().isAdministrator());
-            if (person.isEmpty()) {
+            if (user.isEmpty()) {
                 return call.on(api);
             }
-            try (var _ = turns.take(person.get().id())) {
+            try (var _ = limiter.acquire(user.get().id())) {
                 return call.on(api);
             }
         });

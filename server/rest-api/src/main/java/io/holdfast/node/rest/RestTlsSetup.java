@@ -38,7 +38,7 @@ final class RestTlsSetup implements ServerSslBuilder {
         try {
             return Optional.of(
                     SslContextBuilder.forServer(tls.keyManager())
-                            .trustManager(tls.trustManager(PeerIdentity.PRODUCTION))
+                            .trustManager(tls.trustManager(PeerIdentity.PRODUCTION_ROLES))
                             .clientAuth(ClientAuth.REQUIRE)
                             .protocols("TLSv1.3")
                             .build());

@@ -35,13 +35,13 @@ class RetentionController {
     @AllowNodes("shows an operator what the leader knows")
     @Get("/retention")
     RetentionView retention(HttpRequest<?> request) {
-        return ControllerSupport.as(request, api::retention);
+        return ControllerSupport.asCaller(request, api::retention);
     }
 
     /** Confirms that the leader's clock is right after it has jumped ahead. */
     @Post("/retention/confirm-clock")
     GcView confirmClock(HttpRequest<?> request) {
-        return ControllerSupport.as(request, api::confirmClock);
+        return ControllerSupport.asCaller(request, api::confirmClock);
     }
 
     /** Expires backups manually, after a delay. */
@@ -49,18 +49,18 @@ class RetentionController {
     Saved<List<ExpiryView>> expire(HttpRequest<?> request, @Body Requests.Expire body) {
         Requests.Expire complete =
                 new Requests.Expire(
-                        ControllerSupport.required("pieces", body.pieces()),
+                        ControllerSupport.requireField("pieces", body.pieces()),
                         RestAuthFilter.caller(request).id(),
-                        text(body.reason()),
+                        orEmpty(body.reason()),
                         body.unlistedOf());
-        return ControllerSupport.as(request, () -> api.expire(complete));
+        return ControllerSupport.asCaller(request, () -> api.expire(complete));
     }
 
     /** Lists the pending expiries and hold releases, which can still be undone. */
     @AllowNodes("shows an operator what the leader knows")
     @Get("/expiries")
     List<EndingView> endings(HttpRequest<?> request) {
-        return ControllerSupport.as(request, api::endings);
+        return ControllerSupport.asCaller(request, api::endings);
     }
 
     /** Cancels pending expiries or hold releases. */
@@ -68,17 +68,17 @@ class RetentionController {
     Saved<List<EndingView>> takeBack(HttpRequest<?> request, @Body Requests.TakeBack body) {
         Requests.TakeBack complete =
                 new Requests.TakeBack(
-                        ControllerSupport.required("ids", body.ids()),
+                        ControllerSupport.requireField("ids", body.ids()),
                         RestAuthFilter.caller(request).id(),
-                        text(body.reason()));
-        return ControllerSupport.as(request, () -> api.takeBack(complete));
+                        orEmpty(body.reason()));
+        return ControllerSupport.asCaller(request, () -> api.takeBack(complete));
     }
 
     /** Lists the legal holds. */
     @AllowNodes("shows an operator what the leader knows")
     @Get("/holds")
     List<HoldView> holds(HttpRequest<?> request) {
-        return ControllerSupport.as(request, api::holds);
+        return ControllerSupport.asCaller(request, api::holds);
     }
 
     /** Places a legal hold. */
@@ -89,9 +89,9 @@ class RetentionController {
                         body.piece(),
                         body.client(),
                         RestAuthFilter.caller(request).id(),
-                        text(body.reason()),
+                        orEmpty(body.reason()),
                         body.operation());
-        return ControllerSupport.as(request, () -> api.hold(complete));
+        return ControllerSupport.asCaller(request, () -> api.hold(complete));
     }
 
     /** Releases a legal hold. */
@@ -99,10 +99,10 @@ class RetentionController {
     Saved<HoldView> release(HttpRequest<?> request, @Body Requests.Release body) {
         Requests.Release complete =
                 new Requests.Release(
-                        ControllerSupport.required("hold", body.hold()),
+                        ControllerSupport.requireField("hold", body.hold()),
                         RestAuthFilter.caller(request).id(),
-                        text(body.reason()));
-        return ControllerSupport.as(request, () -> api.release(complete));
+                        orEmpty(body.reason()));
+        return ControllerSupport.asCaller(request, () -> api.release(complete));
     }
 
     /** Marks a backup good or bad, with the client's later backups up to the next mark. */
@@ -110,10 +110,10 @@ class RetentionController {
     Saved<LifetimeApi.Marking> mark(HttpRequest<?> request, @Body LifetimeApi.Marking body) {
         var complete =
                 new LifetimeApi.Marking(
-                        ControllerSupport.required("piece", body.piece()),
-                        ControllerSupport.required("mark", body.mark()),
+                        ControllerSupport.requireField("piece", body.piece()),
+                        ControllerSupport.requireField("mark", body.mark()),
                         body.reason());
-        return ControllerSupport.as(request, () -> api.mark(complete));
+        return ControllerSupport.asCaller(request, () -> api.mark(complete));
     }
 
     /** Confirms that a client's machine at the active site has the current data. */
@@ -122,31 +122,31 @@ class RetentionController {
             HttpRequest<?> request, @Body LifetimeApi.Confirmation body) {
         var complete =
                 new LifetimeApi.Confirmation(
-                        ControllerSupport.required("client", body.client()),
+                        ControllerSupport.requireField("client", body.client()),
                         body.sources(),
                         body.always(),
                         body.reason());
-        return ControllerSupport.as(request, () -> api.confirm(complete));
+        return ControllerSupport.asCaller(request, () -> api.confirm(complete));
     }
 
     /** Returns the status of garbage collection. */
     @AllowNodes("shows an operator what the leader knows")
     @Get("/gc")
     GcView gc(HttpRequest<?> request) {
-        return ControllerSupport.as(request, api::gc);
+        return ControllerSupport.asCaller(request, api::gc);
     }
 
     /** Expires what is due, marks and sweeps every store now. */
     @Post("/gc")
     GcView collect(HttpRequest<?> request) {
-        return ControllerSupport.as(request, api::collect);
+        return ControllerSupport.asCaller(request, api::collect);
     }
 
     /** Explains why each byte of each store is kept or deleted. Changes nothing. */
     @AllowNodes("shows an operator what the leader knows")
     @Get("/gc/plan")
     GcPlanView plan(HttpRequest<?> request) {
-        return ControllerSupport.as(request, api::gcPlan);
+        return ControllerSupport.asCaller(request, api::gcPlan);
     }
 
     /** Declares the other site lost. */
@@ -154,13 +154,13 @@ class RetentionController {
     Saved<GcView> abandon(HttpRequest<?> request, @Body Requests.Abandon body) {
         Requests.Abandon complete =
                 new Requests.Abandon(
-                        ControllerSupport.required("site", body.site()),
+                        ControllerSupport.requireField("site", body.site()),
                         RestAuthFilter.caller(request).id(),
-                        text(body.reason()));
-        return ControllerSupport.as(request, () -> api.abandonSite(complete));
+                        orEmpty(body.reason()));
+        return ControllerSupport.asCaller(request, () -> api.abandonSite(complete));
     }
 
-    private static String text(@Nullable String reason) {
+    private static String orEmpty(@Nullable String reason) {
         return Optional.ofNullable(reason).orElse("");
     }
 }

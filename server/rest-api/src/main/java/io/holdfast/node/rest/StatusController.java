@@ -32,14 +32,14 @@ class StatusController {
     /** Returns the cluster's status as this node sees it. */
     @Get("/api/v1/status")
     StatusView status(HttpRequest<?> request) {
-        return ControllerSupport.as(request, api::status);
+        return ControllerSupport.asCaller(request, api::status);
     }
 
     /** Returns this node's health: 200 when UP, 503 when DOWN. */
     @AllowNodes("its own monitoring")
     @Get(uris = {"/health", "/api/v1/health"})
     HttpResponse<HealthView> health(HttpRequest<?> request) {
-        HealthView health = ControllerSupport.as(request, api::health);
+        HealthView health = ControllerSupport.asCaller(request, api::health);
         return HttpResponse.<HealthView>status(
                         health.status().equals("UP")
                                 ? HttpStatus.OK
@@ -50,22 +50,22 @@ class StatusController {
     /** Returns this node's metrics in the Prometheus text format. */
     @AllowNodes("its own monitoring")
     @Get("/metrics")
-    @Produces(PrometheusFormat.TYPE)
+    @Produces(PrometheusFormat.CONTENT_TYPE)
     String metrics(HttpRequest<?> request) {
-        return PrometheusFormat.of(ControllerSupport.as(request, api::metrics));
+        return PrometheusFormat.format(ControllerSupport.asCaller(request, api::metrics));
     }
 
     /** Returns this node's metrics as JSON. */
     @AllowNodes("its own monitoring")
     @Get("/api/v1/metrics")
     MetricsView metricsView(HttpRequest<?> request) {
-        return ControllerSupport.as(request, api::metrics);
+        return ControllerSupport.asCaller(request, api::metrics);
     }
 
     /** Resolves an identifier for the active site. */
     @Get("/api/v1/resolve")
     IdentifierView resolve(HttpRequest<?> request, @QueryValue String identifier) {
-        return ControllerSupport.as(request, () -> api.resolve(identifier));
+        return ControllerSupport.asCaller(request, () -> api.resolve(identifier));
     }
 
     /** Returns the OpenAPI document. */

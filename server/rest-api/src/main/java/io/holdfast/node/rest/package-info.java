@@ -7,7 +7,7 @@
  */
 @NullMarked
 @Configuration
-@Requires(property = RestServer.ENABLED)
+@Requires(property = RestServer.ENABLED_PROPERTY)
 package io.holdfast.node.rest;
 
 import io.micronaut.context.annotation.Configuration;

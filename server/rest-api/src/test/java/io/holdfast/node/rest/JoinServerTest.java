@@ -55,17 +55,17 @@ class JoinServerTest {
                         as,
                         new JoinHandler() {
                             @Override
-                            public Optional<String> script(UUID invitation) {
+                            public Optional<String> installScript(UUID invitation) {
                                 return Optional.of("true").filter(_ -> invitation.equals(ID));
                             }
 
                             @Override
                             public Json claim(JoinRequest knock, String from) {
-                                return done(knock);
+                                return completeJoin(knock);
                             }
 
                             @Override
-                            public Json done(JoinRequest knock) {
+                            public Json completeJoin(JoinRequest knock) {
                                 knocks.add(knock);
                                 if (!knock.invitation().equals(ID)) {
                                     throw new ApiException(ApiException.Kind.REFUSED, "no", "");
@@ -91,7 +91,7 @@ class JoinServerTest {
     }
 
     private SSLContext nobody() {
-        return TlsMaterial.ofNewcomer(token::isRoot, InstantSource.system());
+        return TlsMaterial.joinSslContext(token::isRoot, InstantSource.system());
     }
 
     private Socket send(SSLContext as, String request) throws IOException {
@@ -113,7 +113,7 @@ class JoinServerTest {
                 " ".repeat(padding)
                         + new JoinRequest(
                                         id, token.proof(), "", PKI.issuing().root().getPublicKey())
-                                .print();
+                                .toJson();
         return call.replace("{id}", id.toString())
                 + " HTTP/1.1\r\nConnection: close\r\nContent-Length: "
                 + body.length()
@@ -129,7 +129,7 @@ class JoinServerTest {
                 RoleTable.COLUMNS.stream()
                         .map(c ->
                                 RoleTable.certificate(PKI, c)
-                                        .map(tls -> tls.sslContext(PeerIdentity.PRODUCTION))
+                                        .map(tls -> tls.sslContext(PeerIdentity.PRODUCTION_ROLES))
                                         .orElseGet(this::nobody))
                         .toList();
         for (String call :
@@ -159,10 +159,10 @@ class JoinServerTest {
         assertThat(
                         new JoinClient(JoinToken.parse(token.print()), temp, _ -> {})
                                 .claim()
-                                .parcel()
+                                .payload()
                                 .string())
                 .isEqualTo("keys");
-        assertThat(new JoinClient(token, temp, _ -> {}).done()).isEmpty();
+        assertThat(new JoinClient(token, temp, _ -> {}).confirm()).isEmpty();
         assertThat(knocks).hasSize(2).containsOnly(knocks.getFirst());
         assertThat(temp.toFile().list()).containsExactly("archive");
     }

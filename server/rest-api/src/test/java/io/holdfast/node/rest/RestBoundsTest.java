@@ -39,18 +39,27 @@ class RestBoundsTest {
                                 (_, _) -> {},
                                 InstantSource.system(),
                                 PortalSessionResolver.NONE);
-                HttpClient vera = TlsIdentity.pool(pki.operator("vera", "viewer"));
-                HttpClient ada = TlsIdentity.pool(pki.operator("ada", "administrator"))) {
+                HttpClient vera = TlsIdentity.newHttpClient(pki.operator("vera", "viewer"));
+                HttpClient ada = TlsIdentity.newHttpClient(pki.operator("ada", "administrator"))) {
             String api = "https://127.0.0.1:" + server.port() + "/api/v1/";
             HttpRequest large =
                     HttpRequest.newBuilder(URI.create(api + "backups"))
                             .header("Content-Type", "application/json")
                             .POST(
                                     HttpRequest.BodyPublishers.ofString(
-                                            "{}" + " ".repeat(RequestBodyLimiter.LARGEST / 2 - 2)))
+                                            "{}"
+                                                    + " "
+                                                            .repeat(
+                                                                    RequestBodyLimiter
+                                                                                            .MAX_BODY_BYTES
+                                                                                    / 2
+                                                                            - 2)))
                             .build();
             for (int i = 0;
-                    i < 2 * RequestBodyLimiter.BYTES_A_MINUTE / RequestBodyLimiter.LARGEST;
+                    i
+                            < 2
+                                    * RequestBodyLimiter.MAX_BYTES_PER_MINUTE
+                                    / RequestBodyLimiter.MAX_BODY_BYTES;
                     i++) {
                 assertThat(send(vera, large).join().statusCode()).isEqualTo(400);
                 assertThat(send(ada, large).join().statusCode()).isEqualTo(400);
@@ -62,10 +71,10 @@ class RestBoundsTest {
             HttpRequest status = HttpRequest.newBuilder(URI.create(api + "status")).build();
             List<CompletableFuture<HttpResponse<String>>> asked =
                     Stream.generate(() -> send(vera, status))
-                            .limit(2 * LargeResponseLimiter.EACH)
+                            .limit(2 * LargeResponseLimiter.MAX_REQUESTS_PER_USER)
                             .toList();
             try {
-                begun.acquire(LargeResponseLimiter.EACH);
+                begun.acquire(LargeResponseLimiter.MAX_REQUESTS_PER_USER);
                 assertThat(begun.tryAcquire(500, TimeUnit.MILLISECONDS)).isFalse();
             } finally {
                 go.complete("");

@@ -107,7 +107,7 @@ class RestConnectionLimitsTest {
     }
 
     private boolean isReadWithTheHandshake(TlsMaterial peer) {
-        SSLEngine engine = peer.sslContext(PeerIdentity.PRODUCTION).createSSLEngine();
+        SSLEngine engine = peer.sslContext(PeerIdentity.PRODUCTION_ROLES).createSSLEngine();
         engine.setUseClientMode(true);
         EmbeddedChannel client = new EmbeddedChannel(new SslHandler(engine));
         EmbeddedChannel server = stranger(new RestConnectionLimits((_, _, _) -> {}));
@@ -131,7 +131,7 @@ class RestConnectionLimitsTest {
         TlsMaterial ada = pki.of(PeerIdentity.OPERATOR, "ada");
         List<Socket> open = new ArrayList<>();
         try (RestServer server = serve()) {
-            for (int i = 0; i < HttpConnectionLimiter.MAX_OF_PEER; i++) {
+            for (int i = 0; i < HttpConnectionLimiter.MAX_CONNECTIONS_PER_PEER; i++) {
                 open.add(connect(ada, server.port()));
                 assertThat(isAnswered(open.getLast())).isTrue();
             }
@@ -175,7 +175,7 @@ class RestConnectionLimitsTest {
     }
 
     private EmbeddedChannel stranger(RestConnectionLimits connections, String address) {
-        SSLEngine engine = node.sslContext(PeerIdentity.PRODUCTION).createSSLEngine();
+        SSLEngine engine = node.sslContext(PeerIdentity.PRODUCTION_ROLES).createSSLEngine();
         engine.setUseClientMode(false);
         engine.setNeedClientAuth(true);
         EmbeddedChannel channel = listener.accept(address, new SslHandler(engine));

@@ -87,13 +87,13 @@ class RestRolesTest {
         Identity owner = new TlsIdentity(pki.operator("olga", "data-owner"));
         return new PortalSessionResolver() {
             @Override
-            public Optional<Identity> owner(String session) {
+            public Optional<Identity> findOwner(String session) {
                 return Optional.of(owner).filter(_ -> session.equals(SESSION));
             }
 
             @Override
-            public PortalApi desk(String session) {
-                return PortalSessionResolver.NONE.desk(session);
+            public PortalApi portalApi(String session) {
+                return PortalSessionResolver.NONE.portalApi(session);
             }
         };
     }

@@ -91,7 +91,7 @@ class RestTest {
 
     private static NodeApi client(TlsMaterial tls) {
         return RestClient.of(
-                        TlsIdentity.pool(tls),
+                        TlsIdentity.newHttpClient(tls),
                         new TlsIdentity(tls),
                         Endpoint.of("127.0.0.1", server.port()))
                 .api();
@@ -99,7 +99,7 @@ class RestTest {
 
     private static HttpResponse<String> raw(String method, String path, String body)
             throws Exception {
-        try (HttpClient http = TlsIdentity.pool(PKI.of("operator", "ada"))) {
+        try (HttpClient http = TlsIdentity.newHttpClient(PKI.of("operator", "ada"))) {
             return http.send(
                     HttpRequest.newBuilder(URI.create("https://127.0.0.1:" + server.port() + path))
                             .header("Content-Type", "application/json")
@@ -131,7 +131,7 @@ class RestTest {
             TlsMaterial ada = PKI.of("operator", "ada");
             NodeApi api =
                     RestClient.of(
-                                    TlsIdentity.pool(ada),
+                                    TlsIdentity.newHttpClient(ada),
                                     new TlsIdentity(ada),
                                     Endpoint.of("127.0.0.1", listener.getLocalPort()))
                             .api();
@@ -427,7 +427,7 @@ class RestTest {
         }
         NodeApi nobody =
                 RestClient.of(
-                                TlsIdentity.pool(tls),
+                                TlsIdentity.newHttpClient(tls),
                                 new TlsIdentity(tls),
                                 Endpoint.of("127.0.0.1", free))
                         .api();
@@ -442,7 +442,7 @@ class RestTest {
     @Test
     void aLostAnswerIsUnknownForAWriteAndUnavailableForARead() throws Exception {
         TlsMaterial tls = PKI.of("operator", "ada");
-        SSLContext context = PKI.of("node", "l1").sslContext(PeerIdentity.PRODUCTION);
+        SSLContext context = PKI.of("node", "l1").sslContext(PeerIdentity.PRODUCTION_ROLES);
         try (ServerSocket socket =
                 context.getServerSocketFactory()
                         .createServerSocket(0, 10, InetAddress.getByName("127.0.0.1"))) {
@@ -458,7 +458,7 @@ class RestTest {
                     });
             NodeApi lost =
                     RestClient.of(
-                                    TlsIdentity.pool(tls),
+                                    TlsIdentity.newHttpClient(tls),
                                     new TlsIdentity(tls),
                                     Endpoint.of("127.0.0.1", socket.getLocalPort()))
                             .api();
@@ -475,12 +475,12 @@ class RestTest {
     @Test
     void aTlsErrorInTheAnswerLeavesAWriteUnknown() throws Exception {
         TlsMaterial tls = PKI.of("operator", "ada");
-        SSLContext context = PKI.of("node", "l1").sslContext(PeerIdentity.PRODUCTION);
+        SSLContext context = PKI.of("node", "l1").sslContext(PeerIdentity.PRODUCTION_ROLES);
         try (ServerSocket socket = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
             Thread.ofVirtual().start(() -> answerWithDamagedRecord(socket, context));
             NodeApi node =
                     RestClient.of(
-                                    TlsIdentity.pool(tls),
+                                    TlsIdentity.newHttpClient(tls),
                                     new TlsIdentity(tls),
                                     Endpoint.of("127.0.0.1", socket.getLocalPort()))
                             .api();

@@ -265,7 +265,7 @@ class SignedRequestTest {
 
     @Test
     void anOldSignatureIsRefusedAndTheClocksAreNamed() throws Exception {
-        Duration tooFar = RequestSignatureCheck.WINDOW.plusMinutes(1);
+        Duration tooFar = RequestSignatureCheck.MAX_CLOCK_SKEW.plusMinutes(1);
         for (Instant time : List.of(now().minus(tooFar), now().plus(tooFar))) {
             assertRefused(
                     send(D1, l1, "POST", EXPIRIES, BODY, signed(ADA, EXPIRIES, BODY, time, id())),

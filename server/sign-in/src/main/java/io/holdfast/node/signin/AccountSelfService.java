@@ -22,146 +22,160 @@ import java.util.function.BiConsumer;
  * io.holdfast.node.api.ApiException} without one. Thread-safe; blocks.
  */
 public final class AccountSelfService {
-    private static final Duration FOR_SCAN = Duration.ofMinutes(30);
-    private static final Duration LOOK_AGAIN = Duration.ofMillis(50);
-    private static final int LOOKS = 100;
+    private static final Duration DRAFT_TTL = Duration.ofMinutes(30);
+    private static final Duration POLL_INTERVAL = Duration.ofMillis(50);
+    private static final int MAX_POLLS = 100;
 
-    private final SignInService signIns;
+    private final SignInService signInService;
     private final SessionManager sessions;
-    private final BrowserTokenSealer notes;
+    private final BrowserTokenSealer tokenSealer;
     private final BiConsumer<UserSession, PeopleApi.AccountChange> writer;
 
     /** A second factor that is not active yet. The browser sends {@code ticket} back with the first code. */
     public record Draft(TotpFactor factor, String ticket) {
-        public PortalApi.Draft shown(String cluster, String name) {
+        public PortalApi.Draft toView(String cluster, String name) {
             return new PortalApi.Draft(
-                    ticket, factor.uri(cluster, name), factor.secret(), factor.spares());
+                    ticket,
+                    factor.provisioningUri(cluster, name),
+                    factor.secret(),
+                    factor.spareCodes());
         }
     }
 
     /** @param writer calls {@link PeopleApi#changeOwnAccount} as the session's user */
     public AccountSelfService(
-            SignInService signIns, BiConsumer<UserSession, PeopleApi.AccountChange> writer) {
-        this.signIns = signIns;
-        this.sessions = signIns.sessions;
-        this.notes = sessions.notes;
+            SignInService signInService, BiConsumer<UserSession, PeopleApi.AccountChange> writer) {
+        this.signInService = signInService;
+        this.sessions = signInService.sessions;
+        this.tokenSealer = sessions.tokenSealer;
         this.writer = writer;
     }
 
     /** Returns the name of the user whom a link invites, without consuming the link. */
-    public String invited(String pass) throws SignInDeniedException {
-        return linked(pass).name();
+    public String invitedUserName(String linkToken) throws SignInDeniedException {
+        return sessionForLink(linkToken).name();
     }
 
-    private UserSession linked(String pass) throws SignInDeniedException {
-        signIns.requireRecord();
+    private UserSession sessionForLink(String linkToken) throws SignInDeniedException {
+        signInService.requireClusterState();
         UserSession session =
-                sessions.claim(AccountView.Way.LINK, pass)
-                        .flatMap(sessions::opened)
+                sessions.parseClaim(AccountView.Way.LINK, linkToken)
+                        .flatMap(sessions::openSession)
                         .orElseThrow(() ->
                                 new SignInDeniedException(
                                         "This link is used, expired or incomplete. An administrator can create a new one: holdfast user set NAME --reset"));
-        signIns.requireRightDoor(session.account);
+        signInService.checkPortalOrConsole(session.account);
         return session;
     }
 
     /** Sets the first password, which invalidates the invitation link. */
-    public SignedIn choose(String pass, String password) throws SignInDeniedException {
-        UserSession session = linked(pass);
-        SignedIn in = seal(session, strong(session, password), session.wallet);
-        signIns.note(session.name(), "log in", Deed.Result.DONE, "link");
-        return in;
+    public SignedIn setFirstPassword(String linkToken, String password)
+            throws SignInDeniedException {
+        UserSession session = sessionForLink(linkToken);
+        SignedIn signedIn =
+                reencryptAccount(
+                        session, requireStrongPassword(session, password), session.secrets);
+        signInService.recordAudit(session.name(), "log in", Deed.Result.DONE, "link");
+        return signedIn;
     }
 
-    public SignedIn changePassword(UserSession session, String old, String next)
+    public SignedIn changePassword(UserSession session, String oldPassword, String newPassword)
             throws SignInDeniedException {
-        prove(session, old);
-        return seal(session, strong(session, next), session.wallet);
+        verifyPassword(session, oldPassword);
+        return reencryptAccount(
+                session, requireStrongPassword(session, newPassword), session.secrets);
     }
 
     /** Returns the draft of a ticket from this session, or a new draft if the ticket is invalid. */
-    public Draft draft(UserSession session, String ticket) {
-        String purpose = "factor for " + session.mark;
+    public Draft factorDraft(UserSession session, String ticket) {
+        String purpose = "factor for " + session.sessionMark;
         SealingKey seed =
-                notes.read(purpose, ticket)
-                        .flatMap(note -> SealingKey.parse(note.word(0)))
-                        .orElseGet(() -> SealingKey.random(notes.random()));
-        return new Draft(new TotpFactor(seed), notes.write(purpose, FOR_SCAN, seed.print()));
+                tokenSealer
+                        .unseal(purpose, ticket)
+                        .flatMap(note -> SealingKey.parse(note.field(0)))
+                        .orElseGet(() -> SealingKey.random(tokenSealer.random()));
+        return new Draft(new TotpFactor(seed), tokenSealer.seal(purpose, DRAFT_TTL, seed.print()));
     }
 
     /** Activates a draft, once a valid code proves that the authenticator app has it. */
     public SignedIn addFactor(UserSession session, String password, Draft draft, String code)
             throws SignInDeniedException {
-        if (session.wallet.factor().isPresent()) {
+        if (session.secrets.secondFactor().isPresent()) {
             throw new SignInDeniedException("You have a second factor. Turn that off first.");
         }
         if (!code.matches("[\\d ]{6,8}")) {
             throw new SignInDeniedException("Type the six digits that the app shows.");
         }
-        prove(session, password);
-        var _ = signIns.useCode(session.account, draft.factor(), code);
-        return seal(session, password, session.wallet.with(Optional.of(draft.factor().seed())));
+        verifyPassword(session, password);
+        var _ = signInService.consumeCode(session.account, draft.factor(), code);
+        return reencryptAccount(
+                session,
+                password,
+                session.secrets.withSecondFactor(Optional.of(draft.factor().seed())));
     }
 
     /** Turns the second factor off. Needs no code: signing in took one, which may have been the last spare code. */
     public SignedIn removeFactor(UserSession session, String password)
             throws SignInDeniedException {
-        prove(session, password);
-        return seal(session, password, session.wallet.with(Optional.empty()));
+        verifyPassword(session, password);
+        return reencryptAccount(
+                session, password, session.secrets.withSecondFactor(Optional.empty()));
     }
 
-    public long sparesLeft(UserSession session) {
-        return session.wallet.factor().map(TotpFactor::new).stream()
-                .flatMap(factor -> factor.spares().stream().map(factor::mark))
-                .filter(mark -> !sessions.spent.has(session.account, mark))
+    public long spareCodesLeft(UserSession session) {
+        return session.secrets.secondFactor().map(TotpFactor::new).stream()
+                .flatMap(factor -> factor.spareCodes().stream().map(factor::spareCodeMark))
+                .filter(mark -> !sessions.replayGuard.isUsed(session.account, mark))
                 .count();
     }
 
-    private void prove(UserSession session, String password) throws SignInDeniedException {
-        if (signIns.opener(session.mark, session.name(), Optional.of(session.account), password)
+    private void verifyPassword(UserSession session, String password) throws SignInDeniedException {
+        if (signInService
+                .unlockWithPassword(
+                        session.sessionMark, session.name(), Optional.of(session.account), password)
                 .isEmpty()) {
-            signIns.note(
+            signInService.recordAudit(
                     session.name(), "change own account", Deed.Result.REFUSED, "wrong password");
             throw new SignInDeniedException(
                     "That is not your current password. Nothing was changed.");
         }
     }
 
-    private static String strong(UserSession session, String password)
+    private static String requireStrongPassword(UserSession session, String password)
             throws SignInDeniedException {
-        Optional<String> weakness = UserAccount.weakness(session.name(), password);
+        Optional<String> weakness = UserAccount.passwordWeakness(session.name(), password);
         if (weakness.isPresent()) {
             throw new SignInDeniedException(weakness.get());
         }
         return password;
     }
 
-    private SignedIn seal(UserSession session, String password, AccountSecrets secrets)
+    private SignedIn reencryptAccount(UserSession session, String password, AccountSecrets secrets)
             throws SignInDeniedException {
         UserAccount old = session.account;
-        SealingKey opener = SealingKey.random(notes.random());
+        SealingKey opener = SealingKey.random(tokenSealer.random());
         UserAccount next =
-                signIns.throttle.hash(() ->
+                signInService.throttle.runHash(() ->
                         new UserAccount(old.id(), old.name(), Map.of())
-                                .underPassword(password, secrets, opener, notes.random()));
+                                .withPassword(password, secrets, opener, tokenSealer.random()));
         writer.accept(
                 session,
                 new PeopleApi.AccountChange(
                         old.id(),
                         old.name(),
-                        JoinToken.digest(old.field(UserAccount.WALLET)),
+                        JoinToken.digest(old.field(UserAccount.SECRETS_FIELD)),
                         next.fields()));
         // The leader has committed the change. Wait for this node's copy, which the next page
         // reads.
         for (int i = 0;
-                i < LOOKS
-                        && sessions.register
+                i < MAX_POLLS
+                        && sessions.accountStore
                                 .account(old.id())
-                                .flatMap(a -> a.wallet(opener))
+                                .flatMap(a -> a.openSecrets(opener))
                                 .isEmpty();
                 i++) {
-            LockSupport.parkNanos(LOOK_AGAIN.toNanos());
+            LockSupport.parkNanos(POLL_INTERVAL.toNanos());
         }
-        return signIns.cookies(next, opener);
+        return signInService.issueCookies(next, opener);
     }
 }

@@ -18,17 +18,17 @@ public interface AccountStore {
     Optional<UserAccount> account(String name);
 
     /** Returns all accounts, sorted by name. */
-    List<UserAccount> everybody();
+    List<UserAccount> allAccounts();
 
     /** Returns the single sign-on configuration of the portals or of the console, if any. */
-    Optional<SsoConfig> signOn(boolean atPortal);
+    Optional<SsoConfig> ssoConfig(boolean atPortal);
 
-    Dates dates(String name);
+    Dates dateStyleOf(String userName);
 
     /**
      * Reports used sessions and codes to the leader. Blocks; idempotent.
      *
      * @throws io.holdfast.node.api.ApiException if there is no leader
      */
-    void spend(UUID account, UsedTokenMarks marks);
+    void recordUsedTokens(UUID account, UsedTokenMarks marks);
 }

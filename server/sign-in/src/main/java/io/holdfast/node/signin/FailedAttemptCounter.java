@@ -11,18 +11,18 @@ import java.util.LinkedHashMap;
  * Thread-safe.
  */
 final class FailedAttemptCounter {
-    private static final Duration FIRST = Duration.ofSeconds(15);
-    private static final Duration LONGEST = Duration.ofMinutes(5);
-    private static final Duration FORGOTTEN = Duration.ofHours(1);
-    private static final int KEYS = 10_000;
+    private static final Duration INITIAL_DELAY = Duration.ofSeconds(15);
+    private static final Duration MAX_DELAY = Duration.ofMinutes(5);
+    private static final Duration RESET_INTERVAL = Duration.ofHours(1);
+    private static final int MAX_KEYS = 10_000;
 
-    private record Count(int wrong, Instant last) {}
+    private record Count(int failures, Instant lastAttempt) {}
 
-    private final int free;
+    private final int freeAttempts;
     private final LinkedHashMap<String, Count> counts = new LinkedHashMap<>();
 
-    FailedAttemptCounter(int free) {
-        this.free = free;
+    FailedAttemptCounter(int freeAttempts) {
+        this.freeAttempts = freeAttempts;
     }
 
     /**
@@ -30,23 +30,25 @@ final class FailedAttemptCounter {
      *
      * @throws SignInDeniedException if the attempt is too early; it is then not counted
      */
-    synchronized int begin(String key, Instant now) throws SignInDeniedException {
-        int wrong = wrong(key, now);
-        counts.putLast(key, new Count(wrong + 1, now));
-        if (counts.size() > KEYS) {
+    synchronized int beginAttempt(String key, Instant now) throws SignInDeniedException {
+        int failures = checkAllowed(key, now);
+        counts.putLast(key, new Count(failures + 1, now));
+        if (counts.size() > MAX_KEYS) {
             counts.pollFirstEntry();
         }
-        return wrong;
+        return failures;
     }
 
     /** Returns the number of failures, without counting an attempt. Throws if an attempt now would be too early. */
-    synchronized int wrong(String key, Instant now) throws SignInDeniedException {
+    synchronized int checkAllowed(String key, Instant now) throws SignInDeniedException {
         Count count = counts.getOrDefault(key, new Count(0, now));
-        Duration since = Duration.between(count.last(), now).abs();
-        int wrong = since.compareTo(FORGOTTEN) > 0 ? 0 : count.wrong();
-        if (wrong >= free) {
+        Duration since = Duration.between(count.lastAttempt(), now).abs();
+        int failures = since.compareTo(RESET_INTERVAL) > 0 ? 0 : count.failures();
+        if (failures >= freeAttempts) {
             long pause =
-                    Math.min(LONGEST.toSeconds(), FIRST.toSeconds() << Math.min(wrong - free, 10));
+                    Math.min(
+                            MAX_DELAY.toSeconds(),
+                            INITIAL_DELAY.toSeconds() << Math.min(failures - freeAttempts, 10));
             if (since.toSeconds() < pause) {
                 throw new SignInDeniedException(
                         "Too many failed attempts. Try again in "
@@ -55,16 +57,17 @@ final class FailedAttemptCounter {
                         true);
             }
         }
-        return wrong;
+        return failures;
     }
 
     /** Uncounts the last attempt; earlier failures still count. */
-    synchronized void takeBack(String key) {
+    synchronized void undoAttempt(String key) {
         counts.computeIfPresent(
-                key, (_, c) -> c.wrong() == 1 ? null : new Count(c.wrong() - 1, c.last()));
+                key,
+                (_, c) -> c.failures() == 1 ? null : new Count(c.failures() - 1, c.lastAttempt()));
     }
 
-    synchronized void forget(String key) {
+    synchronized void reset(String key) {
         counts.remove(key);
     }
 }

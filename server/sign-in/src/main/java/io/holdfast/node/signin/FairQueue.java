@@ -19,19 +19,19 @@ import java.util.function.Function;
  */
 final class FairQueue<T> {
     /** The number of parties whose last turn is remembered. */
-    private static final int REMEMBERED = 4096;
+    private static final int MAX_TRACKED_PARTIES = 4096;
 
-    private final Party all = new Party("");
-    private final Map<T, List<String>> paths = new HashMap<>();
-    private final SequencedMap<String, Long> lastTurn = new LinkedHashMap<>();
-    private long events;
+    private final Party root = new Party("");
+    private final Map<T, List<String>> pathsByItem = new HashMap<>();
+    private final SequencedMap<String, Long> lastTurnByParty = new LinkedHashMap<>();
+    private long sequence;
 
     private final class Party {
         final String name;
-        final Map<String, Party> within = new HashMap<>(2);
-        final Deque<T> own = new ArrayDeque<>(1);
+        final Map<String, Party> children = new HashMap<>(2);
+        final Deque<T> items = new ArrayDeque<>(1);
         int size;
-        long newest;
+        long lastAddSequence;
 
         Party(String name) {
             this.name = name;
@@ -39,75 +39,76 @@ final class FairQueue<T> {
     }
 
     int size() {
-        return paths.size();
+        return pathsByItem.size();
     }
 
     /** @param path the item's parties, widest first; a name must not occur at different depths in different paths */
-    void add(T one, List<String> path) {
-        paths.put(one, path);
-        Party party = all;
+    void add(T item, List<String> path) {
+        pathsByItem.put(item, path);
+        Party party = root;
         for (String name : path) {
-            party = party.within.computeIfAbsent(name, Party::new);
+            party = party.children.computeIfAbsent(name, Party::new);
             party.size++;
-            party.newest = ++events;
+            party.lastAddSequence = ++sequence;
         }
-        party.own.add(one);
+        party.items.add(item);
     }
 
     /** Removes and returns the next item to serve. The queue must not be empty. */
-    T next() {
-        T one =
-                first(
-                        Comparator.<Party>comparingLong(p -> lastTurn.getOrDefault(p.name, 0L))
-                                .thenComparingLong(p -> -p.newest),
+    T removeNext() {
+        T item =
+                takeFromFirstParty(
+                        Comparator.<Party>comparingLong(
+                                        p -> lastTurnByParty.getOrDefault(p.name, 0L))
+                                .thenComparingLong(p -> -p.lastAddSequence),
                         Deque::removeLast);
-        for (String name : remove(one)) {
-            lastTurn.putLast(name, ++events);
-            if (lastTurn.size() > REMEMBERED) {
-                lastTurn.pollFirstEntry();
+        for (String name : remove(item)) {
+            lastTurnByParty.putLast(name, ++sequence);
+            if (lastTurnByParty.size() > MAX_TRACKED_PARTIES) {
+                lastTurnByParty.pollFirstEntry();
             }
         }
-        return one;
+        return item;
     }
 
     /** Forgets the last turn of the parties on a path, so that it does not lower their priority. */
-    void forgive(List<String> path) {
-        path.forEach(lastTurn::remove);
+    void forgetLastTurn(List<String> path) {
+        path.forEach(lastTurnByParty::remove);
     }
 
     /** Removes and returns the oldest item of the largest party. The queue must not be empty. */
-    T ofLargest() {
-        T one =
-                first(
+    T evictFromLargest() {
+        T item =
+                takeFromFirstParty(
                         Comparator.<Party>comparingInt(p -> -p.size)
-                                .thenComparingLong(p -> p.newest),
+                                .thenComparingLong(p -> p.lastAddSequence),
                         Deque::removeFirst);
-        var _ = remove(one);
-        return one;
+        var _ = remove(item);
+        return item;
     }
 
-    private T first(Comparator<Party> order, Function<Deque<T>, T> take) {
-        Party party = all;
-        while (party.own.isEmpty()) {
-            party = Collections.min(party.within.values(), order);
+    private T takeFromFirstParty(Comparator<Party> order, Function<Deque<T>, T> take) {
+        Party party = root;
+        while (party.items.isEmpty()) {
+            party = Collections.min(party.children.values(), order);
         }
-        return take.apply(party.own);
+        return take.apply(party.items);
     }
 
-    private List<String> remove(T one) {
-        List<String> path = Objects.requireNonNull(paths.remove(one));
-        Party wider = all;
+    private List<String> remove(T item) {
+        List<String> path = Objects.requireNonNull(pathsByItem.remove(item));
+        Party parent = root;
         for (String name : path) {
-            Party party = within(wider, name);
+            Party party = child(parent, name);
             if (--party.size == 0) {
-                wider.within.remove(name);
+                parent.children.remove(name);
             }
-            wider = party;
+            parent = party;
         }
         return path;
     }
 
-    private Party within(Party wider, String name) {
-        return Objects.requireNonNull(wider.within.get(name));
+    private Party child(Party parent, String name) {
+        return Objects.requireNonNull(parent.children.get(name));
     }
 }

@@ -26,9 +26,9 @@ import java.util.Optional;
  * @param userName the value of the name claim
  * @param key the value of the key claim; may be empty
  */
-public record IdTokenClaims(String who, String key) {
-    private static final Duration CLOCKS = Duration.ofMinutes(1);
-    private static final String ADVICE =
+public record IdTokenClaims(String userName, String key) {
+    private static final Duration MAX_CLOCK_SKEW = Duration.ofMinutes(1);
+    private static final String NAME_CLAIM_ADVICE =
             ". An administrator can choose another claim with --name-claim: oid for Entra ID, sub for authentik";
 
     /** Fetches the JSON of the provider's UserInfo endpoint. */
@@ -44,30 +44,30 @@ public record IdTokenClaims(String who, String key) {
      * @param nonce the nonce that this sign-in sent
      * @throws FormatException if the token is invalid; the message never contains the token
      */
-    public static IdTokenClaims check(
-            String text, String keys, SsoConfig provider, String nonce, Instant now) {
-        JWTClaimsSet claims = validated(text, keys, provider, nonce, now);
-        return new IdTokenClaims(name(claims, provider), key(claims, provider));
+    public static IdTokenClaims validate(
+            String idToken, String jwks, SsoConfig provider, String nonce, Instant now) {
+        JWTClaimsSet claims = validatedClaims(idToken, jwks, provider, nonce, now);
+        return new IdTokenClaims(nameClaim(claims, provider), keyClaim(claims, provider));
     }
 
     /** Validates an ID token, and fetches the claims that it lacks from UserInfo (OpenID Connect Core 5.4). */
-    static IdTokenClaims check(
-            String text,
-            String keys,
+    static IdTokenClaims validate(
+            String idToken,
+            String jwks,
             SsoConfig provider,
             String nonce,
             Instant now,
             UserInfo userInfo)
             throws IOException {
-        JWTClaimsSet token = validated(text, keys, provider, nonce, now);
+        JWTClaimsSet token = validatedClaims(idToken, jwks, provider, nonce, now);
         boolean hasName =
                 token.getClaim(provider.nameClaim()) != null
-                        && (!provider.knowsByMail() || verification(token).isPresent());
-        boolean hasKey = provider.keyClaim().isEmpty() || !key(token, provider).isEmpty();
+                        && (!provider.identifiesByEmail() || emailVerified(token).isPresent());
+        boolean hasKey = provider.keyClaim().isEmpty() || !keyClaim(token, provider).isEmpty();
         JWTClaimsSet more = token;
         if (!hasName || !hasKey) {
             try {
-                more = userInfo.fetch().map(json -> ofSameSubject(json, token)).orElse(token);
+                more = userInfo.fetch().map(json -> parseUserInfo(json, token)).orElse(token);
             } catch (IOException | FormatException e) {
                 // Not every account needs the key claim.
                 if (!hasName) {
@@ -76,10 +76,11 @@ public record IdTokenClaims(String who, String key) {
             }
         }
         return new IdTokenClaims(
-                name(hasName ? token : more, provider), key(hasKey ? token : more, provider));
+                nameClaim(hasName ? token : more, provider),
+                keyClaim(hasKey ? token : more, provider));
     }
 
-    private static JWTClaimsSet ofSameSubject(String userInfo, JWTClaimsSet token) {
+    private static JWTClaimsSet parseUserInfo(String userInfo, JWTClaimsSet token) {
         try {
             JWTClaimsSet claims = JWTClaimsSet.parse(userInfo);
             require(
@@ -87,35 +88,35 @@ public record IdTokenClaims(String who, String key) {
                     "the same subject in UserInfo as in the ID token");
             return claims;
         } catch (ParseException _) {
-            throw refused("UserInfo as plain JSON");
+            throw invalidToken("UserInfo as plain JSON");
         }
     }
 
     /** Reads a mail address and its verified flag from the same claim set, so that the flag cannot refer to another address. */
-    private static String name(JWTClaimsSet claims, SsoConfig provider) {
+    private static String nameClaim(JWTClaimsSet claims, SsoConfig provider) {
         require(
                 claims.getClaim(provider.nameClaim()) instanceof String,
-                "the claim " + provider.nameClaim() + ADVICE);
+                "the claim " + provider.nameClaim() + NAME_CLAIM_ADVICE);
         require(
-                !provider.knowsByMail() || verification(claims).orElse(false),
-                "email_verified: true" + ADVICE);
+                !provider.identifiesByEmail() || emailVerified(claims).orElse(false),
+                "email_verified: true" + NAME_CLAIM_ADVICE);
         return String.valueOf(claims.getClaim(provider.nameClaim()));
     }
 
     /** Entra ID sends no {@code email_verified}; its optional {@code xms_edov} says that the domain's owner vouches for the address. */
-    private static Optional<Boolean> verification(JWTClaimsSet claims) {
+    private static Optional<Boolean> emailVerified(JWTClaimsSet claims) {
         return Optional.ofNullable(claims.getClaim("email_verified"))
                 .or(() -> Optional.ofNullable(claims.getClaim("xms_edov")))
                 .map(value -> value.toString().equals("true"));
     }
 
-    private static String key(JWTClaimsSet claims, SsoConfig provider) {
+    private static String keyClaim(JWTClaimsSet claims, SsoConfig provider) {
         return Objects.toString(claims.getClaim(provider.keyClaim()), "");
     }
 
-    private static JWTClaimsSet validated(
-            String text, String keys, SsoConfig provider, String nonce, Instant now) {
-        JWTClaimsSet set = signed(text, keys);
+    private static JWTClaimsSet validatedClaims(
+            String idToken, String jwks, SsoConfig provider, String nonce, Instant now) {
+        JWTClaimsSet set = verifySignature(idToken, jwks);
         Map<String, Object> claims = set.getClaims();
         require(provider.issuer().equals(set.getIssuer()), "the issuer " + provider.issuer());
         require(set.getAudience().contains(provider.client()), "the audience " + provider.client());
@@ -126,21 +127,21 @@ public record IdTokenClaims(String who, String key) {
                 "the authorized party " + provider.client());
         require(
                 set.getExpirationTime() != null
-                        && now.minus(CLOCKS).isBefore(set.getExpirationTime().toInstant()),
+                        && now.minus(MAX_CLOCK_SKEW).isBefore(set.getExpirationTime().toInstant()),
                 "an expiry after " + now);
         require(
                 set.getNotBeforeTime() == null
-                        || now.plus(CLOCKS).isAfter(set.getNotBeforeTime().toInstant()),
+                        || now.plus(MAX_CLOCK_SKEW).isAfter(set.getNotBeforeTime().toInstant()),
                 "a start before " + now);
         require(nonce.equals(claims.get("nonce")), "the nonce of this sign-in");
         return set;
     }
 
-    private static JWTClaimsSet signed(String text, String keys) {
+    private static JWTClaimsSet verifySignature(String idToken, String jwks) {
         try {
-            SignedJWT token = SignedJWT.parse(text);
+            SignedJWT token = SignedJWT.parse(idToken);
             JWSHeader header = token.getHeader();
-            var published = new ImmutableJWKSet<>(JWKSet.parse(keys));
+            var published = new ImmutableJWKSet<>(JWKSet.parse(jwks));
             var selector =
                     new JWSVerificationKeySelector<>(JWSAlgorithm.Family.SIGNATURE, published);
             for (Key key : selector.selectJWSKeys(header, null)) {
@@ -151,22 +152,22 @@ public record IdTokenClaims(String who, String key) {
         } catch (ParseException | JOSEException | RuntimeException e) {
             // The exception is dropped, because its message may contain part of the token.
         }
-        throw refused("a signature by one of the provider's keys");
+        throw invalidToken("a signature by one of the provider's keys");
     }
 
-    private static void require(boolean holds, String expected) {
-        if (!holds) {
-            throw refused(expected);
+    private static void require(boolean condition, String expected) {
+        if (!condition) {
+            throw invalidToken(expected);
         }
     }
 
-    private static FormatException refused(String expected) {
+    private static FormatException invalidToken(String expected) {
         return new FormatException("ID token", "(hidden)", 0, expected);
     }
 
     /** Omits the secret key claim. */
     @Override
     public String toString() {
-        return who;
+        return userName;
     }
 }

@@ -20,24 +20,24 @@ import javax.net.ssl.TrustManagerFactory;
 
 /** The HTTPS client for the single sign-on provider. Each answer is bounded in size and time; no redirect is followed. */
 final class OidcHttpClient implements AutoCloseable {
-    private static final Duration PATIENCE = Duration.ofSeconds(10);
-    private static final int MAX_BYTES = 256 << 10;
+    private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(10);
+    private static final int MAX_RESPONSE_BYTES = 256 << 10;
 
     private final HttpClient http;
 
     OidcHttpClient(SsoConfig provider) throws IOException {
         HttpClient.Builder client = HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1);
         if (!provider.authority().isEmpty()) {
-            client.sslContext(trusting(provider.authority()));
+            client.sslContext(sslContextTrusting(provider.authority()));
         }
         this.http = client.build();
     }
 
-    private static SSLContext trusting(String authority) throws IOException {
+    private static SSLContext sslContextTrusting(String caPem) throws IOException {
         try {
             KeyStore anchors = KeyStore.getInstance(KeyStore.getDefaultType());
             anchors.load(null, null);
-            for (X509Certificate certificate : Pem.certificates(authority)) {
+            for (X509Certificate certificate : Pem.certificates(caPem)) {
                 anchors.setCertificateEntry("anchor" + anchors.size(), certificate);
             }
             TrustManagerFactory trust = TrustManagerFactory.getInstance("PKIX");
@@ -50,16 +50,16 @@ final class OidcHttpClient implements AutoCloseable {
         }
     }
 
-    String get(String address) throws IOException {
-        return send(HttpRequest.newBuilder(SsoConfig.address(address)));
+    String get(String url) throws IOException {
+        return send(HttpRequest.newBuilder(SsoConfig.parseHttpsUrl(url)));
     }
 
-    String get(String address, String accessToken) throws IOException {
+    String get(String url, String accessToken) throws IOException {
         if (!accessToken.matches("[!-~]+")) {
             throw new IOException("its access token is malformed");
         }
         return send(
-                HttpRequest.newBuilder(SsoConfig.address(address))
+                HttpRequest.newBuilder(SsoConfig.parseHttpsUrl(url))
                         .header("Authorization", "Bearer " + accessToken));
     }
 
@@ -72,17 +72,21 @@ final class OidcHttpClient implements AutoCloseable {
 
     private String send(HttpRequest.Builder request) throws IOException {
         try {
-            HttpResponse<String> answer =
+            HttpResponse<String> response =
                     http.sendAsync(
                                     request.header("Accept", "application/json").build(),
                                     HttpResponse.BodyHandlers.limiting(
-                                            HttpResponse.BodyHandlers.ofString(), MAX_BYTES))
-                            .get(PATIENCE.toSeconds(), TimeUnit.SECONDS);
-            if (answer.statusCode() != 200) {
+                                            HttpResponse.BodyHandlers.ofString(),
+                                            MAX_RESPONSE_BYTES))
+                            .get(REQUEST_TIMEOUT.toSeconds(), TimeUnit.SECONDS);
+            if (response.statusCode() != 200) {
                 throw new IOException(
-                        "it answers HTTP " + answer.statusCode() + " at " + answer.uri().getPath());
+                        "it answers HTTP "
+                                + response.statusCode()
+                                + " at "
+                                + response.uri().getPath());
             }
-            return answer.body();
+            return response.body();
         } catch (ExecutionException e) {
             throw new IOException(
                     e.getCause() instanceof ConnectException
@@ -90,7 +94,8 @@ final class OidcHttpClient implements AutoCloseable {
                             : com.google.common.base.Throwables.getRootCause(e).getMessage(),
                     e);
         } catch (TimeoutException e) {
-            throw new IOException("it has not answered for " + PATIENCE.toSeconds() + " s", e);
+            throw new IOException(
+                    "it has not answered for " + REQUEST_TIMEOUT.toSeconds() + " s", e);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             throw new IOException("this node is stopping", e);

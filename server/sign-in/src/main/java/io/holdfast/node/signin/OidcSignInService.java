@@ -34,46 +34,47 @@ import java.util.concurrent.Semaphore;
  */
 public final class OidcSignInService {
     /** How long a user may take at the provider. */
-    public static final Duration AWAY = Duration.ofMinutes(15);
+    public static final Duration SIGN_IN_TIMEOUT = Duration.ofMinutes(15);
 
-    private static final String TRIP = "trip to ";
-    private static final int AT_ONCE = 8;
-    private static final int FREE_CALLS = 60;
-    private static final int LONGEST_BACK = 1_000;
+    private static final String STATE_PURPOSE_PREFIX = "trip to ";
+    private static final int MAX_CONCURRENT_CALLS = 8;
+    private static final int MAX_UNTHROTTLED_CALLS = 60;
+    private static final int MAX_RETURN_PATH_LENGTH = 1_000;
 
-    private final SignInService signIns;
+    private final SignInService signInService;
     private final SessionManager sessions;
-    private final Semaphore calls = new Semaphore(AT_ONCE);
-    private final FailedAttemptCounter tries = new FailedAttemptCounter(FREE_CALLS);
+    private final Semaphore callPermits = new Semaphore(MAX_CONCURRENT_CALLS);
+    private final FailedAttemptCounter attemptsBySource =
+            new FailedAttemptCounter(MAX_UNTHROTTLED_CALLS);
 
     /** The provider URL to redirect to, and the cookie that the browser must bring back. */
-    public record Redirect(String address, String trip) {}
+    public record Redirect(String url, String stateCookie) {}
 
     /** A completed sign-in, and the page to return to. */
-    public record Callback(SignInService.SignedIn in, String back) {}
+    public record Callback(SignInService.SignedIn signedIn, String returnPath) {}
 
     private interface Talk<T> {
-        T with(OidcHttpClient line, JsonView discovered) throws IOException;
+        T call(OidcHttpClient http, JsonView metadata) throws IOException;
     }
 
-    public OidcSignInService(SignInService signIns) {
-        this.signIns = signIns;
-        this.sessions = signIns.sessions;
+    public OidcSignInService(SignInService signInService) {
+        this.signInService = signInService;
+        this.sessions = signInService.sessions;
     }
 
-    public Optional<String> host() {
-        return sessions.register
-                .signOn(signIns.atPortal)
-                .map(provider -> SsoConfig.address(provider.issuer()).getHost());
+    public Optional<String> providerHost() {
+        return sessions.accountStore
+                .ssoConfig(signInService.atPortal)
+                .map(provider -> SsoConfig.parseHttpsUrl(provider.issuer()).getHost());
     }
 
-    private SsoConfig provider() throws SignInDeniedException {
-        return sessions.register
-                .signOn(signIns.atPortal)
+    private SsoConfig requireProvider() throws SignInDeniedException {
+        return sessions.accountStore
+                .ssoConfig(signInService.atPortal)
                 .filter(own ->
-                        !signIns.atPortal
-                                || sessions.register
-                                        .signOn(false)
+                        !signInService.atPortal
+                                || sessions.accountStore
+                                        .ssoConfig(false)
                                         .filter(own::isSameClient)
                                         .isEmpty())
                 .orElseThrow(
@@ -85,49 +86,49 @@ public final class OidcSignInService {
      *
      * @param baseUrl {@code https://HOST:PORT} as the browser sees it; the provider validates it
      */
-    public Redirect leave(String console, String back, InetAddress from)
+    public Redirect startSignIn(String baseUrl, String returnPath, InetAddress from)
             throws SignInDeniedException {
-        SsoConfig provider = provider();
-        SealingKey verifier = SealingKey.random(sessions.notes.random());
+        SsoConfig provider = requireProvider();
+        SealingKey verifier = SealingKey.random(sessions.tokenSealer.random());
         URI at =
-                talk(
+                callProvider(
                         provider,
                         from,
-                        (_, discovered) -> request(provider, console, verifier, discovered));
+                        (_, metadata) -> authorizationUri(provider, baseUrl, verifier, metadata));
         return new Redirect(
                 at.toASCIIString(),
-                sessions.notes.write(
-                        TRIP + provider.binding(),
-                        AWAY,
+                sessions.tokenSealer.seal(
+                        STATE_PURPOSE_PREFIX + provider.providerBinding(),
+                        SIGN_IN_TIMEOUT,
                         verifier.print(),
-                        console,
-                        back.length() > LONGEST_BACK ? "" : back));
+                        baseUrl,
+                        returnPath.length() > MAX_RETURN_PATH_LENGTH ? "" : returnPath));
     }
 
-    private static URI request(
-            SsoConfig provider, String console, SealingKey verifier, JsonView discovered) {
+    private static URI authorizationUri(
+            SsoConfig provider, String baseUrl, SealingKey verifier, JsonView metadata) {
         Scope scope = new Scope("openid", "profile", "email");
         ClientID client = new ClientID(provider.client());
-        URI redirect = URI.create(console + SsoConfig.WAY_BACK);
+        URI redirect = URI.create(baseUrl + SsoConfig.CALLBACK_PATH);
         return new AuthenticationRequest.Builder(ResponseType.CODE, scope, client, redirect)
-                .endpointURI(SsoConfig.address(discovered.string("authorization_endpoint")))
-                .state(new State(verifier.mark("state")))
-                .nonce(new Nonce(verifier.mark("nonce")))
+                .endpointURI(SsoConfig.parseHttpsUrl(metadata.string("authorization_endpoint")))
+                .state(new State(verifier.keyedHash("state")))
+                .nonce(new Nonce(verifier.keyedHash("nonce")))
                 .codeChallenge(new CodeVerifier(verifier.print()), CodeChallengeMethod.S256)
                 .build()
                 .toURI();
     }
 
     /** Validates the provider's callback, and signs the user in. */
-    public Callback arrive(String trip, String state, String code, InetAddress from)
+    public Callback finishSignIn(String stateCookie, String state, String code, InetAddress from)
             throws SignInDeniedException {
         Optional<UserAccount> account = Optional.empty();
         try {
-            SsoConfig provider = provider();
+            SsoConfig provider = requireProvider();
             BrowserTokenSealer.Note note =
-                    sessions.notes
-                            .read(TRIP + provider.binding(), trip)
-                            .filter(n -> verifier(n).mark("state").equals(state))
+                    sessions.tokenSealer
+                            .unseal(STATE_PURPOSE_PREFIX + provider.providerBinding(), stateCookie)
+                            .filter(n -> pkceVerifier(n).keyedHash("state").equals(state))
                             .orElseThrow(() ->
                                     new SignInDeniedException(
                                             "That sign-in took too long, or was begun in another browser. Try again."));
@@ -135,106 +136,112 @@ public final class OidcSignInService {
                 throw new SignInDeniedException("The provider denied the sign-in.");
             }
             IdTokenClaims token =
-                    talk(
+                    callProvider(
                             provider,
                             from,
-                            (line, discovered) -> redeem(provider, note, code, line, discovered));
+                            (http, metadata) -> redeemCode(provider, note, code, http, metadata));
             account =
-                    sessions.register.everybody().stream()
+                    sessions.accountStore.allAccounts().stream()
                             .filter(a ->
-                                    isOf(a, token, provider) && a.isOwner() == signIns.atPortal)
+                                    matchesAccount(a, token, provider)
+                                            && a.isDataOwner() == signInService.atPortal)
                             .findFirst();
             UserAccount own =
                     account.orElseThrow(() ->
                             new SignInDeniedException(
                                     "The provider knows you as "
-                                            + token.who()
+                                            + token.userName()
                                             + ", who is not a user here. Ask an administrator to add you."));
             SealingKey opener =
-                    provider.opener(own, token.key(), sessions.nodesKey)
+                    provider.unwrapAccountKey(own, token.key(), sessions.clusterKey)
                             .orElseThrow(() ->
                                     new SignInDeniedException(
                                             "Your account was made for another provider, or that has not sent its key. Ask for: holdfast user set "
                                                     + own.name()
                                                     + " --sso WHO"));
-            tries.forget(SignInThrottle.source(from));
+            attemptsBySource.reset(SignInThrottle.sourceKey(from));
             return new Callback(
-                    signIns.admit(own, opener, "single sign-on as " + token.who()), note.word(2));
+                    signInService.completeSignIn(
+                            own, opener, "single sign-on as " + token.userName()),
+                    note.field(2));
         } catch (SignInDeniedException e) {
-            throw signIns.refused(account, e);
+            throw signInService.auditRefusal(account, e);
         }
     }
 
-    private static SealingKey verifier(BrowserTokenSealer.Note trip) {
-        return SealingKey.parse(trip.word(0)).orElseThrow();
+    private static SealingKey pkceVerifier(BrowserTokenSealer.Note stateCookie) {
+        return SealingKey.parse(stateCookie.field(0)).orElseThrow();
     }
 
-    private static boolean isOf(UserAccount account, IdTokenClaims token, SsoConfig provider) {
-        String who = account.field(UserAccount.DETAIL);
-        return account.way().needsProvider()
+    private static boolean matchesAccount(
+            UserAccount account, IdTokenClaims token, SsoConfig provider) {
+        String who = account.field(UserAccount.AUTH_DETAIL_FIELD);
+        return account.authMethod().needsProvider()
                 && (provider.ignoresCase()
-                        ? Ascii.equalsIgnoreCase(who, token.who())
-                        : who.equals(token.who()));
+                        ? Ascii.equalsIgnoreCase(who, token.userName())
+                        : who.equals(token.userName()));
     }
 
-    private IdTokenClaims redeem(
+    private IdTokenClaims redeemCode(
             SsoConfig provider,
-            BrowserTokenSealer.Note trip,
+            BrowserTokenSealer.Note stateCookie,
             String code,
-            OidcHttpClient line,
-            JsonView discovered)
+            OidcHttpClient http,
+            JsonView metadata)
             throws IOException {
-        URI endpoint = SsoConfig.address(discovered.string("token_endpoint"));
+        URI endpoint = SsoConfig.parseHttpsUrl(metadata.string("token_endpoint"));
         ClientID client = new ClientID(provider.client());
         var grant =
                 new AuthorizationCodeGrant(
                         new AuthorizationCode(code),
-                        URI.create(trip.word(1) + SsoConfig.WAY_BACK),
-                        new CodeVerifier(trip.word(0)));
+                        URI.create(stateCookie.field(1) + SsoConfig.CALLBACK_PATH),
+                        new CodeVerifier(stateCookie.field(0)));
         TokenRequest request =
-                provider.openSecret(sessions.nodesKey)
+                provider.openClientSecret(sessions.clusterKey)
                         .map(secret -> new ClientSecretBasic(client, new Secret(secret)))
                         .map(basic -> new TokenRequest.Builder(endpoint, basic, grant))
                         .orElseGet(() -> new TokenRequest.Builder(endpoint, client, grant))
                         .build();
-        JsonView tokens = Json.parse(line.post(request.toHTTPRequest())).view();
-        return IdTokenClaims.check(
+        JsonView tokens = Json.parse(http.post(request.toHTTPRequest())).view();
+        return IdTokenClaims.validate(
                 tokens.string("id_token"),
-                line.get(discovered.string("jwks_uri")),
+                http.get(metadata.string("jwks_uri")),
                 provider,
-                verifier(trip).mark("nonce"),
-                sessions.notes.clock().instant(),
+                pkceVerifier(stateCookie).keyedHash("nonce"),
+                sessions.tokenSealer.clock().instant(),
                 () ->
-                        discovered.has("userinfo_endpoint")
+                        metadata.has("userinfo_endpoint")
                                 ? Optional.of(
-                                        line.get(
-                                                discovered.string("userinfo_endpoint"),
+                                        http.get(
+                                                metadata.string("userinfo_endpoint"),
                                                 tokens.string("access_token")))
                                 : Optional.empty());
     }
 
     /** Unauthenticated clients can trigger this call, so it is limited per address and in total. */
-    private <T> T talk(SsoConfig provider, InetAddress from, Talk<T> talk)
+    private <T> T callProvider(SsoConfig provider, InetAddress from, Talk<T> exchange)
             throws SignInDeniedException {
-        var _ = tries.begin(SignInThrottle.source(from), sessions.notes.clock().instant());
-        if (!calls.tryAcquire()) {
+        var _ =
+                attemptsBySource.beginAttempt(
+                        SignInThrottle.sourceKey(from), sessions.tokenSealer.clock().instant());
+        if (!callPermits.tryAcquire()) {
             throw new SignInDeniedException(
                     "Too many sign-ins are waiting for the provider. Try again, or sign in with a password.",
                     true);
         }
-        try (OidcHttpClient line = new OidcHttpClient(provider)) {
-            JsonView discovered =
+        try (OidcHttpClient http = new OidcHttpClient(provider)) {
+            JsonView metadata =
                     Json.parse(
-                                    line.get(
+                                    http.get(
                                             provider.issuer().replaceFirst("/$", "")
                                                     + "/.well-known/openid-configuration"))
                             .view();
-            if (!discovered.string("issuer").equals(provider.issuer())) {
+            if (!metadata.string("issuer").equals(provider.issuer())) {
                 throw new IOException(
                         "it reports the issuer "
-                                + Ascii.truncate(discovered.string("issuer"), 200, "…"));
+                                + Ascii.truncate(metadata.string("issuer"), 200, "…"));
             }
-            return talk.with(line, discovered);
+            return exchange.call(http, metadata);
         } catch (IOException | IllegalArgumentException e) {
             String why =
                     e instanceof FormatException wrong
@@ -247,7 +254,7 @@ public final class OidcSignInService {
                             + why
                             + ". Users with a password can still sign in.");
         } finally {
-            calls.release();
+            callPermits.release();
         }
     }
 }

@@ -22,9 +22,9 @@ import java.util.stream.Stream;
  */
 public final class PortalSignInService implements PortalSessionResolver {
     private final SessionManager sessions;
-    private final SignInService signIns;
-    private final AccountSelfService accounts;
-    private final OidcSignInService provider;
+    private final SignInService signInService;
+    private final AccountSelfService selfService;
+    private final OidcSignInService oidcService;
     private final DisasterApi node;
     private final FeedApi feed;
 
@@ -32,51 +32,53 @@ public final class PortalSignInService implements PortalSessionResolver {
     public PortalSignInService(
             SessionManager sessions, Audit audit, DisasterApi node, FeedApi feed, Endpoint rest) {
         this.sessions = sessions;
-        this.signIns = new SignInService(sessions, audit, true);
-        this.accounts =
+        this.signInService = new SignInService(sessions, audit, true);
+        this.selfService =
                 new AccountSelfService(
-                        signIns,
-                        (session, change) -> session.client(rest).api().changeOwnAccount(change));
-        this.provider = new OidcSignInService(signIns);
+                        signInService,
+                        (session, change) ->
+                                session.restClient(rest).api().changeOwnAccount(change));
+        this.oidcService = new OidcSignInService(signInService);
         this.node = node;
         this.feed = feed;
     }
 
-    private Optional<UserSession> find(String cookie) {
+    private Optional<UserSession> findOwnerSession(String cookie) {
         return sessions.find(cookie).filter(session -> session.rights().isOwner());
     }
 
     @Override
-    public Optional<Identity> owner(String session) {
-        return find(session).map(open -> new TlsIdentity(open.tls));
+    public Optional<Identity> findOwner(String session) {
+        return findOwnerSession(session).map(open -> new TlsIdentity(open.tls));
     }
 
     @Override
-    public PortalApi desk(String session) {
+    public PortalApi portalApi(String session) {
         return new Desk(session);
     }
 
     private interface Attempt<T> {
-        T make() throws SignInDeniedException;
+        T run() throws SignInDeniedException;
     }
 
-    private static <T> T judged(Attempt<T> attempt) {
+    private static <T> T runOrForbid(Attempt<T> attempt) {
         try {
-            return attempt.make();
+            return attempt.run();
         } catch (SignInDeniedException e) {
             throw ApiException.forbidden(e.getMessage().replace(", or at another node", ""), "");
         }
     }
 
-    private static PortalApi.Entry entry(Attempt<SignInService.Step> attempt) {
-        return switch (judged(attempt)) {
-            case SignInService.SignedIn in -> new PortalApi.Entry(in.session(), in.browser(), "");
-            case SignInService.NeedsCode half -> new PortalApi.Entry("", "", half.ticket());
+    private static PortalApi.Entry runSignInStep(Attempt<SignInService.Step> attempt) {
+        return switch (runOrForbid(attempt)) {
+            case SignInService.SignedIn in ->
+                    new PortalApi.Entry(in.sessionCookie(), in.browserCookie(), "");
+            case SignInService.NeedsCode pending -> new PortalApi.Entry("", "", pending.ticket());
         };
     }
 
     /** Returns the browser's address, as reported by the portal. */
-    private static InetAddress browser() {
+    private static InetAddress browserAddress() {
         try {
             return InetAddress.ofLiteral(Origin.current().onward().split(" ", 2)[0]);
         } catch (IllegalArgumentException e) {
@@ -95,14 +97,14 @@ public final class PortalSignInService implements PortalSessionResolver {
          * A node without the cluster state cannot validate sessions, so it answers UNAVAILABLE instead of reporting the session
          * as ended.
          */
-        private UserSession session() {
-            if (sessions.register.mbr().isEmpty()) {
+        private UserSession requireSession() {
+            if (sessions.accountStore.mbr().isEmpty()) {
                 throw new ApiException(
                         ApiException.Kind.UNAVAILABLE,
                         "This node has not received the cluster state yet",
                         "Ask another one");
             }
-            return find(cookie).orElseThrow(PortalSessionResolver::noSession);
+            return findOwnerSession(cookie).orElseThrow(PortalSessionResolver::noSessionError);
         }
 
         @Override
@@ -117,7 +119,7 @@ public final class PortalSignInService implements PortalSessionResolver {
                             .flatMap(side -> side.nodes().stream())
                             .map(StandingView.Node::address)
                             .toList(),
-                    provider.host().orElse(null));
+                    oidcService.providerHost().orElse(null));
         }
 
         @Override
@@ -133,84 +135,90 @@ public final class PortalSignInService implements PortalSessionResolver {
         @Override
         public Departure leave(Trip trip) {
             OidcSignInService.Redirect to =
-                    judged(() -> provider.leave(trip.portal(), trip.back(), browser()));
-            return new Departure(to.address(), to.trip());
+                    runOrForbid(() ->
+                            oidcService.startSignIn(trip.portal(), trip.back(), browserAddress()));
+            return new Departure(to.url(), to.stateCookie());
         }
 
         @Override
         public Arrival arrive(Trip trip) {
-            OidcSignInService.Callback came =
-                    judged(() ->
-                            provider.arrive(trip.ticket(), trip.state(), trip.code(), browser()));
-            return new Arrival(entry(came::in), came.back());
+            OidcSignInService.Callback callback =
+                    runOrForbid(() ->
+                            oidcService.finishSignIn(
+                                    trip.ticket(), trip.state(), trip.code(), browserAddress()));
+            return new Arrival(runSignInStep(callback::signedIn), callback.returnPath());
         }
 
         @Override
         public Entry password(Typed typed) {
-            return entry(() ->
-                    signIns.password(typed.name(), typed.password(), browser(), typed.browser()));
+            return runSignInStep(() ->
+                    signInService.signInWithPassword(
+                            typed.name(), typed.password(), browserAddress(), typed.browser()));
         }
 
         @Override
         public Entry code(Typed typed) {
-            return entry(() -> signIns.code(typed.ticket(), typed.code()));
+            return runSignInStep(() -> signInService.signInWithCode(typed.ticket(), typed.code()));
         }
 
         @Override
         public Invited invited(Typed typed) {
-            return new Invited(judged(() -> accounts.invited(typed.ticket())));
+            return new Invited(runOrForbid(() -> selfService.invitedUserName(typed.ticket())));
         }
 
         @Override
         public Entry choose(Typed typed) {
-            return entry(() -> accounts.choose(typed.ticket(), typed.chosen()));
+            return runSignInStep(
+                    () -> selfService.setFirstPassword(typed.ticket(), typed.chosen()));
         }
 
         @Override
         public Self self() {
-            UserSession session = session();
+            UserSession session = requireSession();
             return new Self(
                     session.name(),
-                    session.csrf(),
-                    session.way(),
-                    accounts.sparesLeft(session),
-                    sessions.register.dates(session.name()));
+                    session.csrfToken(),
+                    session.signInMethod(),
+                    selfService.spareCodesLeft(session),
+                    sessions.accountStore.dateStyleOf(session.name()));
         }
 
         @Override
         public Self signOut() {
             Self was = self();
-            signIns.out(session());
+            signInService.signOut(requireSession());
             return was;
         }
 
         @Override
         public Entry changePassword(Typed typed) {
-            return entry(
-                    () -> accounts.changePassword(session(), typed.password(), typed.chosen()));
+            return runSignInStep(() ->
+                    selfService.changePassword(requireSession(), typed.password(), typed.chosen()));
         }
 
         @Override
         public Draft draft(Typed typed) {
-            UserSession session = session();
-            return accounts.draft(session, typed.ticket())
-                    .shown(session.mbr.name(), session.name());
+            UserSession session = requireSession();
+            return selfService
+                    .factorDraft(session, typed.ticket())
+                    .toView(session.mbr.name(), session.name());
         }
 
         @Override
         public Entry addFactor(Typed typed) {
-            UserSession session = session();
-            return entry(() ->
-                    accounts.addFactor(
+            UserSession session = requireSession();
+            return runSignInStep(() ->
+                    selfService.addFactor(
                             session,
                             typed.password(),
-                            accounts.draft(session, typed.ticket()),
+                            selfService.factorDraft(session, typed.ticket()),
                             typed.code()));
         }
 
         @Override
         public Entry removeFactor(Typed typed) {
-            return entry(() -> accounts.removeFactor(session(), typed.password()));
+            return runSignInStep(
+                    () -> selfService.removeFactor(requireSession(), typed.password()));
         }
     }
 }

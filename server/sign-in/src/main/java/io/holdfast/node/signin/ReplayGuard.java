@@ -25,14 +25,14 @@ import org.slf4j.LoggerFactory;
  */
 final class ReplayGuard implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(ReplayGuard.class);
-    private static final Duration AGAIN = Duration.ofSeconds(15);
+    private static final Duration RETRY_INTERVAL = Duration.ofSeconds(15);
 
     private final Path file;
     private final AccountStore accounts;
     private final InstantSource clock;
-    private final Map<UUID, UsedTokenMarks> owed = new ConcurrentHashMap<>();
-    private final Semaphore news = new Semaphore(0);
-    private final Thread teller;
+    private final Map<UUID, UsedTokenMarks> pendingMarks = new ConcurrentHashMap<>();
+    private final Semaphore wakeUp = new Semaphore(0);
+    private final Thread replicatorThread;
 
     ReplayGuard(Path file, AccountStore accounts, InstantSource clock) {
         this.file = file;
@@ -44,7 +44,7 @@ final class ReplayGuard implements AutoCloseable {
                         .view()
                         .strings()
                         .forEach((id, marks) ->
-                                owed.put(UUID.fromString(id), UsedTokenMarks.parse(marks)));
+                                pendingMarks.put(UUID.fromString(id), UsedTokenMarks.parse(marks)));
             }
         } catch (IOException | IllegalArgumentException e) {
             LOG.warn(
@@ -52,49 +52,49 @@ final class ReplayGuard implements AutoCloseable {
                     file,
                     e.toString());
         }
-        teller = Thread.ofVirtual().name("spent").start(this::run);
+        replicatorThread = Thread.ofVirtual().name("spent").start(this::run);
     }
 
-    boolean has(UserAccount account, String mark) {
-        return owed(account).ends().containsKey(mark)
+    boolean isUsed(UserAccount account, String mark) {
+        return pendingMarksOf(account).expiryByMark().containsKey(mark)
                 || accounts.account(account.id())
                         .orElse(account)
-                        .field(UserAccount.SPENT)
+                        .field(UserAccount.SPENT_FIELD)
                         .contains(mark + ":");
     }
 
     /** Whether the account has so many unreplicated marks that it must not start another session. */
-    boolean isFull(UserAccount account) {
-        return owed(account).ends().size() >= UsedTokenMarks.MOST;
+    boolean hasTooManyPending(UserAccount account) {
+        return pendingMarksOf(account).expiryByMark().size() >= UsedTokenMarks.MAX_PER_ACCOUNT;
     }
 
-    private UsedTokenMarks owed(UserAccount account) {
-        return owed.getOrDefault(account.id(), UsedTokenMarks.NONE);
+    private UsedTokenMarks pendingMarksOf(UserAccount account) {
+        return pendingMarks.getOrDefault(account.id(), UsedTokenMarks.NONE);
     }
 
     /** Marks a token as used; returns false if it already was. */
-    synchronized boolean take(UserAccount account, String mark, Instant until) {
-        if (has(account, mark)) {
+    synchronized boolean tryConsume(UserAccount account, String mark, Instant expiry) {
+        if (isUsed(account, mark)) {
             return false;
         }
-        owed.merge(
+        pendingMarks.merge(
                 account.id(),
-                new UsedTokenMarks(Map.of(mark, until.getEpochSecond())),
-                UsedTokenMarks::and);
+                new UsedTokenMarks(Map.of(mark, expiry.getEpochSecond())),
+                UsedTokenMarks::merge);
         save();
-        news.release();
+        wakeUp.release();
         return true;
     }
 
     private void run() {
         try {
             while (true) {
-                if (owed.isEmpty()) {
-                    news.acquire();
+                if (pendingMarks.isEmpty()) {
+                    wakeUp.acquire();
                 } else {
-                    var _ = news.tryAcquire(AGAIN.toSeconds(), TimeUnit.SECONDS);
+                    var _ = wakeUp.tryAcquire(RETRY_INTERVAL.toSeconds(), TimeUnit.SECONDS);
                 }
-                tell();
+                replicatePending();
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
@@ -102,11 +102,11 @@ final class ReplayGuard implements AutoCloseable {
     }
 
     /** Makes one attempt to write the pending marks to the cluster state. */
-    void tell() {
-        forgetWhatIsKnown();
-        owed.forEach((account, marks) -> {
+    void replicatePending() {
+        prunePending();
+        pendingMarks.forEach((account, marks) -> {
             try {
-                accounts.spend(account, marks);
+                accounts.recordUsedTokens(account, marks);
             } catch (ApiException e) {
                 LOG.debug(
                         "Used codes and sessions of account {} will be recorded later: {}",
@@ -116,20 +116,20 @@ final class ReplayGuard implements AutoCloseable {
         });
     }
 
-    private synchronized void forgetWhatIsKnown() {
-        Map<UUID, UsedTokenMarks> before = Map.copyOf(owed);
+    private synchronized void prunePending() {
+        Map<UUID, UsedTokenMarks> before = Map.copyOf(pendingMarks);
         if (accounts.mbr().isPresent()) {
-            owed.replaceAll((id, marks) ->
+            pendingMarks.replaceAll((id, marks) ->
                     accounts.account(id)
                             .map(a ->
-                                    marks.at(clock.instant())
+                                    marks.unexpiredAt(clock.instant())
                                             .without(
                                                     UsedTokenMarks.parse(
-                                                            a.field(UserAccount.SPENT))))
+                                                            a.field(UserAccount.SPENT_FIELD))))
                             .orElse(UsedTokenMarks.NONE));
-            owed.values().removeIf(UsedTokenMarks.NONE::equals);
+            pendingMarks.values().removeIf(UsedTokenMarks.NONE::equals);
         }
-        if (!owed.equals(before)) {
+        if (!pendingMarks.equals(before)) {
             save();
         }
     }
@@ -137,7 +137,7 @@ final class ReplayGuard implements AutoCloseable {
     /** Saves the pending marks. A failure is only logged, so that a full disk does not block sign-ins. */
     private void save() {
         Json.Builder all = Json.object();
-        owed.forEach((id, marks) -> all.put(id.toString(), marks.print()));
+        pendingMarks.forEach((id, marks) -> all.put(id.toString(), marks.print()));
         try {
             DurableFile.writePrivate(file, all.build().print().getBytes(StandardCharsets.UTF_8));
         } catch (IOException e) {
@@ -149,7 +149,7 @@ final class ReplayGuard implements AutoCloseable {
 
     @Override
     public synchronized void close() {
-        owed.clear();
-        teller.interrupt();
+        pendingMarks.clear();
+        replicatorThread.interrupt();
     }
 }

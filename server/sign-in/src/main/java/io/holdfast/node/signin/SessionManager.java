@@ -44,105 +44,119 @@ import org.slf4j.LoggerFactory;
  */
 public final class SessionManager implements AutoCloseable {
     /** Long enough for a night shift. */
-    static final Duration LIFE = Duration.ofHours(12);
+    static final Duration SESSION_TTL = Duration.ofHours(12);
 
     private static final Logger LOG = LoggerFactory.getLogger(SessionManager.class);
-    private static final Duration KEPT = Duration.ofMinutes(5);
-    private static final int MOST_OPEN = 256;
-    private static final int FOLDER_BYTES = 256 << 10;
-    private static final String COOKIE = "session";
+    private static final Duration CACHE_TTL = Duration.ofMinutes(5);
+    private static final int MAX_CACHED_SESSIONS = 256;
+    private static final int MAX_FOLDER_BYTES = 256 << 10;
+    private static final String COOKIE_PURPOSE = "session";
 
-    final AccountStore register;
-    final BrowserTokenSealer notes;
-    final ReplayGuard spent;
-    final PrivateKey nodesKey;
-    private final TlsMaterial node;
-    private final Path home;
-    private final Cache<String, UserSession> open =
-            CacheBuilder.newBuilder().maximumSize(MOST_OPEN).expireAfterAccess(KEPT).build();
-    private final AtomicBoolean sweeps = new AtomicBoolean();
+    final AccountStore accountStore;
+    final BrowserTokenSealer tokenSealer;
+    final ReplayGuard replayGuard;
+    final PrivateKey clusterKey;
+    private final TlsMaterial nodeTls;
+    private final Path nodeFolder;
+    private final Cache<String, UserSession> sessionCache =
+            CacheBuilder.newBuilder()
+                    .maximumSize(MAX_CACHED_SESSIONS)
+                    .expireAfterAccess(CACHE_TTL)
+                    .build();
+    private final AtomicBoolean cleanupScheduled = new AtomicBoolean();
 
     /** The credentials from a cookie, link or token; {@code mark} identifies the session. */
-    record Claim(UserAccount account, SealingKey opener, String mark, Instant until) {}
+    record Claim(UserAccount account, SealingKey opener, String mark, Instant expiry) {}
 
     public SessionManager(
-            NodeConfig config, TlsMaterial node, AccountStore register, InstantSource clock)
+            NodeConfig config, TlsMaterial nodeTls, AccountStore accountStore, InstantSource clock)
             throws IOException {
-        this.register = register;
-        this.node = node;
-        this.home = config.identity().resolveSibling("");
-        this.nodesKey = ClusterFolderLayout.readClusterKey(config.identity());
-        this.notes = new BrowserTokenSealer(SealingKey.of(nodesKey), clock, new SecureRandom());
-        this.spent = new ReplayGuard(config.data().resolve("spent.json"), register, clock);
+        this.accountStore = accountStore;
+        this.nodeTls = nodeTls;
+        this.nodeFolder = config.identity().resolveSibling("");
+        this.clusterKey = ClusterFolderLayout.readClusterKey(config.identity());
+        this.tokenSealer =
+                new BrowserTokenSealer(SealingKey.of(clusterKey), clock, new SecureRandom());
+        this.replayGuard =
+                new ReplayGuard(config.data().resolve("spent.json"), accountStore, clock);
     }
 
     /** Returns the cookie of a new session. It contains no input from the browser. */
-    String begin(UserAccount account, SealingKey opener) {
-        return notes.write(
-                COOKIE, LIFE, account.id().toString(), opener.print(), opener.mark(notes.fresh()));
+    String newSessionCookie(UserAccount account, SealingKey opener) {
+        return tokenSealer.seal(
+                COOKIE_PURPOSE,
+                SESSION_TTL,
+                account.id().toString(),
+                opener.print(),
+                opener.keyedHash(tokenSealer.newNonce()));
     }
 
     /** Returns a cookie's session; empty if the cookie is invalid or the session has ended. */
     public Optional<UserSession> find(String cookie) {
-        return claim(COOKIE, cookie).flatMap(this::opened);
+        return parseClaim(COOKIE_PURPOSE, cookie).flatMap(this::openSession);
     }
 
     /** Decrypts a sealed token whose fields are the account id, the opener key and the mark. */
-    Optional<Claim> claim(String purpose, String text) {
-        return notes.read(purpose, text)
+    Optional<Claim> parseClaim(String purpose, String text) {
+        return tokenSealer
+                .unseal(purpose, text)
                 .flatMap(note ->
-                        register.account(UUID.fromString(note.word(0)))
+                        accountStore
+                                .account(UUID.fromString(note.field(0)))
                                 .map(account ->
                                         new Claim(
                                                 account,
-                                                SealingKey.parse(note.word(1)).orElseThrow(),
-                                                note.word(2),
-                                                note.until())));
+                                                SealingKey.parse(note.field(1)).orElseThrow(),
+                                                note.field(2),
+                                                note.expiry())));
     }
 
     /** Returns the claim of an invitation link or API token, if its account uses that sign-in method. */
-    Optional<Claim> claim(AccountView.Way way, String text) {
+    Optional<Claim> parseClaim(AccountView.Way signInMethod, String text) {
         return AccountToken.parse(text)
                 .flatMap(pass ->
-                        register.account(pass.account())
-                                .filter(account -> account.way() == way)
+                        accountStore
+                                .account(pass.account())
+                                .filter(account -> account.authMethod() == signInMethod)
                                 .flatMap(account ->
-                                        account.opener(pass.secret())
+                                        account.unwrapAccountKey(pass.secret())
                                                 .map(opener ->
                                                         new Claim(
                                                                 account,
                                                                 opener,
-                                                                opener.mark("pass"),
-                                                                account.linkEnd()
+                                                                opener.keyedHash("pass"),
+                                                                account.linkExpiry()
                                                                         .orElse(Instant.MAX)))))
-                .filter(claim -> notes.clock().instant().isBefore(claim.until()));
+                .filter(claim -> tokenSealer.clock().instant().isBefore(claim.expiry()));
     }
 
     /** Ends a session: at this node at once, and at the others as soon as there is a leader. */
-    void end(UserSession session) {
-        var _ = spent.take(session.account, session.mark, session.until().plus(KEPT));
-        open.asMap().values().remove(session);
+    void endSession(UserSession session) {
+        var _ =
+                replayGuard.tryConsume(
+                        session.account, session.sessionMark, session.expiry().plus(CACHE_TTL));
+        sessionCache.asMap().values().remove(session);
     }
 
-    Optional<UserSession> opened(Claim claim) {
+    Optional<UserSession> openSession(Claim claim) {
         // The cache key depends on the opener key. Any node can seal tokens, so a mark alone must
         // not give access to a cached session.
-        String key = claim.opener().mark(claim.mark());
+        String key = claim.opener().keyedHash(claim.mark());
         try {
-            Optional<Mbr> mbr = register.mbr();
-            if (mbr.isPresent() && !spent.has(claim.account(), claim.mark())) {
-                UserSession session = open.getIfPresent(key);
+            Optional<Mbr> mbr = accountStore.mbr();
+            if (mbr.isPresent() && !replayGuard.isUsed(claim.account(), claim.mark())) {
+                UserSession session = sessionCache.getIfPresent(key);
                 if (session == null || !isCurrent(session, claim.account(), mbr.get())) {
-                    session = unpack(claim, mbr.get());
-                    open.put(key, session);
-                    sweepLater();
+                    session = decryptSession(claim, mbr.get());
+                    sessionCache.put(key, session);
+                    scheduleCleanup();
                 }
                 X509Certificate own = session.tls.chain().getFirst();
-                node.revocations()
+                nodeTls.revocations()
                         .check(
                                 PeerIdentity.OPERATOR + "/" + session.name(),
                                 own.getNotBefore().toInstant());
-                if (notes.clock().instant().isBefore(own.getNotAfter().toInstant())) {
+                if (tokenSealer.clock().instant().isBefore(own.getNotAfter().toInstant())) {
                     return Optional.of(session);
                 }
             }
@@ -151,65 +165,66 @@ public final class SessionManager implements AutoCloseable {
         } catch (IOException | FormatException e) {
             LOG.warn("{} cannot be opened: {}", claim.account(), e.getMessage());
         }
-        open.invalidate(key);
+        sessionCache.invalidate(key);
         return Optional.empty();
     }
 
-    private static boolean isCurrent(UserSession session, UserAccount now, Mbr mbr) {
+    private static boolean isCurrent(UserSession session, UserAccount current, Mbr mbr) {
         return session.mbr.equals(mbr)
-                && Stream.of(UserAccount.WALLET, UserAccount.CHAIN)
-                        .allMatch(f -> session.account.field(f).equals(now.field(f)));
+                && Stream.of(UserAccount.SECRETS_FIELD, UserAccount.CHAIN_FIELD)
+                        .allMatch(f -> session.account.field(f).equals(current.field(f)));
     }
 
     /**
      * Decrypts the account into an in-memory folder. That folder is left to the garbage collector, since a command may still
      * read it.
      */
-    private UserSession unpack(Claim claim, Mbr mbr) throws CertificateException, IOException {
+    private UserSession decryptSession(Claim claim, Mbr mbr)
+            throws CertificateException, IOException {
         UserAccount account = claim.account();
         AccountSecrets secrets =
-                account.wallet(claim.opener())
+                account.openSecrets(claim.opener())
                         .orElseThrow(() -> new CertificateException("it was encrypted again"));
         List<X509Certificate> chain = account.chain();
-        if (!node.signer(chain, PeerIdentity.OPERATOR).id().equals(account.name())) {
+        if (!nodeTls.verifySigner(chain, PeerIdentity.OPERATOR).id().equals(account.name())) {
             throw new IOException("its certificate is somebody else's");
         }
-        Path folder = OperatorFolder.inMemory(FOLDER_BYTES).getPath("/operator");
+        Path folder = OperatorFolder.newInMemoryFileSystem(MAX_FOLDER_BYTES).getPath("/operator");
         Path context =
-                OperatorFolder.fill(
+                OperatorFolder.writeFiles(
                         folder,
                         mbr.name(),
                         OperatorContext.nodesOf(mbr),
                         account.name(),
-                        new MemberCredentials(node.root(), chain, secrets.key()),
-                        secrets.shares());
+                        new MemberCredentials(nodeTls.root(), chain, secrets.key()),
+                        secrets.enrolmentKeys());
         // Loading proves that the key is the certificate's.
         UserSession session =
                 new UserSession(
                         claim, secrets, TlsMaterial.load(folder.resolve("identity")), mbr, context);
         if (session.rights().isAdministrator()
-                && Files.isDirectory(ClusterFolderLayout.members(home))) {
-            EscrowedFiles.issuer(home).save(folder);
+                && Files.isDirectory(ClusterFolderLayout.memberCaFolder(nodeFolder))) {
+            EscrowedFiles.readMemberCa(nodeFolder).save(folder);
         }
         return session;
     }
 
     /** Schedules a cache cleanup, so that decrypted keys leave memory even without further requests. */
-    private void sweepLater() {
-        if (open.size() > 0 && sweeps.compareAndSet(false, true)) {
+    private void scheduleCleanup() {
+        if (sessionCache.size() > 0 && cleanupScheduled.compareAndSet(false, true)) {
             CompletableFuture.delayedExecutor(1, TimeUnit.MINUTES)
                     .execute(() -> {
-                        open.cleanUp();
-                        sweeps.set(false);
-                        sweepLater();
+                        sessionCache.cleanUp();
+                        cleanupScheduled.set(false);
+                        scheduleCleanup();
                     });
         }
     }
 
     @Override
     public void close() {
-        spent.close();
-        open.asMap().values().forEach(UserSession::disconnect);
-        open.invalidateAll();
+        replayGuard.close();
+        sessionCache.asMap().values().forEach(UserSession::disconnect);
+        sessionCache.invalidateAll();
     }
 }

@@ -20,32 +20,35 @@ import java.util.Optional;
 /** Signs users in and out, and audits it. Asks no other node, and waits for no write. Thread-safe; blocks. */
 public final class SignInService {
     /** How long a browser is recognized after a sign-in. */
-    public static final Duration KNOWN = Duration.ofDays(400);
+    public static final Duration BROWSER_COOKIE_TTL = Duration.ofDays(400);
 
-    private static final Duration FOR_CODE = Duration.ofMinutes(5);
-    private static final String HALF = "password was right";
-    private static final String LOG_IN = "log in";
-    private static final String STRANGER = "stranger";
-    private static final int LONGEST_NAME = 101;
-    private static final int FREE_AT_PORTAL = 20;
+    private static final Duration CODE_ENTRY_TIMEOUT = Duration.ofMinutes(5);
+    private static final String CODE_TICKET_PURPOSE = "password was right";
+    private static final String LOG_IN_ACTION = "log in";
+    private static final String UNKNOWN_USER = "stranger";
+    private static final int MAX_NAME_LENGTH = 101;
+    private static final int FREE_PORTAL_ATTEMPTS = 20;
 
     final SessionManager sessions;
     final SignInThrottle throttle;
-    private final BrowserTokenSealer notes;
+    private final BrowserTokenSealer tokenSealer;
     private final Audit audit;
     final boolean atPortal;
 
     /** Portal attempts by user name: the portal reports the address, and a compromised portal could report a new one each time. */
-    private final FailedAttemptCounter names = new FailedAttemptCounter(FREE_AT_PORTAL);
+    private final FailedAttemptCounter knownNameAttempts =
+            new FailedAttemptCounter(FREE_PORTAL_ATTEMPTS);
 
     /**
      * Unknown names are throttled alike, so that responses do not reveal them, but separately, so that they cannot evict real
      * names.
      */
-    private final FailedAttemptCounter madeUp = new FailedAttemptCounter(FREE_AT_PORTAL);
+    private final FailedAttemptCounter unknownNameAttempts =
+            new FailedAttemptCounter(FREE_PORTAL_ATTEMPTS);
 
     /** Code attempts by account. Only a caller who knows the password can add to them. */
-    private final FailedAttemptCounter codes = new FailedAttemptCounter(SignInThrottle.FREE);
+    private final FailedAttemptCounter codeAttempts =
+            new FailedAttemptCounter(SignInThrottle.FREE_ATTEMPTS);
 
     /** The result of a sign-in step. */
     public sealed interface Step {}
@@ -55,7 +58,7 @@ public final class SignInService {
      *
      * @param browserCookie lets this browser's attempts be counted separately from others at its address
      */
-    public record SignedIn(String session, String browser) implements Step {}
+    public record SignedIn(String sessionCookie, String browserCookie) implements Step {}
 
     /** The password was correct. The browser must send {@code ticket} back with a second-factor code. */
     public record NeedsCode(String ticket) implements Step {}
@@ -69,8 +72,8 @@ public final class SignInService {
     SignInService(SessionManager sessions, Audit audit, boolean atPortal) {
         this.atPortal = atPortal;
         this.sessions = sessions;
-        this.notes = sessions.notes;
-        this.throttle = new SignInThrottle(notes.clock());
+        this.tokenSealer = sessions.tokenSealer;
+        this.throttle = new SignInThrottle(tokenSealer.clock());
         this.audit = audit;
     }
 
@@ -79,117 +82,129 @@ public final class SignInService {
      *
      * @param browserCookie the {@link SignedIn#browserCookie} of an earlier sign-in; any other value is ignored
      */
-    public Step password(String typed, String password, InetAddress from, String browser)
+    public Step signInWithPassword(
+            String typedName, String password, InetAddress from, String browserCookie)
             throws SignInDeniedException {
-        requireRecord();
+        requireClusterState();
         String name =
                 com.google.common.base.Ascii.truncate(
-                        typed.strip().transform(Letters::lower), LONGEST_NAME, "");
+                        typedName.strip().transform(Letters::lower), MAX_NAME_LENGTH, "");
         // A portal must not learn whether a password is an administrator's.
         Optional<UserAccount> account =
-                sessions.register
+                sessions.accountStore
                         .account(name)
-                        .filter(a -> a.way().hasPassword() && (!atPortal || a.isOwner()));
+                        .filter(a ->
+                                a.authMethod().hasPassword() && (!atPortal || a.isDataOwner()));
         Optional<String> known =
-                notes.read("browser of " + name, browser).map(note -> note.word(0));
-        String source = known.orElse(SignInThrottle.source(from));
+                tokenSealer.unseal("browser of " + name, browserCookie).map(note -> note.field(0));
+        String source = known.orElse(SignInThrottle.sourceKey(from));
         try {
             if (atPortal && known.isEmpty()) {
                 // An attempt that is throttled by its address does not count against the name.
-                throttle.requireTurn(source, name);
-                var _ = (account.isPresent() ? names : madeUp).begin(name, notes.clock().instant());
+                throttle.checkAllowed(source, name);
+                var _ =
+                        (account.isPresent() ? knownNameAttempts : unknownNameAttempts)
+                                .beginAttempt(name, tokenSealer.clock().instant());
             }
             SealingKey opener =
-                    opener(source, name, account, password)
+                    unlockWithPassword(source, name, account, password)
                             .orElseThrow(() ->
                                     new SignInDeniedException("Name and password do not match."));
             UserAccount own = account.orElseThrow();
-            names.forget(name);
-            return own.way() == Way.PASSWORD
-                    ? admit(own, opener, "password")
+            knownNameAttempts.reset(name);
+            return own.authMethod() == Way.PASSWORD
+                    ? completeSignIn(own, opener, "password")
                     : new NeedsCode(
-                            notes.write(HALF, FOR_CODE, own.id().toString(), opener.print(), ""));
+                            tokenSealer.seal(
+                                    CODE_TICKET_PURPOSE,
+                                    CODE_ENTRY_TIMEOUT,
+                                    own.id().toString(),
+                                    opener.print(),
+                                    ""));
         } catch (SignInDeniedException e) {
-            throw refused(account, e);
+            throw auditRefusal(account, e);
         }
     }
 
-    void requireRecord() throws SignInDeniedException {
-        if (sessions.register.mbr().isEmpty()) {
+    void requireClusterState() throws SignInDeniedException {
+        if (sessions.accountStore.mbr().isEmpty()) {
             throw new SignInDeniedException(
                     "This node has not received the cluster state yet. Try again in some seconds, or at another node.");
         }
     }
 
-    Optional<SealingKey> opener(
+    Optional<SealingKey> unlockWithPassword(
             String source, String name, Optional<UserAccount> account, String password)
             throws SignInDeniedException {
-        String salt = account.map(a -> a.field(UserAccount.DETAIL)).orElseGet(notes::fresh);
+        String salt =
+                account.map(a -> a.field(UserAccount.AUTH_DETAIL_FIELD))
+                        .orElseGet(tokenSealer::newNonce);
         return throttle.attempt(
                 source,
                 name,
                 () -> {
-                    SealingKey brought = SealingKey.ofPassword(password, salt);
-                    return account.flatMap(a -> a.opener(brought));
+                    SealingKey passwordKey = SealingKey.ofPassword(password, salt);
+                    return account.flatMap(a -> a.unwrapAccountKey(passwordKey));
                 });
     }
 
     /** Whether the ticket is still valid for entering a code. */
     public boolean awaitsCode(String ticket) {
-        return half(ticket).isPresent();
+        return pendingClaim(ticket).isPresent();
     }
 
-    private Optional<Claim> half(String ticket) {
-        return sessions.claim(HALF, ticket).filter(c -> factor(c).isPresent());
+    private Optional<Claim> pendingClaim(String ticket) {
+        return sessions.parseClaim(CODE_TICKET_PURPOSE, ticket)
+                .filter(c -> totpFactor(c).isPresent());
     }
 
-    private static Optional<TotpFactor> factor(Claim claim) {
+    private static Optional<TotpFactor> totpFactor(Claim claim) {
         return claim.account()
-                .wallet(claim.opener())
-                .flatMap(AccountSecrets::factor)
+                .openSecrets(claim.opener())
+                .flatMap(AccountSecrets::secondFactor)
                 .map(TotpFactor::new);
     }
 
     /** Checks the second-factor code that follows a correct password. */
-    public SignedIn code(String ticket, String code) throws SignInDeniedException {
-        Claim half =
-                half(ticket)
+    public SignedIn signInWithCode(String ticket, String code) throws SignInDeniedException {
+        Claim claim =
+                pendingClaim(ticket)
                         .orElseThrow(() ->
                                 new SignInDeniedException("That took too long. Sign in again."));
         try {
-            boolean spare = useCode(half.account(), factor(half).orElseThrow(), code);
-            return admit(
-                    half.account(),
-                    half.opener(),
+            boolean spare = consumeCode(claim.account(), totpFactor(claim).orElseThrow(), code);
+            return completeSignIn(
+                    claim.account(),
+                    claim.opener(),
                     spare ? "password and a spare code" : "password and code");
         } catch (SignInDeniedException e) {
-            throw refused(Optional.of(half.account()), e);
+            throw auditRefusal(Optional.of(claim.account()), e);
         }
     }
 
     /** Verifies and consumes a code, and returns whether it was a spare code. */
-    boolean useCode(UserAccount account, TotpFactor factor, String code)
+    boolean consumeCode(UserAccount account, TotpFactor factor, String code)
             throws SignInDeniedException {
-        Instant now = notes.clock().instant();
-        String salt = account.name() + " " + account.field(UserAccount.DETAIL);
-        var _ = codes.begin(salt, now);
+        Instant now = tokenSealer.clock().instant();
+        String salt = account.name() + " " + account.field(UserAccount.AUTH_DETAIL_FIELD);
+        var _ = codeAttempts.beginAttempt(salt, now);
         TotpFactor.Use use =
-                factor.judge(code, now)
+                factor.verify(code, now)
                         .orElseThrow(() ->
                                 new SignInDeniedException(
                                         "That code is wrong. If the next one fails too, check the clocks: at this node it is "
                                                 + LocalTime.ofInstant(now, ZoneOffset.UTC)
                                                         .truncatedTo(ChronoUnit.SECONDS)
                                                 + " UTC."));
-        if (!sessions.spent.take(account, use.mark(), use.until())) {
+        if (!sessions.replayGuard.tryConsume(account, use.mark(), use.expiry())) {
             throw new SignInDeniedException("That code was used already. Take the next one.");
         }
-        codes.forget(salt);
-        return use.until().equals(UsedTokenMarks.NEVER);
+        codeAttempts.reset(salt);
+        return use.expiry().equals(UsedTokenMarks.NEVER_EXPIRES);
     }
 
-    void requireRightDoor(UserAccount account) throws SignInDeniedException {
-        if (account.isOwner() != atPortal) {
+    void checkPortalOrConsole(UserAccount account) throws SignInDeniedException {
+        if (account.isDataOwner() != atPortal) {
             throw new SignInDeniedException(
                     atPortal
                             ? "The portal is for data owners alone."
@@ -197,37 +212,40 @@ public final class SignInService {
         }
     }
 
-    SignedIn admit(UserAccount account, SealingKey opener, String how)
+    SignedIn completeSignIn(UserAccount account, SealingKey opener, String method)
             throws SignInDeniedException {
-        requireRightDoor(account);
-        if (sessions.spent.isFull(account)) {
+        checkPortalOrConsole(account);
+        if (sessions.replayGuard.hasTooManyPending(account)) {
             throw new SignInDeniedException(
                     "This account has signed in and out here too often today. Sign in at another node.");
         }
-        SignedIn in = cookies(account, opener);
-        if (sessions.find(in.session()).isEmpty()) {
+        SignedIn signedIn = issueCookies(account, opener);
+        if (sessions.find(signedIn.sessionCookie()).isEmpty()) {
             throw new SignInDeniedException(
                     "The certificate of "
                             + account.name()
                             + " is revoked, or not valid now. An administrator can check: holdfast user list");
         }
-        note(account.name(), LOG_IN, Deed.Result.DONE, how);
-        return in;
+        recordAudit(account.name(), LOG_IN_ACTION, Deed.Result.DONE, method);
+        return signedIn;
     }
 
-    SignedIn cookies(UserAccount account, SealingKey opener) {
+    SignedIn issueCookies(UserAccount account, SealingKey opener) {
         return new SignedIn(
-                sessions.begin(account, opener),
-                notes.write("browser of " + account.name(), KNOWN, notes.fresh()));
+                sessions.newSessionCookie(account, opener),
+                tokenSealer.seal(
+                        "browser of " + account.name(),
+                        BROWSER_COOKIE_TTL,
+                        tokenSealer.newNonce()));
     }
 
     /** The session of an API token. It cannot be guessed, so nothing is throttled. */
-    public Optional<UserSession> token(String text) {
-        Optional<Claim> claim = sessions.claim(Way.TOKEN, text);
-        Optional<UserSession> session = claim.flatMap(sessions::opened);
+    public Optional<UserSession> authenticateToken(String text) {
+        Optional<Claim> claim = sessions.parseClaim(Way.TOKEN, text);
+        Optional<UserSession> session = claim.flatMap(sessions::openSession);
         if (session.isEmpty()) {
-            note(
-                    claim.map(c -> c.account().name()).orElse(STRANGER),
+            recordAudit(
+                    claim.map(c -> c.account().name()).orElse(UNKNOWN_USER),
                     "use a token",
                     Deed.Result.REFUSED,
                     "It is expired, revoked or invalid.");
@@ -235,22 +253,23 @@ public final class SignInService {
         return session;
     }
 
-    public void out(UserSession session) {
-        sessions.end(session);
-        note(session.name(), "log out", Deed.Result.DONE, "");
+    public void signOut(UserSession session) {
+        sessions.endSession(session);
+        recordAudit(session.name(), "log out", Deed.Result.DONE, "");
     }
 
     /** Audits a refused sign-in. An unknown name is never recorded, since it may be a password. */
-    SignInDeniedException refused(Optional<UserAccount> account, SignInDeniedException why) {
-        note(
-                account.map(UserAccount::name).orElse(STRANGER),
-                LOG_IN,
+    SignInDeniedException auditRefusal(
+            Optional<UserAccount> account, SignInDeniedException denial) {
+        recordAudit(
+                account.map(UserAccount::name).orElse(UNKNOWN_USER),
+                LOG_IN_ACTION,
                 Deed.Result.REFUSED,
-                why.isEarly() ? "Too many attempts." : why.getMessage());
-        return why;
+                denial.isRateLimited() ? "Too many attempts." : denial.getMessage());
+        return denial;
     }
 
-    void note(String who, String what, Deed.Result result, String detail) {
-        audit.note(new Deed(who, what, "", result, detail));
+    void recordAudit(String user, String action, Deed.Result result, String detail) {
+        audit.note(new Deed(user, action, "", result, detail));
     }
 }

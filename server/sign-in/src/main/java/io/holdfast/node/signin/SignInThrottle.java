@@ -22,15 +22,17 @@ import java.util.stream.IntStream;
  */
 final class SignInThrottle {
     /** The failures that one source may have for one name before it has to wait. */
-    static final int FREE = 5;
+    static final int FREE_ATTEMPTS = 5;
 
-    private static final int FREE_FOR_ALL_NAMES = 30;
-    private static final int MOST_WAITING = 64;
-    private static final Duration PATIENCE = Duration.ofSeconds(20);
+    private static final int FREE_ATTEMPTS_PER_SOURCE = 30;
+    private static final int MAX_WAITING = 64;
+    private static final Duration QUEUE_TIMEOUT = Duration.ofSeconds(20);
 
-    private final FailedAttemptCounter byName = new FailedAttemptCounter(FREE);
-    private final FailedAttemptCounter bySource = new FailedAttemptCounter(FREE_FOR_ALL_NAMES);
-    private final FairQueue<CompletableFuture<Boolean>> line = new FairQueue<>();
+    private final FailedAttemptCounter attemptsBySourceAndName =
+            new FailedAttemptCounter(FREE_ATTEMPTS);
+    private final FailedAttemptCounter attemptsBySource =
+            new FailedAttemptCounter(FREE_ATTEMPTS_PER_SOURCE);
+    private final FairQueue<CompletableFuture<Boolean>> hashQueue = new FairQueue<>();
     private final InstantSource clock;
     private boolean isHashing;
 
@@ -42,7 +44,7 @@ final class SignInThrottle {
      * Returns an address's throttling key: two enclosing networks, then the address. For IPv6 that is its /64, since each user
      * has one.
      */
-    static String source(InetAddress address) {
+    static String sourceKey(InetAddress address) {
         byte[] bytes = address.getAddress();
         int own = Math.min(bytes.length, 8);
         return IntStream.rangeClosed(own - 2, own)
@@ -50,7 +52,7 @@ final class SignInThrottle {
                 .collect(Collectors.joining("/"));
     }
 
-    private static List<String> path(String source) {
+    private static List<String> queuePath(String source) {
         return List.of(((source.contains("/") ? "new/" : "known/") + source).split("/", -1));
     }
 
@@ -59,53 +61,54 @@ final class SignInThrottle {
      *
      * @throws SignInDeniedException if the attempt is throttled, and was not run
      */
-    <T> Optional<T> attempt(String source, String name, Supplier<Optional<T>> guess)
+    <T> Optional<T> attempt(String source, String name, Supplier<Optional<T>> passwordCheck)
             throws SignInDeniedException {
-        String both = source + " " + name;
-        begin(source, both);
-        Optional<T> result = inTurn(path(source), guess);
+        String sourceAndName = source + " " + name;
+        beginAttempt(source, sourceAndName);
+        Optional<T> result = runQueued(queuePath(source), passwordCheck);
         if (result.isPresent()) {
-            byName.forget(both);
-            bySource.takeBack(source);
+            attemptsBySourceAndName.reset(sourceAndName);
+            attemptsBySource.undoAttempt(source);
             synchronized (this) {
-                line.forgive(path(source));
+                hashQueue.forgetLastTurn(queuePath(source));
             }
         }
         return result;
     }
 
     /** Throws if an attempt from this source would have to wait. Counts no attempt. */
-    void requireTurn(String source, String name) throws SignInDeniedException {
-        var _ = byName.wrong(source + " " + name, clock.instant());
-        var _ = bySource.wrong(source, clock.instant());
+    void checkAllowed(String source, String name) throws SignInDeniedException {
+        var _ = attemptsBySourceAndName.checkAllowed(source + " " + name, clock.instant());
+        var _ = attemptsBySource.checkAllowed(source, clock.instant());
     }
 
-    private synchronized void begin(String source, String both) throws SignInDeniedException {
-        var _ = byName.begin(both, clock.instant());
+    private synchronized void beginAttempt(String source, String sourceAndName)
+            throws SignInDeniedException {
+        var _ = attemptsBySourceAndName.beginAttempt(sourceAndName, clock.instant());
         try {
-            var _ = bySource.begin(source, clock.instant());
+            var _ = attemptsBySource.beginAttempt(source, clock.instant());
         } catch (SignInDeniedException e) {
-            byName.takeBack(both);
+            attemptsBySourceAndName.undoAttempt(sourceAndName);
             throw e;
         }
     }
 
     /** Runs Argon2id work for a signed-in user, through the same queue. */
-    <T> T hash(Supplier<T> work) throws SignInDeniedException {
-        return inTurn(path("signed in"), work);
+    <T> T runHash(Supplier<T> work) throws SignInDeniedException {
+        return runQueued(queuePath("signed in"), work);
     }
 
-    private <T> T inTurn(List<String> path, Supplier<T> work) throws SignInDeniedException {
+    private <T> T runQueued(List<String> path, Supplier<T> work) throws SignInDeniedException {
         CompletableFuture<Boolean> turn = new CompletableFuture<>();
         synchronized (this) {
-            line.add(turn, path);
+            hashQueue.add(turn, path);
             if (!isHashing) {
-                handOn();
-            } else if (line.size() > MOST_WAITING) {
-                line.ofLargest().complete(false);
+                wakeNextWaiter();
+            } else if (hashQueue.size() > MAX_WAITING) {
+                hashQueue.evictFromLargest().complete(false);
             }
         }
-        if (!turn.completeOnTimeout(false, PATIENCE.toSeconds(), TimeUnit.SECONDS).join()) {
+        if (!turn.completeOnTimeout(false, QUEUE_TIMEOUT.toSeconds(), TimeUnit.SECONDS).join()) {
             throw new SignInDeniedException(
                     "Too many sign-ins at this node right now. Try again, or at another node.",
                     true);
@@ -113,15 +116,15 @@ final class SignInThrottle {
         try {
             return work.get();
         } finally {
-            handOn();
+            wakeNextWaiter();
         }
     }
 
     /** Gives the turn to the next waiter, skipping those that have timed out. */
-    private synchronized void handOn() {
+    private synchronized void wakeNextWaiter() {
         isHashing = false;
-        while (!isHashing && line.size() > 0) {
-            isHashing = line.next().complete(true);
+        while (!isHashing && hashQueue.size() > 0) {
+            isHashing = hashQueue.removeNext().complete(true);
         }
     }
 }

@@ -22,21 +22,21 @@ import java.util.stream.IntStream;
  */
 public record TotpFactor(SealingKey seed) {
     private static final int STEP_SECONDS = 30;
-    private static final int SPARES = 8;
+    private static final int SPARE_CODE_COUNT = 8;
 
     /** A used code is remembered for this long, since the nodes' clocks may differ. */
-    private static final Duration CLOCKS = Duration.ofMinutes(10);
+    private static final Duration MAX_CLOCK_SKEW = Duration.ofMinutes(10);
 
     /** An accepted code: the mark that records its use, and when that mark expires. */
-    record Use(String mark, Instant until) {}
+    record Use(String mark, Instant expiry) {}
 
     /** Returns the Base32 secret, for entering into an authenticator app by hand. */
     public String secret() {
-        return BaseEncoding.base32().encode(bytes("app", 20));
+        return BaseEncoding.base32().encode(deriveBytes("app", 20));
     }
 
     /** Returns the {@code otpauth} URI for the QR code. */
-    public String uri(String cluster, String name) {
+    public String provisioningUri(String cluster, String name) {
         String issuer =
                 URLEncoder.encode("Holdfast " + cluster, StandardCharsets.UTF_8)
                         .replace("+", "%20");
@@ -51,37 +51,38 @@ public record TotpFactor(SealingKey seed) {
     }
 
     /** The spare codes; each has 60 bits. */
-    public List<String> spares() {
-        return IntStream.range(0, SPARES)
+    public List<String> spareCodes() {
+        return IntStream.range(0, SPARE_CODE_COUNT)
                 .mapToObj(i ->
                         BaseEncoding.base32()
                                 .lowerCase()
                                 .withSeparator("-", 4)
-                                .encode(bytes("spare " + i, 10))
+                                .encode(deriveBytes("spare " + i, 10))
                                 .substring(0, 14))
                 .toList();
     }
 
     /** Accepts the app's code for the current, previous or next time step, or a spare code. */
-    Optional<Use> judge(String typed, Instant now) {
+    Optional<Use> verify(String typed, Instant now) {
         for (int off = -1; off <= 1; off++) {
             long step = now.getEpochSecond() / STEP_SECONDS + off;
-            if (same(code(bytes("app", 20), step), typed)) {
-                return Optional.of(new Use(seed.mark("used step " + step), now.plus(CLOCKS)));
+            if (codesMatch(computeCode(deriveBytes("app", 20), step), typed)) {
+                return Optional.of(
+                        new Use(seed.keyedHash("used step " + step), now.plus(MAX_CLOCK_SKEW)));
             }
         }
-        return spares().stream()
-                .filter(spare -> same(spare, typed))
+        return spareCodes().stream()
+                .filter(spare -> codesMatch(spare, typed))
                 .findFirst()
-                .map(spare -> new Use(mark(spare), UsedTokenMarks.NEVER));
+                .map(spare -> new Use(spareCodeMark(spare), UsedTokenMarks.NEVER_EXPIRES));
     }
 
-    String mark(String spare) {
-        return seed.mark("used spare " + spare);
+    String spareCodeMark(String spare) {
+        return seed.keyedHash("used spare " + spare);
     }
 
     /** Computes a code as in RFC 4226, section 5.3. */
-    static String code(byte[] secret, long step) {
+    static String computeCode(byte[] secret, long step) {
         byte[] mac =
                 Hashing.hmacSha1(secret)
                         .hashBytes(ByteBuffer.allocate(Long.BYTES).putLong(step).array())
@@ -90,17 +91,19 @@ public record TotpFactor(SealingKey seed) {
         return String.format(Locale.ROOT, "%06d", number % 1_000_000);
     }
 
-    private byte[] bytes(String what, int count) {
+    private byte[] deriveBytes(String purpose, int count) {
         return Arrays.copyOf(
-                Hashing.sha256().hashString(seed.mark(what), StandardCharsets.UTF_8).asBytes(),
+                Hashing.sha256()
+                        .hashString(seed.keyedHash(purpose), StandardCharsets.UTF_8)
+                        .asBytes(),
                 count);
     }
 
-    private static boolean same(String code, String typed) {
-        return MessageDigest.isEqual(bare(code), bare(typed));
+    private static boolean codesMatch(String code, String typed) {
+        return MessageDigest.isEqual(normalize(code), normalize(typed));
     }
 
-    private static byte[] bare(String code) {
+    private static byte[] normalize(String code) {
         return code.replaceAll("[\\s-]", "")
                 .transform(Letters::lower)
                 .getBytes(StandardCharsets.UTF_8);

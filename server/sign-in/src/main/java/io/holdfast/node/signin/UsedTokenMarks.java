@@ -11,25 +11,26 @@ import java.util.stream.Collectors;
  *
  * @param expiryByMark the epoch second after which each mark may be dropped
  */
-public record UsedTokenMarks(Map<String, Long> ends) {
+public record UsedTokenMarks(Map<String, Long> expiryByMark) {
     public static final UsedTokenMarks NONE = new UsedTokenMarks(Map.of());
 
     /** The maximum number of marks per account in the cluster state. */
-    public static final int MOST = 500;
+    public static final int MAX_PER_ACCOUNT = 500;
 
     /** The expiry of a spare code's mark. */
-    static final Instant NEVER = Instant.ofEpochSecond(99_999_999_999L);
+    static final Instant NEVER_EXPIRES = Instant.ofEpochSecond(99_999_999_999L);
 
-    private static final Pattern ONE = Pattern.compile("([\\w-]{22}):(\\d{1,11})");
+    private static final Pattern ENTRY_PATTERN = Pattern.compile("([\\w-]{22}):(\\d{1,11})");
 
     public UsedTokenMarks {
-        ends = Map.copyOf(ends);
+        expiryByMark = Map.copyOf(expiryByMark);
     }
 
     /** Parses the output of {@link #print}, skipping malformed entries. */
     public static UsedTokenMarks parse(String text) {
         return new UsedTokenMarks(
-                ONE.matcher(text)
+                ENTRY_PATTERN
+                        .matcher(text)
                         .results()
                         .collect(
                                 Collectors.toMap(
@@ -40,30 +41,30 @@ public record UsedTokenMarks(Map<String, Long> ends) {
 
     /** Formats the marks as {@code MARK:EXPIRY MARK:EXPIRY}, sorted. */
     public String print() {
-        return ends.entrySet().stream()
+        return expiryByMark.entrySet().stream()
                 .map(e -> e.getKey() + ":" + e.getValue())
                 .sorted()
                 .collect(Collectors.joining(" "));
     }
 
     /** Returns the union of both sets, with the later expiry of each mark. */
-    public UsedTokenMarks and(UsedTokenMarks others) {
-        Map<String, Long> all = new HashMap<>(ends);
-        others.ends.forEach((mark, end) -> all.merge(mark, end, Math::max));
+    public UsedTokenMarks merge(UsedTokenMarks others) {
+        Map<String, Long> all = new HashMap<>(expiryByMark);
+        others.expiryByMark.forEach((mark, expiry) -> all.merge(mark, expiry, Math::max));
         return new UsedTokenMarks(all);
     }
 
-    public UsedTokenMarks at(Instant now) {
-        return those((_, end) -> end >= now.getEpochSecond());
+    public UsedTokenMarks unexpiredAt(Instant now) {
+        return filter((_, expiry) -> expiry >= now.getEpochSecond());
     }
 
     UsedTokenMarks without(UsedTokenMarks known) {
-        return those((mark, end) -> known.ends.getOrDefault(mark, 0L) < end);
+        return filter((mark, expiry) -> known.expiryByMark.getOrDefault(mark, 0L) < expiry);
     }
 
-    private UsedTokenMarks those(java.util.function.BiPredicate<String, Long> kept) {
-        Map<String, Long> rest = new HashMap<>(ends);
-        rest.entrySet().removeIf(e -> !kept.test(e.getKey(), e.getValue()));
+    private UsedTokenMarks filter(java.util.function.BiPredicate<String, Long> predicate) {
+        Map<String, Long> rest = new HashMap<>(expiryByMark);
+        rest.entrySet().removeIf(e -> !predicate.test(e.getKey(), e.getValue()));
         return new UsedTokenMarks(rest);
     }
 }

@@ -18,33 +18,33 @@ import org.jspecify.annotations.Nullable;
 /** The decrypted account of a signed-in user or an API token in use. Held only in memory. Thread-safe. */
 public final class UserSession {
     final UserAccount account;
-    final AccountSecrets wallet;
-    final String mark;
+    final AccountSecrets secrets;
+    final String sessionMark;
     final Mbr mbr;
     final TlsMaterial tls;
-    private final Instant until;
-    private final Path context;
-    private final String csrf;
+    private final Instant expiry;
+    private final Path contextFile;
+    private final String csrfToken;
     private final Rights rights;
 
     /** The JDK closes this client once the session is unreachable and no call is running. */
-    private @Nullable HttpClient pool;
+    private @Nullable HttpClient httpClient;
 
     UserSession(
             SessionManager.Claim claim,
-            AccountSecrets wallet,
+            AccountSecrets secrets,
             TlsMaterial tls,
             Mbr mbr,
-            Path context) {
+            Path contextFile) {
         this.account = claim.account();
-        this.mark = claim.mark();
-        this.until = claim.until();
-        this.csrf = claim.opener().mark("forms " + mark);
-        this.wallet = wallet;
+        this.sessionMark = claim.mark();
+        this.expiry = claim.expiry();
+        this.csrfToken = claim.opener().keyedHash("forms " + sessionMark);
+        this.secrets = secrets;
         this.tls = tls;
         this.mbr = mbr;
-        this.context = context;
-        this.rights = CertifiedRights.orNone(tls.chain().getFirst());
+        this.contextFile = contextFile;
+        this.rights = CertifiedRights.ofOrNone(tls.chain().getFirst());
     }
 
     public String name() {
@@ -55,36 +55,36 @@ public final class UserSession {
         return rights;
     }
 
-    public AccountView.Way way() {
-        return account.way();
+    public AccountView.Way signInMethod() {
+        return account.authMethod();
     }
 
-    public Instant until() {
-        return until;
+    public Instant expiry() {
+        return expiry;
     }
 
     /** Returns the {@code context.json} in the session's in-memory operator folder. */
-    public Path context() {
-        return context;
+    public Path contextFile() {
+        return contextFile;
     }
 
     /** Returns the token that the session's forms carry; the same at every node. */
-    public String csrf() {
-        return csrf;
+    public String csrfToken() {
+        return csrfToken;
     }
 
     /** Returns a client that presents this account's certificate and signs with its key. */
-    public synchronized RestClient client(Endpoint rest) {
-        if (pool == null) {
-            pool = TlsIdentity.pool(tls);
+    public synchronized RestClient restClient(Endpoint endpoint) {
+        if (httpClient == null) {
+            httpClient = TlsIdentity.newHttpClient(tls);
         }
-        return RestClient.of(pool, new TlsIdentity(tls), rest);
+        return RestClient.of(httpClient, new TlsIdentity(tls), endpoint);
     }
 
     /** Ends the session's connections, when the node stops. */
     synchronized void disconnect() {
-        if (pool != null) {
-            pool.shutdownNow();
+        if (httpClient != null) {
+            httpClient.shutdownNow();
         }
     }
 }

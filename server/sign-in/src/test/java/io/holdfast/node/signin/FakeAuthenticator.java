@@ -8,7 +8,7 @@ public final class FakeAuthenticator {
 
     /** What it shows for a key that was typed in. */
     public static String code(String secret, Instant now) {
-        return TotpFactor.code(
+        return TotpFactor.computeCode(
                 com.google.common.io.BaseEncoding.base32().decode(secret),
                 now.getEpochSecond() / 30);
     }

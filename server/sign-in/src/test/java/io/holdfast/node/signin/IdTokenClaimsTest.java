@@ -21,7 +21,7 @@ class IdTokenClaimsTest {
                     new SsoConfig(mock.issuer, MockProvider.CLIENT, "", "email", "hf", "");
             Function<String, IdTokenClaims> check =
                     text ->
-                            IdTokenClaims.check(
+                            IdTokenClaims.validate(
                                     text,
                                     mock.keys(),
                                     provider,
@@ -75,7 +75,7 @@ class IdTokenClaimsTest {
             throws Exception {
         SsoConfig provider =
                 new SsoConfig(mock.issuer, MockProvider.CLIENT, "", nameClaim, "hf", "");
-        return IdTokenClaims.check(
+        return IdTokenClaims.validate(
                 mock.token("n", claims),
                 mock.keys(),
                 provider,
@@ -109,17 +109,17 @@ class IdTokenClaimsTest {
             String info = "{'sub':'17','email':'ada@acme.example'}";
             Map<String, Object> entra =
                     new HashMap<>(Map.of("email_verified", MockProvider.ABSENT, "oid", "0a"));
-            assertThat(signIn(mock, "oid", entra, info).who()).isEqualTo("0a");
+            assertThat(signIn(mock, "oid", entra, info).userName()).isEqualTo("0a");
             assertThatThrownBy(() -> signIn(mock, "email", entra, info))
                     .hasMessageContaining("oid for Entra ID");
             entra.put("xms_edov", false);
             assertThatThrownBy(() -> signIn(mock, "email", entra, info))
                     .hasMessageContaining("email_verified");
             entra.put("xms_edov", true);
-            assertThat(signIn(mock, "email", entra, info).who()).isEqualTo("ada@acme.example");
+            assertThat(signIn(mock, "email", entra, info).userName()).isEqualTo("ada@acme.example");
 
             Map<String, Object> authentik = Map.of("email_verified", false);
-            assertThat(signIn(mock, "sub", authentik, info).who()).isEqualTo("17");
+            assertThat(signIn(mock, "sub", authentik, info).userName()).isEqualTo("17");
             assertThatThrownBy(() -> signIn(mock, "email", authentik, info))
                     .hasMessageContaining("sub for authentik");
         }

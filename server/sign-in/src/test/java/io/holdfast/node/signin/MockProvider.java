@@ -61,7 +61,7 @@ public final class MockProvider implements AutoCloseable {
         MemberCredentials own =
                 CertificateAuthority.createRoot(
                                 UUID.randomUUID(), day, InstantSource.system(), new SecureRandom())
-                        .createIssuing("members", day)
+                        .createMemberIssuer("members", day)
                         .enrol("portal", "id", day, List.of("127.0.0.1"));
         authority = Pem.text(List.of(own.root()));
         server =
@@ -69,7 +69,7 @@ public final class MockProvider implements AutoCloseable {
         server.setHttpsConfigurator(
                 new HttpsConfigurator(
                         TlsMaterial.of(own, InstantSource.system())
-                                .sslContext(PeerIdentity.PRODUCTION)));
+                                .sslContext(PeerIdentity.PRODUCTION_ROLES)));
         issuer = "https://127.0.0.1:" + server.getAddress().getPort() + "/it";
         String discovery =
                 Json.strings(

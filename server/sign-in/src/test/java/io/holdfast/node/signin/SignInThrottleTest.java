@@ -45,11 +45,11 @@ class SignInThrottleTest {
 
     @Test
     void askingForItsTurnCountsNothing() throws SignInDeniedException {
-        for (int i = 0; i < SignInThrottle.FREE; i++) {
-            throttle.requireTurn("thief", "ada");
+        for (int i = 0; i < SignInThrottle.FREE_ATTEMPTS; i++) {
+            throttle.checkAllowed("thief", "ada");
             assertThat(isJudged("thief", "ada")).isTrue();
         }
-        assertThatThrownBy(() -> throttle.requireTurn("thief", "ada"))
+        assertThatThrownBy(() -> throttle.checkAllowed("thief", "ada"))
                 .isInstanceOf(SignInDeniedException.class);
     }
 
@@ -75,10 +75,11 @@ class SignInThrottleTest {
 
     @Test
     void everNewAddressesOfOneNetworkAreNotNeverWrong() throws InterruptedException {
-        IntFunction<String> his = n -> SignInThrottle.source(InetAddress.ofLiteral("10.7.1." + n));
+        IntFunction<String> his =
+                n -> SignInThrottle.sourceKey(InetAddress.ofLiteral("10.7.1." + n));
         IntStream.range(0, 20).forEach(n -> assertThat(isJudged(his.apply(n), "ada")).isTrue());
-        String near = SignInThrottle.source(InetAddress.ofLiteral("10.7.2.1"));
-        String far = SignInThrottle.source(InetAddress.ofLiteral("10.8.0.1"));
+        String near = SignInThrottle.sourceKey(InetAddress.ofLiteral("10.7.2.1"));
+        String far = SignInThrottle.sourceKey(InetAddress.ofLiteral("10.8.0.1"));
         assertThat(judged(List.of(his.apply(21), his.apply(22), near, far, "a known browser")))
                 .containsExactly(his.apply(21), "a known browser", far, near, his.apply(22));
     }
@@ -115,8 +116,8 @@ class SignInThrottleTest {
 
     @Test
     void aNetworkOfIpv6IsOneSource() {
-        assertThat(SignInThrottle.source(InetAddress.ofLiteral("2001:db8::1")))
-                .isEqualTo(SignInThrottle.source(InetAddress.ofLiteral("2001:db8::ffff:2")))
-                .isNotEqualTo(SignInThrottle.source(InetAddress.ofLiteral("2001:db8:0:1::1")));
+        assertThat(SignInThrottle.sourceKey(InetAddress.ofLiteral("2001:db8::1")))
+                .isEqualTo(SignInThrottle.sourceKey(InetAddress.ofLiteral("2001:db8::ffff:2")))
+                .isNotEqualTo(SignInThrottle.sourceKey(InetAddress.ofLiteral("2001:db8:0:1::1")));
     }
 }

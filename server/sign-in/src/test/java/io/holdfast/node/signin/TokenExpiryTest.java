@@ -37,27 +37,29 @@ class TokenExpiryTest {
         assertThat(
                         Stream.of(-30, 0, 30)
                                 .map(s ->
-                                        factor.judge(code, now.plusSeconds(s)).orElseThrow().mark())
+                                        factor.verify(code, now.plusSeconds(s))
+                                                .orElseThrow()
+                                                .mark())
                                 .distinct())
                 .hasSize(1);
-        assertThat(factor.judge(code, now.plusSeconds(60))).isEmpty();
-        assertThat(factor.judge(code, now.minusSeconds(60))).isEmpty();
-        assertThat(factor.judge("", now)).isEmpty();
+        assertThat(factor.verify(code, now.plusSeconds(60))).isEmpty();
+        assertThat(factor.verify(code, now.minusSeconds(60))).isEmpty();
+        assertThat(factor.verify("", now)).isEmpty();
     }
 
     @Test
     void aNoteEndsAndServesOnePurposeOfOneCluster() {
         BrowserTokenSealer notes =
                 new BrowserTokenSealer(SealingKey.random(random), () -> now, random);
-        String note = notes.write("session", SessionManager.LIFE, "ada");
-        assertThat(notes.read("session", note).orElseThrow().words()).containsExactly("ada");
-        assertThat(notes.read("ticket", note)).isEmpty();
+        String note = notes.seal("session", SessionManager.SESSION_TTL, "ada");
+        assertThat(notes.unseal("session", note).orElseThrow().fields()).containsExactly("ada");
+        assertThat(notes.unseal("ticket", note)).isEmpty();
         assertThat(
                         new BrowserTokenSealer(SealingKey.random(random), () -> now, random)
-                                .read("session", note))
+                                .unseal("session", note))
                 .isEmpty();
-        now = now.plus(SessionManager.LIFE);
-        assertThat(notes.read("session", note)).isEmpty();
+        now = now.plus(SessionManager.SESSION_TTL);
+        assertThat(notes.unseal("session", note)).isEmpty();
     }
 
     @Test
@@ -70,24 +72,32 @@ class TokenExpiryTest {
                         Optional.empty());
         UserAccount empty = new UserAccount(UUID.randomUUID(), "ada", Map.of());
         AccountToken link = new AccountToken(empty.id(), SealingKey.random(random));
-        UserAccount invited = empty.underLink(link, now, secrets, random);
-        assertThat(invited.opener(link.secret()).flatMap(invited::wallet)).contains(secrets);
-        assertThat(invited.with(Map.of(UserAccount.DETAIL, "9999999999")).opener(link.secret()))
+        UserAccount invited = empty.withInvitationLink(link, now, secrets, random);
+        assertThat(invited.unwrapAccountKey(link.secret()).flatMap(invited::openSecrets))
+                .contains(secrets);
+        assertThat(
+                        invited.withFields(Map.of(UserAccount.AUTH_DETAIL_FIELD, "9999999999"))
+                                .unwrapAccountKey(link.secret()))
                 .isEmpty();
-        assertThat(invited.with(Map.of(UserAccount.WAY, "TOKEN")).opener(link.secret())).isEmpty();
+        assertThat(
+                        invited.withFields(Map.of(UserAccount.AUTH_METHOD_FIELD, "TOKEN"))
+                                .unwrapAccountKey(link.secret()))
+                .isEmpty();
 
         SsoConfig ours = new SsoConfig("https://id.acme.example", "holdfast", "", "email", "", "");
-        UserAccount ada = ours.lock(empty, "ada@acme.example", secrets, nodes.getPublic(), random);
-        assertThat(ours.opener(ada, "", nodes.getPrivate())).isPresent();
+        UserAccount ada =
+                ours.sealAccount(empty, "ada@acme.example", secrets, nodes.getPublic(), random);
+        assertThat(ours.unwrapAccountKey(ada, "", nodes.getPrivate())).isPresent();
         assertThat(
-                        ours.opener(
-                                ada.with(Map.of(UserAccount.DETAIL, "eve@acme.example")),
+                        ours.unwrapAccountKey(
+                                ada.withFields(
+                                        Map.of(UserAccount.AUTH_DETAIL_FIELD, "eve@acme.example")),
                                 "",
                                 nodes.getPrivate()))
                 .isEmpty();
         assertThat(
                         new SsoConfig("https://eve.example", "holdfast", "", "email", "", "")
-                                .opener(ada, "", nodes.getPrivate()))
+                                .unwrapAccountKey(ada, "", nodes.getPrivate()))
                 .isEmpty();
     }
 }

@@ -29,19 +29,19 @@ public record AccessPage(
         List<AccountView> accounts,
         List<CertificateView> operators,
         Map<String, String> roles,
-        Optional<SsoConfig> provider,
-        int skip) {
-    public static final int ROWS = 50;
+        Optional<SsoConfig> ssoProvider,
+        int offset) {
+    public static final int PAGE_SIZE = 50;
 
-    static AccessPage of(ConsoleRequest visit) {
+    static AccessPage of(ConsoleRequest request) {
         List<AccountView> accounts =
-                visit.recent("accounts", Duration.ofSeconds(1), api -> api.accounts(null))
+                request.cached("accounts", Duration.ofSeconds(1), api -> api.accounts(null))
                         .value()
                         .all();
 
         return new AccessPage(
                 accounts,
-                visit.recent(
+                request.cached(
                                 "operators",
                                 Duration.ofSeconds(30),
                                 api ->
@@ -49,23 +49,24 @@ public record AccessPage(
                                                 .filter(c -> c.identity().startsWith("operator/"))
                                                 .toList())
                         .value(),
-                visit.recent("roles", Duration.ofSeconds(30), AccessPage::rolesAt).value(),
-                visit
-                        .recent(
+                request.cached("roles", Duration.ofSeconds(30), AccessPage::fetchOperatorRoles)
+                        .value(),
+                request
+                        .cached(
                                 "sign-on",
                                 Duration.ofSeconds(1),
                                 api -> api.resources(Resource.Type.SIGN_ON.word()))
                         .value()
                         .stream()
-                        .filter(r -> r.name().equals(SsoConfig.name(false)))
+                        .filter(r -> r.name().equals(SsoConfig.resourceName(false)))
                         .findFirst()
                         .map(r -> SsoConfig.of(r.info())),
-                visit.field("skip").matches("\\d{1,6}")
-                        ? Integer.parseInt(visit.field("skip"))
+                request.field("skip").matches("\\d{1,6}")
+                        ? Integer.parseInt(request.field("skip"))
                         : 0);
     }
 
-    private static Map<String, String> rolesAt(NodeApi api) {
+    private static Map<String, String> fetchOperatorRoles(NodeApi api) {
         return api.resources(Resource.Type.OPERATOR.word()).stream()
                 .map(r -> OperatorResource.of(r.toResource()))
                 .collect(Collectors.toMap(OperatorResource::name, o -> o.rights().title()));
@@ -79,32 +80,34 @@ public record AccessPage(
         return accounts.stream().filter(a -> a.way() == AccountView.Way.TOKEN).toList();
     }
 
-    public <T> List<T> shown(List<T> all) {
-        return all.stream().skip(skip).limit(ROWS).toList();
+    public <T> List<T> currentPage(List<T> all) {
+        return all.stream().skip(offset).limit(PAGE_SIZE).toList();
     }
 
-    public boolean hasMore() {
-        return Stream.of(users(), tokens(), operators).anyMatch(all -> all.size() > skip + ROWS);
+    public boolean hasNextPage() {
+        return Stream.of(users(), tokens(), operators)
+                .anyMatch(all -> all.size() > offset + PAGE_SIZE);
     }
 
-    private Stream<AccountView> able() {
+    private Stream<AccountView> usableAccounts() {
         return accounts.stream()
                 .filter(a ->
                         a.problem() == null
                                 && (a.way().hasPassword()
-                                        || (a.way().needsProvider() && provider.isPresent())));
+                                        || (a.way().needsProvider() && ssoProvider.isPresent())));
     }
 
     public String title() {
-        long weak = able().filter(a -> a.way() == AccountView.Way.PASSWORD).count();
-        return PageFormat.count(able().count(), "user")
+        long weak = usableAccounts().filter(a -> a.way() == AccountView.Way.PASSWORD).count();
+        return PageFormat.count(usableAccounts().count(), "user")
                 + " can sign in"
                 + (weak == 0 ? "" : ", " + weak + " with a password alone");
     }
 
     /** Whether any user could fail over in the browser while the single sign-on provider is down. */
-    public boolean isReadyForDisaster() {
-        return able().anyMatch(a ->
-                a.way().hasPassword() && Rights.parse(a.rights()).may(Permission.MOVE));
+    public boolean canFailOverWithoutSso() {
+        return usableAccounts()
+                .anyMatch(a ->
+                        a.way().hasPassword() && Rights.parse(a.rights()).may(Permission.MOVE));
     }
 }

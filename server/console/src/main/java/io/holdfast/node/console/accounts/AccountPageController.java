@@ -19,102 +19,110 @@ public class AccountPageController {
     private final ConsoleAuthenticator auth;
 
     /** The model of the user's own account page; {@code error} may be empty. */
-    public record Own(AccountView.Way way, Instant until, long spares, String error) {}
+    public record Own(
+            AccountView.Way signInMethod,
+            Instant sessionExpiry,
+            long spareCodesLeft,
+            String error) {}
 
     AccountPageController(ConsoleAuthenticator auth) {
         this.auth = auth;
     }
 
     @Get("/access")
-    HttpResponse<?> access(ConsoleRequest visit) {
-        return visit.page("accounts/access", AccessPage.of(visit));
+    HttpResponse<?> showAccess(ConsoleRequest request) {
+        return request.render("accounts/access", AccessPage.of(request));
     }
 
     @Get("/account")
-    HttpResponse<?> account(ConsoleRequest visit) {
-        return own(visit, "");
+    HttpResponse<?> showAccount(ConsoleRequest request) {
+        return renderAccount(request, "");
     }
 
-    private MutableHttpResponse<?> own(ConsoleRequest visit, String error) {
-        UserSession session = ConsoleAuthenticator.session(visit);
-        return visit.page(
+    private MutableHttpResponse<?> renderAccount(ConsoleRequest request, String error) {
+        UserSession session = ConsoleAuthenticator.session(request);
+        return request.render(
                 "accounts/account",
                 new Own(
-                        session.way(),
-                        session.until(),
-                        auth.own(visit).sparesLeft(session),
+                        session.signInMethod(),
+                        session.expiry(),
+                        auth.selfService(request).spareCodesLeft(session),
                         error));
     }
 
-    private static HttpResponse<?> changed(
-            ConsoleRequest visit, String what, SignInService.SignedIn in) {
-        return ConsoleAuthenticator.signedIn(
-                visit.done("/account", what + " Your other sessions have ended."), in);
+    private static HttpResponse<?> redirectAfterChange(
+            ConsoleRequest request, String message, SignInService.SignedIn signedIn) {
+        return ConsoleAuthenticator.withSessionCookies(
+                request.redirectWithToast("/account", message + " Your other sessions have ended."),
+                signedIn);
     }
 
     @Post("/account/password")
-    HttpResponse<?> password(ConsoleRequest visit) {
-        return ConsoleAuthenticator.attempt(
-                visit,
+    HttpResponse<?> changePassword(ConsoleRequest request) {
+        return ConsoleAuthenticator.handleForm(
+                request,
                 () ->
-                        changed(
-                                visit,
+                        redirectAfterChange(
+                                request,
                                 "Your password is changed.",
-                                auth.own(visit)
+                                auth.selfService(request)
                                         .changePassword(
-                                                ConsoleAuthenticator.session(visit),
-                                                visit.field("password"),
-                                                SignInForms.chosen(visit))),
-                error -> own(visit, error));
+                                                ConsoleAuthenticator.session(request),
+                                                request.field("password"),
+                                                SignInForms.newPassword(request))),
+                error -> renderAccount(request, error));
     }
 
     @Get("/account/factor")
-    HttpResponse<?> factor(ConsoleRequest visit) {
-        return ConsoleAuthenticator.session(visit).way() == AccountView.Way.PASSWORD
-                ? scan(visit, "")
-                : visit.go("/account");
+    HttpResponse<?> showFactorSetup(ConsoleRequest request) {
+        return ConsoleAuthenticator.session(request).signInMethod() == AccountView.Way.PASSWORD
+                ? renderFactorSetup(request, "")
+                : request.redirect("/account");
     }
 
-    private AccountSelfService.Draft draft(ConsoleRequest visit) {
-        return auth.own(visit).draft(ConsoleAuthenticator.session(visit), visit.field("ticket"));
+    private AccountSelfService.Draft factorDraft(ConsoleRequest request) {
+        return auth.selfService(request)
+                .factorDraft(ConsoleAuthenticator.session(request), request.field("ticket"));
     }
 
-    private MutableHttpResponse<?> scan(ConsoleRequest visit, String error) {
-        return visit.page(
+    private MutableHttpResponse<?> renderFactorSetup(ConsoleRequest request, String error) {
+        return request.render(
                 "accounts/factor",
                 new SignInForms.Scan(
-                        draft(visit).shown(visit.place().cluster(), visit.name()), error));
+                        factorDraft(request)
+                                .toView(request.nodeInfo().cluster(), request.userName()),
+                        error));
     }
 
     @Post("/account/factor")
-    HttpResponse<?> addFactor(ConsoleRequest visit) {
-        return ConsoleAuthenticator.attempt(
-                visit,
+    HttpResponse<?> addFactor(ConsoleRequest request) {
+        return ConsoleAuthenticator.handleForm(
+                request,
                 () ->
-                        changed(
-                                visit,
+                        redirectAfterChange(
+                                request,
                                 "The second factor is on.",
-                                auth.own(visit)
+                                auth.selfService(request)
                                         .addFactor(
-                                                ConsoleAuthenticator.session(visit),
-                                                visit.field("password"),
-                                                draft(visit),
-                                                visit.field("code"))),
-                error -> scan(visit, error));
+                                                ConsoleAuthenticator.session(request),
+                                                request.field("password"),
+                                                factorDraft(request),
+                                                request.field("code"))),
+                error -> renderFactorSetup(request, error));
     }
 
     @Post("/account/factor/off")
-    HttpResponse<?> removeFactor(ConsoleRequest visit) {
-        return ConsoleAuthenticator.attempt(
-                visit,
+    HttpResponse<?> removeFactor(ConsoleRequest request) {
+        return ConsoleAuthenticator.handleForm(
+                request,
                 () ->
-                        changed(
-                                visit,
+                        redirectAfterChange(
+                                request,
                                 "The second factor is off.",
-                                auth.own(visit)
+                                auth.selfService(request)
                                         .removeFactor(
-                                                ConsoleAuthenticator.session(visit),
-                                                visit.field("password"))),
-                error -> own(visit, error));
+                                                ConsoleAuthenticator.session(request),
+                                                request.field("password"))),
+                error -> renderAccount(request, error));
     }
 }

@@ -26,94 +26,105 @@ import java.util.function.Function;
 
 /** Authenticates users by cookie, and scripts by token. A cookie is valid only for pages, a token only for the API. Thread-safe. */
 public final class ConsoleAuthenticator implements SessionResolver {
-    static final String SESSION = "__Host-session";
-    static final String BROWSER = "__Host-browser";
-    static final String API = "/api/v1/";
-    private static final String BEARER = "Bearer ";
+    static final String SESSION_COOKIE = "__Host-session";
+    static final String BROWSER_COOKIE = "__Host-browser";
+    static final String API_PREFIX = "/api/v1/";
+    private static final String BEARER_PREFIX = "Bearer ";
 
     private final SessionManager sessions;
-    final SignInService signIns;
+    final SignInService signInService;
 
     private record Known(UserSession session, Caller caller) implements ConsoleUser {
         @Override
-        public Path context() {
-            return session.context();
+        public Path contextFile() {
+            return session.contextFile();
         }
 
         @Override
-        public RestClient client(Endpoint rest) {
-            return session.client(rest);
+        public RestClient restClient(Endpoint rest) {
+            return session.restClient(rest);
         }
 
         @Override
-        public String csrf() {
-            return session.csrf();
+        public String csrfToken() {
+            return session.csrfToken();
         }
     }
 
     public ConsoleAuthenticator(SessionManager sessions, Audit audit) {
         this.sessions = sessions;
-        this.signIns = new SignInService(sessions, audit);
+        this.signInService = new SignInService(sessions, audit);
     }
 
     @Override
     public Optional<ConsoleUser> find(HttpRequest<?> request) {
         Origin from = Origin.of(request.getRemoteAddress());
         Optional<UserSession> session =
-                request.getPath().startsWith(API)
+                request.getPath().startsWith(API_PREFIX)
                         ? request.getHeaders()
                                 .getAuthorization()
                                 .filter(header ->
-                                        header.regionMatches(true, 0, BEARER, 0, BEARER.length()))
+                                        header.regionMatches(
+                                                true, 0, BEARER_PREFIX, 0, BEARER_PREFIX.length()))
                                 .flatMap(header ->
                                         from.during(() ->
-                                                signIns.token(
-                                                        header.substring(BEARER.length()).strip())))
-                        : sessions.find(SignInForms.cookie(request, SESSION))
+                                                signInService.authenticateToken(
+                                                        header.substring(BEARER_PREFIX.length())
+                                                                .strip())))
+                        : sessions.find(SignInForms.cookieValue(request, SESSION_COOKIE))
                                 .filter(s -> !s.rights().isOwner());
         return session.map(
                 s -> new Known(s, Caller.operator(s.name(), s.rights(), from.address())));
     }
 
-    AccountSelfService own(ConsoleRequest visit) {
+    AccountSelfService selfService(ConsoleRequest request) {
         return new AccountSelfService(
-                signIns,
+                signInService,
                 (session, change) ->
-                        session.client(visit.place().rest()).api().changeOwnAccount(change));
+                        session.restClient(request.nodeInfo().restEndpoint())
+                                .api()
+                                .changeOwnAccount(change));
     }
 
-    static UserSession session(ConsoleRequest visit) {
-        return ((Known) visit.person()).session();
+    static UserSession session(ConsoleRequest request) {
+        return ((Known) request.user()).session();
     }
 
-    static HttpResponse<?> signedIn(MutableHttpResponse<?> answer, SignInService.SignedIn in) {
-        return answer.cookie(SignInForms.cookie(SESSION, in.session()))
-                .cookie(SignInForms.cookie(BROWSER, in.browser()).maxAge(SignInService.KNOWN));
+    static HttpResponse<?> withSessionCookies(
+            MutableHttpResponse<?> response, SignInService.SignedIn signedIn) {
+        return response.cookie(SignInForms.secureCookie(SESSION_COOKIE, signedIn.sessionCookie()))
+                .cookie(
+                        SignInForms.secureCookie(BROWSER_COOKIE, signedIn.browserCookie())
+                                .maxAge(SignInService.BROWSER_COOKIE_TTL));
     }
 
     /** The action that a submitted form triggers. */
     interface Attempt {
-        HttpResponse<?> make() throws SignInDeniedException;
+        HttpResponse<?> run() throws SignInDeniedException;
     }
 
     /**
      * Runs a form's action with the browser's address as its origin. On failure, {@code renderError} shows the form with the
      * message.
      */
-    static HttpResponse<?> attempt(
-            ConsoleRequest visit, Attempt attempt, Function<String, MutableHttpResponse<?>> again) {
-        return Origin.of(visit.request().getRemoteAddress())
+    static HttpResponse<?> handleForm(
+            ConsoleRequest request,
+            Attempt attempt,
+            Function<String, MutableHttpResponse<?>> renderError) {
+        return Origin.of(request.httpRequest().getRemoteAddress())
                 .during(() -> {
                     try {
-                        return attempt.make();
+                        return attempt.run();
                     } catch (SignInDeniedException e) {
-                        return again.apply(e.getMessage())
+                        return renderError
+                                .apply(e.getMessage())
                                 .status(
-                                        e.isEarly()
+                                        e.isRateLimited()
                                                 ? HttpStatus.TOO_MANY_REQUESTS
                                                 : HttpStatus.FORBIDDEN);
                     } catch (ApiException e) {
-                        return again.apply(
+                        return renderError
+                                .apply(
                                         ErrorPages.title(e)
                                                 + ". "
                                                 + String.valueOf(e.getMessage())

@@ -19,10 +19,10 @@ import java.net.InetAddress;
 /** Serves the sign-in and sign-out pages. */
 @PageController
 public class LoginPageController {
-    private static final String TRIP = "__Host-sign-on";
+    private static final String SSO_STATE_COOKIE = "__Host-sign-on";
 
     private final ConsoleAuthenticator auth;
-    private final OidcSignInService provider;
+    private final OidcSignInService oidcService;
 
     /**
      * The model of a sign-in form.
@@ -34,134 +34,156 @@ public class LoginPageController {
 
     LoginPageController(ConsoleAuthenticator auth) {
         this.auth = auth;
-        this.provider = new OidcSignInService(auth.signIns);
+        this.oidcService = new OidcSignInService(auth.signInService);
     }
 
-    private MutableHttpResponse<?> form(ConsoleRequest visit, String error) {
-        return visit.page("accounts/login", new Form(provider.host().orElse(""), error));
+    private MutableHttpResponse<?> renderLogin(ConsoleRequest request, String error) {
+        return request.render(
+                "accounts/login", new Form(oidcService.providerHost().orElse(""), error));
     }
 
     @PublicRoute
     @Get("/login")
-    HttpResponse<?> show(ConsoleRequest visit) {
-        return visit.isSignedIn() ? visit.go(visit.field("back")) : form(visit, "");
+    HttpResponse<?> show(ConsoleRequest request) {
+        return request.isSignedIn()
+                ? request.redirect(request.field("back"))
+                : renderLogin(request, "");
     }
 
     @PublicRoute
     @Post("/login")
-    HttpResponse<?> password(ConsoleRequest visit) {
+    HttpResponse<?> submitPassword(ConsoleRequest request) {
 
-        String browser = SignInForms.cookie(visit.request(), ConsoleAuthenticator.BROWSER);
-        return ConsoleAuthenticator.attempt(
-                visit,
+        String browser =
+                SignInForms.cookieValue(request.httpRequest(), ConsoleAuthenticator.BROWSER_COOKIE);
+        return ConsoleAuthenticator.handleForm(
+                request,
                 () ->
-                        next(
-                                visit,
-                                auth.signIns.password(
-                                        visit.field("name"),
-                                        visit.field("password"),
-                                        from(visit),
+                        respondToStep(
+                                request,
+                                auth.signInService.signInWithPassword(
+                                        request.field("name"),
+                                        request.field("password"),
+                                        remoteAddress(request),
                                         browser)),
-                error -> form(visit, error));
+                error -> renderLogin(request, error));
     }
 
-    private static HttpResponse<?> next(ConsoleRequest visit, SignInService.Step step) {
+    private static HttpResponse<?> respondToStep(ConsoleRequest request, SignInService.Step step) {
         return switch (step) {
             case SignInService.SignedIn in ->
-                    ConsoleAuthenticator.signedIn(visit.go(visit.field("back")), in);
-            case SignInService.NeedsCode half ->
-                    visit.page("accounts/code", new Form(half.ticket(), ""));
+                    ConsoleAuthenticator.withSessionCookies(
+                            request.redirect(request.field("back")), in);
+            case SignInService.NeedsCode pending ->
+                    request.render("accounts/code", new Form(pending.ticket(), ""));
         };
     }
 
     @PublicRoute
     @Post("/login/code")
-    HttpResponse<?> code(ConsoleRequest visit) {
-        String ticket = visit.field("ticket");
-        return ConsoleAuthenticator.attempt(
-                visit,
-                () -> next(visit, auth.signIns.code(ticket, visit.field("code"))),
+    HttpResponse<?> submitCode(ConsoleRequest request) {
+        String ticket = request.field("ticket");
+        return ConsoleAuthenticator.handleForm(
+                request,
+                () ->
+                        respondToStep(
+                                request,
+                                auth.signInService.signInWithCode(ticket, request.field("code"))),
                 error ->
-                        auth.signIns.awaitsCode(ticket)
-                                ? visit.page("accounts/code", new Form(ticket, error))
-                                : form(visit, error));
+                        auth.signInService.awaitsCode(ticket)
+                                ? request.render("accounts/code", new Form(ticket, error))
+                                : renderLogin(request, error));
     }
 
     @PublicRoute
     @Get("/login/first")
-    HttpResponse<?> link(ConsoleRequest visit) {
-        return first(visit, "");
+    HttpResponse<?> showInvitation(ConsoleRequest request) {
+        return renderInvitation(request, "");
     }
 
-    private MutableHttpResponse<?> first(ConsoleRequest visit, String error) {
+    private MutableHttpResponse<?> renderInvitation(ConsoleRequest request, String error) {
         try {
-            return visit.page(
+            return request.render(
                     "accounts/first",
-                    new Form(auth.own(visit).invited(visit.field("pass")), error));
+                    new Form(
+                            auth.selfService(request).invitedUserName(request.field("pass")),
+                            error));
         } catch (SignInDeniedException e) {
-            return form(visit, e.getMessage()).status(HttpStatus.FORBIDDEN);
+            return renderLogin(request, e.getMessage()).status(HttpStatus.FORBIDDEN);
         }
     }
 
     @PublicRoute
     @Post("/login/first")
-    HttpResponse<?> choose(ConsoleRequest visit) {
-        return ConsoleAuthenticator.attempt(
-                visit,
+    HttpResponse<?> setFirstPassword(ConsoleRequest request) {
+        return ConsoleAuthenticator.handleForm(
+                request,
                 () ->
-                        ConsoleAuthenticator.signedIn(
-                                visit.done("/", "Your password is set"),
-                                auth.own(visit)
-                                        .choose(visit.field("pass"), SignInForms.chosen(visit))),
-                error -> first(visit, error));
+                        ConsoleAuthenticator.withSessionCookies(
+                                request.redirectWithToast("/", "Your password is set"),
+                                auth.selfService(request)
+                                        .setFirstPassword(
+                                                request.field("pass"),
+                                                SignInForms.newPassword(request))),
+                error -> renderInvitation(request, error));
     }
 
     @PublicRoute
     @Get("/login/sso")
-    HttpResponse<?> leave(ConsoleRequest visit) {
-        String console = "https://" + visit.request().getHeaders().get("Host");
-        return ConsoleAuthenticator.attempt(
-                visit,
+    HttpResponse<?> startSso(ConsoleRequest request) {
+        String console = "https://" + request.httpRequest().getHeaders().get("Host");
+        return ConsoleAuthenticator.handleForm(
+                request,
                 () -> {
                     OidcSignInService.Redirect to =
-                            provider.leave(console, visit.field("back"), from(visit));
+                            oidcService.startSignIn(
+                                    console, request.field("back"), remoteAddress(request));
                     return HttpResponse.status(HttpStatus.SEE_OTHER)
-                            .header("Location", to.address())
+                            .header("Location", to.url())
                             .cookie(
-                                    SignInForms.cookie(TRIP, to.trip())
-                                            .maxAge(OidcSignInService.AWAY));
+                                    SignInForms.secureCookie(SSO_STATE_COOKIE, to.stateCookie())
+                                            .maxAge(OidcSignInService.SIGN_IN_TIMEOUT));
                 },
-                error -> form(visit, error));
+                error -> renderLogin(request, error));
     }
 
     @PublicRoute
-    @Get(SsoConfig.WAY_BACK)
-    HttpResponse<?> arrive(ConsoleRequest visit) {
-        String trip = SignInForms.cookie(visit.request(), TRIP);
-        return ConsoleAuthenticator.attempt(
-                visit,
+    @Get(SsoConfig.CALLBACK_PATH)
+    HttpResponse<?> finishSso(ConsoleRequest request) {
+        String stateCookie = SignInForms.cookieValue(request.httpRequest(), SSO_STATE_COOKIE);
+        return ConsoleAuthenticator.handleForm(
+                request,
                 () -> {
-                    OidcSignInService.Callback came =
-                            provider.arrive(
-                                    trip, visit.field("state"), visit.field("code"), from(visit));
-                    return ConsoleAuthenticator.signedIn(
-                            visit.go(came.back()).cookie(SignInForms.cookie(TRIP, "").maxAge(0)),
-                            came.in());
+                    OidcSignInService.Callback callback =
+                            oidcService.finishSignIn(
+                                    stateCookie,
+                                    request.field("state"),
+                                    request.field("code"),
+                                    remoteAddress(request));
+                    return ConsoleAuthenticator.withSessionCookies(
+                            request.redirect(callback.returnPath())
+                                    .cookie(
+                                            SignInForms.secureCookie(SSO_STATE_COOKIE, "")
+                                                    .maxAge(0)),
+                            callback.signedIn());
                 },
-                error -> form(visit, error));
+                error -> renderLogin(request, error));
     }
 
-    private static InetAddress from(ConsoleRequest visit) {
-        return visit.request().getRemoteAddress().getAddress();
+    private static InetAddress remoteAddress(ConsoleRequest request) {
+        return request.httpRequest().getRemoteAddress().getAddress();
     }
 
     @Post("/logout")
-    HttpResponse<?> out(ConsoleRequest visit) {
-        return Origin.of(visit.request().getRemoteAddress())
+    HttpResponse<?> signOut(ConsoleRequest request) {
+        return Origin.of(request.httpRequest().getRemoteAddress())
                 .during(() -> {
-                    auth.signIns.out(ConsoleAuthenticator.session(visit));
-                    return visit.done("/login", "You are signed out")
-                            .cookie(SignInForms.cookie(ConsoleAuthenticator.SESSION, "").maxAge(0));
+                    auth.signInService.signOut(ConsoleAuthenticator.session(request));
+                    return request.redirectWithToast("/login", "You are signed out")
+                            .cookie(
+                                    SignInForms.secureCookie(
+                                                    ConsoleAuthenticator.SESSION_COOKIE, "")
+                                            .maxAge(0));
                 });
     }
 }

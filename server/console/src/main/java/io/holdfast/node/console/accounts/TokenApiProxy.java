@@ -23,42 +23,43 @@ import java.time.Duration;
 /** Proxies token requests to this node's REST API with the token's certificate and signature, so the same authorization applies. */
 @PageController
 class TokenApiProxy {
-    private static final String ALL = ConsoleAuthenticator.API + "{+path}";
+    private static final String API_ROUTE = ConsoleAuthenticator.API_PREFIX + "{+path}";
 
-    private final LargeResponseLimiter turns = new LargeResponseLimiter(Duration.ofSeconds(30));
+    private final LargeResponseLimiter responseLimiter =
+            new LargeResponseLimiter(Duration.ofSeconds(30));
 
     @PublicRoute
-    @Get(ALL)
-    HttpResponse<?> get(ConsoleRequest visit, String path) {
-        try (var _ = turns.take(visit.isSignedIn() ? visit.name() : "")) {
-            return relay(visit);
+    @Get(API_ROUTE)
+    HttpResponse<?> get(ConsoleRequest request, String path) {
+        try (var _ = responseLimiter.acquire(request.isSignedIn() ? request.userName() : "")) {
+            return relay(request);
         } catch (ApiException e) {
-            return error(e).status(e.kind().httpStatus());
+            return errorResponse(e).status(e.kind().httpStatus());
         }
     }
 
     @PublicRoute
-    @Post(ALL)
-    HttpResponse<?> post(ConsoleRequest visit, String path) {
-        return relay(visit);
+    @Post(API_ROUTE)
+    HttpResponse<?> post(ConsoleRequest request, String path) {
+        return relay(request);
     }
 
     @PublicRoute
-    @io.micronaut.http.annotation.Put(ALL)
-    HttpResponse<?> put(ConsoleRequest visit, String path) {
-        return relay(visit);
+    @io.micronaut.http.annotation.Put(API_ROUTE)
+    HttpResponse<?> put(ConsoleRequest request, String path) {
+        return relay(request);
     }
 
     @PublicRoute
-    @Delete(ALL)
-    HttpResponse<?> delete(ConsoleRequest visit, String path) {
-        return relay(visit);
+    @Delete(API_ROUTE)
+    HttpResponse<?> delete(ConsoleRequest request, String path) {
+        return relay(request);
     }
 
-    private static HttpResponse<?> relay(ConsoleRequest visit) {
-        if (!visit.isSignedIn()
-                || ConsoleAuthenticator.session(visit).way() != AccountView.Way.TOKEN) {
-            return error(
+    private static HttpResponse<?> relay(ConsoleRequest request) {
+        if (!request.isSignedIn()
+                || ConsoleAuthenticator.session(request).signInMethod() != AccountView.Way.TOKEN) {
+            return errorResponse(
                             ApiException.forbidden(
                                     "Refused: the header 'Authorization: Bearer TOKEN' is missing, or its token is expired, revoked or invalid.",
                                     "See: holdfast token list"))
@@ -66,14 +67,16 @@ class TokenApiProxy {
                     .header("WWW-Authenticate", "Bearer");
         }
         try {
-            RestClient node = ConsoleAuthenticator.session(visit).client(visit.place().rest());
+            RestClient node =
+                    ConsoleAuthenticator.session(request)
+                            .restClient(request.nodeInfo().restEndpoint());
             var answer =
-                    Origin.of(visit.request().getRemoteAddress())
+                    Origin.of(request.httpRequest().getRemoteAddress())
                             .during(() ->
                                     node.relay(
-                                            visit.request().getMethodName(),
-                                            visit.address(),
-                                            visit.body()));
+                                            request.httpRequest().getMethodName(),
+                                            request.pathAndQuery(),
+                                            request.body()));
             HttpResponse<?> relayed =
                     HttpResponse.ok(answer.body().getBytes(StandardCharsets.UTF_8))
                             .status(answer.statusCode())
@@ -81,13 +84,13 @@ class TokenApiProxy {
                                     answer.headers()
                                             .firstValue("Content-Type")
                                             .orElse(MediaType.APPLICATION_JSON));
-            return ErrorPageHandler.keep(visit.request(), relayed);
+            return ErrorPageHandler.preserveResponse(request.httpRequest(), relayed);
         } catch (ApiException e) {
-            return error(e).status(e.kind().httpStatus());
+            return errorResponse(e).status(e.kind().httpStatus());
         }
     }
 
-    private static MutableHttpResponse<?> error(ApiException e) {
+    private static MutableHttpResponse<?> errorResponse(ApiException e) {
         return HttpResponse.ok(ApiJson.print(e.view()).getBytes(StandardCharsets.UTF_8))
                 .contentType(MediaType.APPLICATION_JSON);
     }

@@ -26,15 +26,19 @@ import java.util.stream.Collectors;
  * @param lookupError why choices or current values are missing; otherwise empty
  */
 public record CommandForm(
-        CommandFormSpec offer, List<Field> fields, String line, boolean choosing, String unknown) {
+        CommandFormSpec spec,
+        List<Field> fields,
+        String commandLine,
+        boolean choosesResource,
+        String lookupError) {
     /** Prefix of the hidden fields that hold a resource's values from when the form was rendered. */
-    public static final String WAS = "was.";
+    public static final String ORIGINAL_PREFIX = "was.";
 
     /** Prefix of the field in which a new passphrase is repeated. */
-    public static final String AGAIN = "again.";
+    public static final String REPEAT_PREFIX = "again.";
 
-    private static final int MOST_TO_CHOOSE = 50;
-    private static final int MOST_TO_SUGGEST = 500;
+    private static final int MAX_DROPDOWN_OPTIONS = 50;
+    private static final int MAX_SUGGESTIONS = 500;
 
     /**
      * A form field with its value.
@@ -42,17 +46,17 @@ public record CommandForm(
      * @param originalValue the value that the resource has now
      * @param options the values to choose from
      */
-    public record Field(FormField input, String value, String was, List<String> options) {
+    public record Field(FormField input, String value, String originalValue, List<String> options) {
         /** Whether the options are shown as a dropdown, rather than as suggestions. */
-        public boolean isChosen() {
+        public boolean isDropdown() {
             return input.form() == FormField.Form.TEXT
                     && !options.isEmpty()
-                    && options.size() <= MOST_TO_CHOOSE;
+                    && options.size() <= MAX_DROPDOWN_OPTIONS;
         }
 
         /** Whether the field is collapsed. A value that a link has prefilled is always visible. */
-        public boolean isFolded() {
-            return input.advanced() && value.equals(was);
+        public boolean isCollapsed() {
+            return input.advanced() && value.equals(originalValue);
         }
     }
 
@@ -64,32 +68,32 @@ public record CommandForm(
      * @param resources looks up the resources of a type
      */
     static CommandForm of(
-            CommandFormSpec offer,
+            CommandFormSpec spec,
             Map<String, String> values,
             Function<String, List<String>> names,
             Function<String, List<ResourceView>> resources) {
         Map<String, List<String>> known = new HashMap<>();
-        Map<String, String> was = new HashMap<>();
-        String unknown = "";
+        Map<String, String> originalValues = new HashMap<>();
+        String lookupError = "";
         String name = values.getOrDefault("0", "");
         try {
-            offer.inputs().stream()
+            spec.inputs().stream()
                     .map(FormField::referencedType)
                     .filter(type -> !type.isEmpty())
                     .distinct()
                     .forEach(type -> known.put(type, names.apply(type)));
-            if (offer.editsResource()) {
-                EditableResourceType kind = offer.resourceType().orElseThrow();
+            if (spec.editsResource()) {
+                EditableResourceType kind = spec.resourceType().orElseThrow();
                 resources.apply(kind.type().word()).stream()
                         .filter(r -> r.name().equals(name) || r.id().toString().equals(name))
-                        .forEach(r -> was.putAll(present(kind, r)));
+                        .forEach(r -> originalValues.putAll(currentValues(kind, r)));
             }
         } catch (ApiException e) {
-            unknown = String.valueOf(e.getMessage());
+            lookupError = String.valueOf(e.getMessage());
         }
         List<Field> fields = new ArrayList<>();
-        for (FormField input : offer.inputs()) {
-            String before = was.getOrDefault(input.key(), "");
+        for (FormField input : spec.inputs()) {
+            String before = originalValues.getOrDefault(input.key(), "");
             String value =
                     input.form() == FormField.Form.SECRET
                             ? ""
@@ -97,7 +101,7 @@ public record CommandForm(
             List<String> options =
                     new ArrayList<>(
                             known.getOrDefault(input.referencedType(), input.choices()).stream()
-                                    .limit(MOST_TO_SUGGEST)
+                                    .limit(MAX_SUGGESTIONS)
                                     .toList());
             if (!options.isEmpty() && !value.isEmpty() && !options.contains(value)) {
                 options.add(value);
@@ -105,31 +109,33 @@ public record CommandForm(
             fields.add(new Field(input, value, before, options));
         }
         return new CommandForm(
-                offer,
+                spec,
                 fields,
-                line(offer, values),
-                offer.editsResource() && name.isEmpty(),
-                unknown);
+                commandLine(spec, values),
+                spec.editsResource() && name.isEmpty(),
+                lookupError);
     }
 
     /** Builds the form from the cluster's resources that the user may see. */
     public static CommandForm of(
-            ConsoleRequest visit, CommandFormSpec offer, Map<String, String> values) {
+            ConsoleRequest request, CommandFormSpec spec, Map<String, String> values) {
         return of(
-                offer,
+                spec,
                 values,
                 type ->
                         type.equals("node")
-                                ? visit.status().members().stream()
+                                ? request.status().members().stream()
                                         .map(StatusView.Member::node)
                                         .toList()
-                                : resources(visit, type).stream().map(ResourceView::name).toList(),
-                type -> visit.api().resources(type));
+                                : resources(request, type).stream()
+                                        .map(ResourceView::name)
+                                        .toList(),
+                type -> request.api().resources(type));
     }
 
     /** Returns the resources of a type that the user may see, sorted by name. */
-    public static List<ResourceView> resources(ConsoleRequest visit, String type) {
-        return visit.recent(
+    public static List<ResourceView> resources(ConsoleRequest request, String type) {
+        return request.cached(
                         "sorted resources " + type,
                         Duration.ofSeconds(1),
                         api ->
@@ -140,26 +146,32 @@ public record CommandForm(
     }
 
     /** Returns a resource's values by form field key. */
-    public static Map<String, String> present(EditableResourceType kind, ResourceView resource) {
-        Map<String, String> words = kind.words(resource.toResource());
+    public static Map<String, String> currentValues(
+            EditableResourceType kind, ResourceView resource) {
+        Map<String, String> words = kind.fieldValues(resource.toResource());
         Map<String, String> present = new HashMap<>();
         kind.fields()
                 .forEach(f -> {
                     String value = words.getOrDefault(f.key(), "");
                     present.put(
-                            f.option().substring(2),
-                            f.isTruth() && !value.equals("true") ? "" : value);
+                            f.optionName().substring(2),
+                            f.isBoolean() && !value.equals("true") ? "" : value);
                 });
         return present;
     }
 
     /** Returns only the values that the user changed in a submitted form, so that concurrent changes by others are not reverted. */
-    public static Map<String, String> changed(CommandFormSpec offer, UnaryOperator<String> sent) {
+    public static Map<String, String> changedValues(
+            CommandFormSpec spec, UnaryOperator<String> submitted) {
         Map<String, String> values = new HashMap<>();
-        for (FormField input : offer.inputs()) {
-            String value = sent.apply(input.key()).replace("\r\n", "\n");
+        for (FormField input : spec.inputs()) {
+            String value = submitted.apply(input.key()).replace("\r\n", "\n");
             if (!value.strip()
-                    .equals(sent.apply(WAS + input.key()).replace("\r\n", "\n").strip())) {
+                    .equals(
+                            submitted
+                                    .apply(ORIGINAL_PREFIX + input.key())
+                                    .replace("\r\n", "\n")
+                                    .strip())) {
                 values.put(
                         input.key(), input.form() == FormField.Form.TEXT ? value.strip() : value);
             }
@@ -168,36 +180,36 @@ public record CommandForm(
     }
 
     /** Returns the command line so far, with an upper-case placeholder for each missing value. */
-    public static String line(CommandFormSpec offer, Map<String, String> values) {
+    public static String commandLine(CommandFormSpec spec, Map<String, String> values) {
         Map<String, String> whole = new HashMap<>(values);
-        new FilledCommandForm(offer, values)
+        new FilledCommandForm(spec, values)
                 .missingFields()
                 .forEach(i ->
                         whole.put(i.key(), i.label().toUpperCase(Locale.ROOT).replace(' ', '_')));
-        return new FilledCommandForm(offer, whole).shellCommand();
+        return new FilledCommandForm(spec, whole).shellCommand();
     }
 
     /** Returns the comma-separated fields that are sent for the live preview: all except secrets and files. */
-    public String previewed() {
-        return offer.inputs().stream()
+    public String previewFieldKeys() {
+        return spec.inputs().stream()
                 .filter(i -> i.form() != FormField.Form.SECRET && i.form() != FormField.Form.FILE)
-                .map(i -> i.key() + "," + WAS + i.key())
+                .map(i -> i.key() + "," + ORIGINAL_PREFIX + i.key())
                 .collect(Collectors.joining(","));
     }
 
     /** Returns the collapsed or the visible fields, without the name of the edited resource. */
-    public List<Field> shown(boolean folded) {
+    public List<Field> sectionFields(boolean collapsed) {
         return fields.stream()
-                .skip(offer.editsResource() ? 1 : 0)
-                .filter(f -> f.isFolded() == folded)
+                .skip(spec.editsResource() ? 1 : 0)
+                .filter(f -> f.isCollapsed() == collapsed)
                 .toList();
     }
 
     /** Returns a title such as {@code Add a client} or {@code Change client db1}. */
     public String title() {
-        return offer.editsResource() && !choosing
-                ? offer.title().replaceFirst(" an? ", " ") + " " + fields.getFirst().value()
-                : offer.title();
+        return spec.editsResource() && !choosesResource
+                ? spec.title().replaceFirst(" an? ", " ") + " " + fields.getFirst().value()
+                : spec.title();
     }
 
     /** Whether a field takes a new passphrase, in which a typing error would lock everybody out. */

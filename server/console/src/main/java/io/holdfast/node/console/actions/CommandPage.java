@@ -24,98 +24,113 @@ import org.jspecify.annotations.Nullable;
  * @param error why the command was not started
  */
 public record CommandPage(
-        CommandFormSpec offer,
+        CommandFormSpec spec,
         @Nullable CommandForm form,
         @Nullable CommandRunView outcome,
         @Nullable ApiException error,
-        String back) {
+        String returnPath) {
     public String title() {
-        String what = form == null ? offer.title() : form.title();
-        return outcome == null ? what : what + ": " + outcome.state().words();
+        String what = form == null ? spec.title() : form.title();
+        return outcome == null ? what : what + ": " + outcome.state().label();
     }
 
     /** Whether the run suggests that a secret is needed, whose field may be collapsed. */
-    public boolean wantsSecret() {
-        return lostSecret()
-                || (outcome != null && outcome.run().notes().matches("(?is).*pass(phrase|word).*"));
+    public boolean needsSecret() {
+        return mustRetypeSecret()
+                || (outcome != null
+                        && outcome.run().stderr().matches("(?is).*pass(phrase|word).*"));
     }
 
     /** Whether the run was given a secret, which the form does not retain. */
-    public boolean lostSecret() {
-        String line = outcome == null ? "" : outcome.run().line();
-        return offer.inputs().stream()
+    public boolean mustRetypeSecret() {
+        String line = outcome == null ? "" : outcome.run().commandLine();
+        return spec.inputs().stream()
                 .anyMatch(i -> i.form() == FormField.Form.SECRET && line.contains(i.option()));
     }
 
-    public boolean is(CommandRun.State state) {
+    public boolean isInState(CommandRun.State state) {
         return outcome != null && outcome.state() == state;
     }
 
-    static HttpResponse<?> show(ConsoleRequest visit, String path, CommandRunner commands) {
-        CommandFormSpec offer = offer(visit, path);
-        if (!visit.field("preview").isEmpty()) {
-            return visit.page("actions/line", CommandForm.line(offer, sent(visit, offer)));
+    static HttpResponse<?> show(ConsoleRequest request, String path, CommandRunner commandRunner) {
+        CommandFormSpec spec = requireSpec(request, path);
+        if (!request.field("preview").isEmpty()) {
+            return request.render(
+                    "actions/line", CommandForm.commandLine(spec, submittedValues(request, spec)));
         }
-        if (visit.field("run").isEmpty()) {
+        if (request.field("run").isEmpty()) {
             Map<String, String> linked =
-                    offer.inputs().stream()
+                    spec.inputs().stream()
                             .map(FormField::key)
-                            .filter(key -> !visit.fields(key).isEmpty())
+                            .filter(key -> !request.fields(key).isEmpty())
                             .collect(
                                     Collectors.toMap(
                                             key -> key,
-                                            key -> String.join("\n", visit.fields(key))));
-            return visit.page(
+                                            key -> String.join("\n", request.fields(key))));
+            return request.render(
                     "actions/do",
                     new CommandPage(
-                            offer, CommandForm.of(visit, offer, linked), null, null, back(visit)));
+                            spec,
+                            CommandForm.of(request, spec, linked),
+                            null,
+                            null,
+                            returnPath(request)));
         }
-        CommandRun run = run(visit, offer, commands);
-        if (!visit.field("download").isEmpty()) {
-            return download(run, visit.field("download").equals("notes"));
+        CommandRun run = requireRun(request, spec, commandRunner);
+        if (!request.field("download").isEmpty()) {
+            return download(run, request.field("download").equals("notes"));
         }
         CommandRunView outcome = CommandRunView.of(run);
         CommandForm again =
-                outcome.state().asksAgain() ? CommandForm.of(visit, offer, run.values()) : null;
-        return visit.page("actions/do", new CommandPage(offer, again, outcome, null, back(visit)));
+                outcome.state().showsFormAgain()
+                        ? CommandForm.of(request, spec, run.formValues())
+                        : null;
+        return request.render(
+                "actions/do", new CommandPage(spec, again, outcome, null, returnPath(request)));
     }
 
-    private static Map<String, String> sent(ConsoleRequest visit, CommandFormSpec offer) {
-        return CommandForm.changed(
-                offer,
+    private static Map<String, String> submittedValues(
+            ConsoleRequest request, CommandFormSpec spec) {
+        return CommandForm.changedValues(
+                spec,
                 key ->
                         key.equals(FormField.ROLES_KEY)
-                                ? RolesField.of(visit.fields(key)).text()
-                                : visit.field(key));
+                                ? RolesField.of(request.fields(key)).toArgument()
+                                : request.field(key));
     }
 
-    static HttpResponse<?> submit(ConsoleRequest visit, String path, CommandRunner commands) {
-        CommandFormSpec offer = offer(visit, path);
-        if (!visit.field("run").isEmpty()) {
-            CommandRun run = run(visit, offer, commands);
+    static HttpResponse<?> submit(
+            ConsoleRequest request, String path, CommandRunner commandRunner) {
+        CommandFormSpec spec = requireSpec(request, path);
+        if (!request.field("run").isEmpty()) {
+            CommandRun run = requireRun(request, spec, commandRunner);
             run.stop();
             run.await(Duration.ofSeconds(1));
-            return visit.go(run.address(back(visit)));
+            return request.redirect(run.url(returnPath(request)));
         }
-        FilledCommandForm invocation = new FilledCommandForm(offer, sent(visit, offer));
+        FilledCommandForm invocation = new FilledCommandForm(spec, submittedValues(request, spec));
         try {
-            for (FormField input : offer.inputs()) {
+            for (FormField input : spec.inputs()) {
                 if (CommandForm.isTypedTwice(input)) {
                     TypedPassphrase.check(
-                            visit.field(input.key()), visit.field(CommandForm.AGAIN + input.key()));
+                            request.field(input.key()),
+                            request.field(CommandForm.REPEAT_PREFIX + input.key()));
                 }
             }
-            return commands.show(
-                    visit, invocation, confirmation(visit, invocation, commands), back(visit));
+            return commandRunner.runAndRedirect(
+                    request,
+                    invocation,
+                    confirmation(request, invocation, commandRunner),
+                    returnPath(request));
         } catch (ApiException e) {
-            return visit.page(
+            return request.render(
                             "actions/do",
                             new CommandPage(
-                                    offer,
-                                    CommandForm.of(visit, offer, invocation.values()),
+                                    spec,
+                                    CommandForm.of(request, spec, invocation.values()),
                                     null,
                                     e,
-                                    back(visit)))
+                                    returnPath(request)))
                     .status(e.httpStatus());
         }
     }
@@ -125,27 +140,29 @@ public record CommandPage(
      * asks again.
      */
     private static String confirmation(
-            ConsoleRequest visit, FilledCommandForm invocation, CommandRunner commands) {
-        String told = visit.field("confirms");
+            ConsoleRequest request, FilledCommandForm invocation, CommandRunner commandRunner) {
+        String confirmedRunId = request.field("confirms");
         boolean same =
-                told.isEmpty()
-                        || commands.of(visit.person().caller()).stream()
+                confirmedRunId.isEmpty()
+                        || commandRunner.runsOf(request.user().caller()).stream()
                                 .anyMatch(run ->
-                                        run.id().equals(told)
-                                                && essence(run.values())
-                                                        .equals(essence(invocation.values())));
-        return same ? visit.field("confirm") : "";
+                                        run.id().equals(confirmedRunId)
+                                                && withoutReason(run.formValues())
+                                                        .equals(
+                                                                withoutReason(
+                                                                        invocation.values())));
+        return same ? request.field("confirm") : "";
     }
 
-    private static Map<String, String> essence(Map<String, String> values) {
-        Map<String, String> essence = new HashMap<>(values);
-        essence.remove("reason");
-        return essence;
+    private static Map<String, String> withoutReason(Map<String, String> values) {
+        Map<String, String> copy = new HashMap<>(values);
+        copy.remove("reason");
+        return copy;
     }
 
-    private static CommandFormSpec offer(ConsoleRequest visit, String path) {
+    private static CommandFormSpec requireSpec(ConsoleRequest request, String path) {
         String words = path.replace('/', ' ');
-        CommandFormSpec offer =
+        CommandFormSpec spec =
                 CommandFormSpec.find(words)
                         .orElseThrow(() ->
                                 new ApiException(
@@ -153,14 +170,15 @@ public record CommandPage(
                                         "The console has no command " + words + ".",
                                         CommandFormSpec.excluded()
                                                 .getOrDefault(words, "See All commands.")));
-        CommandRunner.require(visit, offer);
-        return offer;
+        CommandRunner.requirePermission(request, spec);
+        return spec;
     }
 
-    private static CommandRun run(
-            ConsoleRequest visit, CommandFormSpec offer, CommandRunner commands) {
-        return commands.named(visit)
-                .filter(run -> run.offer().equals(offer))
+    private static CommandRun requireRun(
+            ConsoleRequest request, CommandFormSpec spec, CommandRunner commandRunner) {
+        return commandRunner
+                .findRequestedRun(request)
+                .filter(run -> run.spec().equals(spec))
                 .orElseThrow(() ->
                         new ApiException(
                                 ApiException.Kind.NOT_FOUND,
@@ -168,19 +186,21 @@ public record CommandPage(
                                 "Output is kept for half an hour at most, by the node that ran the command. The audit log says what was changed."));
     }
 
-    private static String back(ConsoleRequest visit) {
-        return visit.field("back").isEmpty() ? "" : PageLinks.local(visit.field("back"));
+    private static String returnPath(ConsoleRequest request) {
+        return request.field("back").isEmpty()
+                ? ""
+                : PageLinks.safeLocalPath(request.field("back"));
     }
 
-    private static HttpResponse<?> download(CommandRun run, boolean notes) {
-        if (!notes && (run.isCut() || run.state() == CommandRun.State.RUNNING)) {
+    private static HttpResponse<?> download(CommandRun run, boolean stderr) {
+        if (!stderr && (run.isTruncated() || run.state() == CommandRun.State.RUNNING)) {
             throw new ApiException(
                     ApiException.Kind.REFUSED,
                     "The console does not have all of this output.",
-                    "Ask for less, or run it in a shell: " + run.line());
+                    "Ask for less, or run it in a shell: " + run.commandLine());
         }
-        String text = notes ? run.notes() : run.result();
-        String words = run.offer().commandName();
+        String text = stderr ? run.stderr() : run.stdout();
+        String words = run.spec().commandName();
         String name =
                 words.equals("export") && text.startsWith("#")
                         ? "cluster.yaml"

@@ -11,24 +11,24 @@ import io.micronaut.http.annotation.Post;
 /** Serves the list of commands, and the page of each. */
 @PageController
 class CommandPageController {
-    private final CommandRunner commands;
+    private final CommandRunner commandRunner;
 
-    CommandPageController(CommandRunner commands) {
-        this.commands = commands;
+    CommandPageController(CommandRunner commandRunner) {
+        this.commandRunner = commandRunner;
     }
 
     @Get("/do")
-    HttpResponse<?> list(ConsoleRequest visit) {
-        return visit.page("actions/list", commands.of(visit.person().caller()));
+    HttpResponse<?> list(ConsoleRequest request) {
+        return request.render("actions/list", commandRunner.runsOf(request.user().caller()));
     }
 
     @Get("/do/{+words}")
-    HttpResponse<?> show(ConsoleRequest visit, @PathVariable String words) {
-        return CommandPage.show(visit, words, commands);
+    HttpResponse<?> show(ConsoleRequest request, @PathVariable String words) {
+        return CommandPage.show(request, words, commandRunner);
     }
 
     @Post("/do/{+words}")
-    HttpResponse<?> submit(ConsoleRequest visit, @PathVariable String words) {
-        return CommandPage.submit(visit, words, commands);
+    HttpResponse<?> submit(ConsoleRequest request, @PathVariable String words) {
+        return CommandPage.submit(request, words, commandRunner);
     }
 }

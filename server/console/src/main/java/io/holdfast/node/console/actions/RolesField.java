@@ -6,7 +6,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /** The form field for a user's roles: a checkbox for each, and a text input for scoped roles. Pure. */
-public record RolesField(List<String> held) {
+public record RolesField(List<String> roles) {
     /** Parses a field's value, or the submitted values of its checkboxes and text input. */
     public static RolesField of(List<String> values) {
         return new RolesField(
@@ -18,17 +18,17 @@ public record RolesField(List<String> held) {
     }
 
     /** Returns the roles comma-separated, as a command takes them. */
-    String text() {
-        return String.join(",", held);
+    String toArgument() {
+        return String.join(",", roles);
     }
 
-    public boolean has(Role role) {
-        return held.contains(role.word());
+    public boolean isChecked(Role role) {
+        return roles.contains(role.word());
     }
 
     /** Returns the scoped roles, which have no checkbox, comma-separated. */
-    public String scoped() {
-        return held.stream()
+    public String scopedRoles() {
+        return roles.stream()
                 .filter(one -> Stream.of(Role.values()).noneMatch(role -> role.word().equals(one)))
                 .collect(Collectors.joining(","));
     }
@@ -37,7 +37,7 @@ public record RolesField(List<String> held) {
         return Character.toUpperCase(role.title().charAt(0)) + role.title().substring(1);
     }
 
-    public static String about(Role role) {
+    public static String description(Role role) {
         return switch (role) {
             case VIEWER -> "Read-only access.";
             case RESTORE_OPERATOR -> "Finds and restores files.";

@@ -26,143 +26,146 @@ import org.jspecify.annotations.Nullable;
 /** Serves the pages for the audit log, alerts, keys and settings. */
 @PageController
 class AdminPageController {
-    private static final Duration FRESH = Duration.ofSeconds(1);
+    private static final Duration CACHE_TTL = Duration.ofSeconds(1);
 
     /** For searches, and for queries that contact every node. */
-    private static final Duration SLOW = Duration.ofSeconds(30);
+    private static final Duration SLOW_QUERY_TTL = Duration.ofSeconds(30);
 
-    private final CommandRunner commands;
+    private final CommandRunner commandRunner;
 
-    AdminPageController(CommandRunner commands) {
-        this.commands = commands;
+    AdminPageController(CommandRunner commandRunner) {
+        this.commandRunner = commandRunner;
     }
 
     @Get("/audit")
-    HttpResponse<?> audit(ConsoleRequest visit) {
-        var asked =
+    HttpResponse<?> showAudit(ConsoleRequest request) {
+        var filters =
                 new AuditLogPage.Filters(
-                        visit.field("who").strip(),
-                        visit.field("text").strip(),
-                        visit.field("result"),
-                        visit.field("days"),
-                        visit.field("before"));
-        AuditApi.AuditFilter filter = asked.filter(visit.now());
+                        request.field("who").strip(),
+                        request.field("text").strip(),
+                        request.field("result"),
+                        request.field("days"),
+                        request.field("before"));
+        AuditApi.AuditFilter filter = filters.toAuditFilter(request.now());
         AuditApi.AuditPage found =
-                asked.isPlain()
-                        ? visit.api().audit(filter)
-                        : visit.recent(
-                                        asked.toString(),
-                                        visit.isRefresh() ? SLOW : FRESH,
+                filters.isEmpty()
+                        ? request.api().audit(filter)
+                        : request.cached(
+                                        filters.toString(),
+                                        request.isRefresh() ? SLOW_QUERY_TTL : CACHE_TTL,
                                         api -> api.audit(filter))
                                 .value();
-        return visit.page("admin/audit", new AuditLogPage(asked, found));
+        return request.render("admin/audit", new AuditLogPage(filters, found));
     }
 
     @Post("/audit/proof")
-    HttpResponse<?> proof(ConsoleRequest visit) {
-        return visit.page("admin/proof", visit.api().verifyAudit());
+    HttpResponse<?> verifyAudit(ConsoleRequest request) {
+        return request.render("admin/proof", request.api().verifyAudit());
     }
 
     @Get("/alerts")
-    HttpResponse<?> alerts(ConsoleRequest visit) {
-        return visit.page(
+    HttpResponse<?> showAlerts(ConsoleRequest request) {
+        return request.render(
                 "admin/alerts",
                 AlertsPage.of(
-                        visit.status().needs(),
-                        visit.rights().may(Permission.VIEW)
-                                ? Optional.of(resources(visit, Resource.Type.ALERT))
+                        request.status().needs(),
+                        request.rights().may(Permission.VIEW)
+                                ? Optional.of(resources(request, Resource.Type.ALERT))
                                 : Optional.empty()));
     }
 
     @Get(AlertChannelPage.PATH)
-    HttpResponse<?> channel(ConsoleRequest visit) {
-        return AlertChannelPage.show(visit);
+    HttpResponse<?> showChannel(ConsoleRequest request) {
+        return AlertChannelPage.show(request);
     }
 
     @Post(AlertChannelPage.PATH)
-    HttpResponse<?> saveChannel(ConsoleRequest visit) {
-        return AlertChannelPage.save(visit, commands);
+    HttpResponse<?> saveChannel(ConsoleRequest request) {
+        return AlertChannelPage.save(request, commandRunner);
     }
 
     @Post("/alerts/test")
-    HttpResponse<?> test(ConsoleRequest visit) {
-        return visit.page(
+    HttpResponse<?> testAlert(ConsoleRequest request) {
+        return request.render(
                 "admin/tried",
-                visit.api().testAlert(new AlertApi.AlertTrial(visit.field("alert"))));
+                request.api().testAlert(new AlertApi.AlertTrial(request.field("alert"))));
     }
 
     @Get("/keys")
-    HttpResponse<?> keys(ConsoleRequest visit) {
-        return visit.page(
+    HttpResponse<?> showKeys(ConsoleRequest request) {
+        return request.render(
                 "admin/keys",
                 KeysPage.of(
-                        visit.recent("certificates", SLOW, NodeApi::certificates).value(),
-                        type -> resources(visit, type)));
+                        request.cached("certificates", SLOW_QUERY_TTL, NodeApi::certificates)
+                                .value(),
+                        type -> resources(request, type)));
     }
 
     @Get("/settings")
-    HttpResponse<?> settings(ConsoleRequest visit) {
-        return show(visit, null);
+    HttpResponse<?> showSettings(ConsoleRequest request) {
+        return renderSettings(request, null);
     }
 
     @Post("/settings")
-    HttpResponse<?> change(ConsoleRequest visit) {
-        if (visit.field("when").isEmpty()) {
-            return save(
-                    visit,
+    HttpResponse<?> changeSettings(ConsoleRequest request) {
+        if (request.field("when").isEmpty()) {
+            return saveSetting(
+                    request,
                     api ->
                             api.ackPolicy(
                                     new Requests.ChooseAckPolicy(
-                                            visit.field("policy"),
-                                            visit.name(),
-                                            visit.field("reason"))));
+                                            request.field("policy"),
+                                            request.userName(),
+                                            request.field("reason"))));
         }
 
-        boolean on = !visit.field("when").equals("off");
-        return save(
-                visit,
+        boolean on = !request.field("when").equals("off");
+        return saveSetting(
+                request,
                 api ->
                         api.autoFailover(
                                 new Requests.AutoFailover(
                                         on,
-                                        on ? visit.field("when") : null,
-                                        visit.name(),
-                                        visit.field("reason"))));
+                                        on ? request.field("when") : null,
+                                        request.userName(),
+                                        request.field("reason"))));
     }
 
-    private static HttpResponse<?> save(
-            ConsoleRequest visit, Function<NodeApi, Saved<StatusView>> write) {
+    private static HttpResponse<?> saveSetting(
+            ConsoleRequest request, Function<NodeApi, Saved<StatusView>> write) {
         try {
-            Saved<StatusView> saved = write.apply(visit.api());
-            return visit.done(
+            Saved<StatusView> saved = write.apply(request.api());
+            return request.redirectWithToast(
                     "/settings",
                     saved.level() == Level.PROTECTED
                             ? "Saved at both sites"
                             : "Saved, only at " + saved.result().activeSite());
         } catch (ApiException e) {
             if (e.isWaiting()) {
-                return visit.done("/approvals", "Not changed yet: it waits for a second person");
+                return request.redirectWithToast(
+                        "/approvals", "Not changed yet: it waits for a second person");
             }
             if (e.isForbidden()) {
                 throw e;
             }
-            return show(visit, e);
+            return renderSettings(request, e);
         }
     }
 
-    private static HttpResponse<?> show(ConsoleRequest visit, @Nullable ApiException error) {
-        return visit.page(
+    private static HttpResponse<?> renderSettings(
+            ConsoleRequest request, @Nullable ApiException error) {
+        return request.render(
                 "admin/settings",
                 new SettingsPage(
-                        visit.api().approvals().on(),
-                        resources(visit, Resource.Type.CONTACT),
+                        request.api().approvals().on(),
+                        resources(request, Resource.Type.CONTACT),
                         error));
     }
 
-    private static List<ResourceView> resources(ConsoleRequest visit, Resource.Type type) {
-        return visit.recent(
+    private static List<ResourceView> resources(ConsoleRequest request, Resource.Type type) {
+        return request.cached(
                         "care " + type,
-                        type == Resource.Type.CLIENT ? SLOW : FRESH,
+                        type == Resource.Type.CLIENT ? SLOW_QUERY_TTL : CACHE_TTL,
                         api -> api.resources(type.word()))
                 .value();
     }

@@ -11,8 +11,8 @@ import java.util.stream.Stream;
 
 /** The form fields of each alert channel, with their labels and help texts. Pure. */
 final class AlertChannelFields {
-    private static final String SECRET = "secret-file";
-    private static final Pattern INVALID =
+    private static final String SECRET_FIELD_KEY = "secret-file";
+    private static final Pattern INVALID_VALUE_PATTERN =
             Pattern.compile("info '(\\w+)': ('.*') at position \\d+; expected (.*?)\\.?$");
 
     private enum Use {
@@ -24,10 +24,10 @@ final class AlertChannelFields {
     /** @param choices the allowed values; empty for free text */
     private record Wording(String key, Use use, String label, String help, List<String> choices) {}
 
-    private static final Wording NAME =
+    private static final Wording NAME_FIELD =
             field("0", Use.REQUIRED, "Name", "Of your choice, such as ops.");
 
-    private static final List<Wording> MAIL =
+    private static final List<Wording> MAIL_FIELDS =
             List.of(
                     field("to", Use.REQUIRED, "To", "One address a line."),
                     field("from", Use.REQUIRED, "From", "The sender's address."),
@@ -38,7 +38,7 @@ final class AlertChannelFields {
                             "With its port, such as mail.example.org:587. The nodes of both sites must reach it."),
                     field("user", Use.OPTIONAL, "Login", "Empty for a relay that needs none."),
                     field(
-                            SECRET,
+                            SECRET_FIELD_KEY,
                             Use.OPTIONAL,
                             "Password",
                             "With OAuth, the client secret. Enter it again when you change the server or the login."),
@@ -62,7 +62,7 @@ final class AlertChannelFields {
                             "OAuth scope",
                             "Default: that of Exchange Online."));
 
-    private static final List<Wording> COMMON =
+    private static final List<Wording> COMMON_FIELDS =
             List.of(
                     field(
                             "severity",
@@ -117,15 +117,15 @@ final class AlertChannelFields {
         return new Wording(key, use, label, help, List.of(choices));
     }
 
-    private static List<Wording> own(Via via) {
+    private static List<Wording> channelFields(Via via) {
         return switch (via) {
-            case MAIL -> MAIL;
-            case SLACK -> url("The URL of an incoming webhook in Slack.");
+            case MAIL -> MAIL_FIELDS;
+            case SLACK -> urlFields("The URL of an incoming webhook in Slack.");
             case TEAMS ->
-                    url(
+                    urlFields(
                             "The URL of a workflow in Teams that posts a webhook request to a channel.");
             case WEBHOOK ->
-                    url(
+                    urlFields(
                             "Each message is posted there as JSON. For a login: https://USER:PASSWORD@HOST/PATH.");
             case PROGRAM ->
                     List.of(
@@ -137,24 +137,27 @@ final class AlertChannelFields {
         };
     }
 
-    private static List<Wording> url(String help) {
-        return List.of(field(SECRET, Use.REQUIRED, "URL", help + " It is stored encrypted."));
+    private static List<Wording> urlFields(String help) {
+        return List.of(
+                field(SECRET_FIELD_KEY, Use.REQUIRED, "URL", help + " It is stored encrypted."));
     }
 
     /** The form of {@code alert add} or {@code alert set}, with the fields of one channel. */
-    static CommandForm narrow(CommandForm whole, Via via) {
-        boolean edits = whole.offer().editsResource();
+    static CommandForm forChannel(CommandForm fullForm, Via via) {
+        boolean edits = fullForm.spec().editsResource();
         List<CommandForm.Field> fields =
-                Stream.of(List.of(NAME), own(via), COMMON)
+                Stream.of(List.of(NAME_FIELD), channelFields(via), COMMON_FIELDS)
                         .flatMap(List::stream)
-                        .map(wording -> worded(find(whole, wording.key()), wording, edits))
+                        .map(wording ->
+                                applyWording(findField(fullForm, wording.key()), wording, edits))
                         .toList();
-        return new CommandForm(whole.offer(), fields, whole.line(), false, whole.unknown());
+        return new CommandForm(
+                fullForm.spec(), fields, fullForm.commandLine(), false, fullForm.lookupError());
     }
 
     /** Rewords a command's refusal to name the field's label instead of a key or option. */
-    static ApiException plain(ApiException refusal, Via via) {
-        Matcher invalid = INVALID.matcher(String.valueOf(refusal.getMessage()));
+    static ApiException toFormError(ApiException refusal, Via via) {
+        Matcher invalid = INVALID_VALUE_PATTERN.matcher(String.valueOf(refusal.getMessage()));
         if (invalid.find()) {
             return new ApiException(
                     refusal.kind(),
@@ -162,17 +165,17 @@ final class AlertChannelFields {
                             .formatted(invalid.group(2), label(invalid.group(1), via)),
                     "Expected " + invalid.group(3) + ".");
         }
-        return refusal.next().startsWith("Use --" + SECRET)
+        return refusal.next().startsWith("Use --" + SECRET_FIELD_KEY)
                 ? new ApiException(
                         refusal.kind(),
                         String.valueOf(refusal.getMessage()),
-                        "Fill in “" + label(SECRET, via) + "”.")
+                        "Fill in “" + label(SECRET_FIELD_KEY, via) + "”.")
                 : refusal;
     }
 
     /** Returns a field's label by its key in the form or in the resource: {@code report-at} or {@code reportAt}. */
     private static String label(String key, Via via) {
-        return Stream.concat(own(via).stream(), COMMON.stream())
+        return Stream.concat(channelFields(via).stream(), COMMON_FIELDS.stream())
                 .filter(field ->
                         field.key().replace("-", "").equalsIgnoreCase(key.replace("-", "")))
                 .map(Wording::label)
@@ -180,30 +183,31 @@ final class AlertChannelFields {
                 .orElse(key);
     }
 
-    private static CommandForm.Field find(CommandForm whole, String key) {
-        return whole.fields().stream()
+    private static CommandForm.Field findField(CommandForm fullForm, String key) {
+        return fullForm.fields().stream()
                 .filter(field -> field.input().key().equals(key))
                 .findFirst()
                 .orElseThrow();
     }
 
-    private static CommandForm.Field worded(CommandForm.Field field, Wording as, boolean edits) {
+    private static CommandForm.Field applyWording(
+            CommandForm.Field field, Wording wording, boolean edits) {
         FormField input = field.input();
-        boolean kept = edits && as.key().equals(SECRET);
+        boolean kept = edits && wording.key().equals(SECRET_FIELD_KEY);
         return new CommandForm.Field(
                 new FormField(
                         input.key(),
                         input.option(),
                         input.form(),
-                        as.label(),
-                        kept ? "Leave it empty to keep it. " + as.help() : as.help(),
+                        wording.label(),
+                        kept ? "Leave it empty to keep it. " + wording.help() : wording.help(),
                         "",
-                        as.use() == Use.REQUIRED && !kept,
-                        as.use() == Use.FOLDED,
-                        as.choices(),
+                        wording.use() == Use.REQUIRED && !kept,
+                        wording.use() == Use.FOLDED,
+                        wording.choices(),
                         input.referencedType()),
                 field.value(),
-                field.was(),
-                as.choices().isEmpty() ? field.options() : as.choices());
+                field.originalValue(),
+                wording.choices().isEmpty() ? field.options() : wording.choices());
     }
 }

@@ -28,19 +28,19 @@ public record AlertChannelPage(
         String name,
         Via via,
         CommandForm form,
-        List<AlertApi.AlertTried> tried,
+        List<AlertApi.AlertTried> testResults,
         @Nullable ApiException error) {
     /** The page's address. With {@code via} it adds an alert, with {@code alert} it changes one. */
     public static final String PATH = "/alerts/channel";
 
     public String title() {
-        if (!tried.isEmpty()) {
-            return AlertsPage.verdict(tried);
+        if (!testResults.isEmpty()) {
+            return AlertsPage.testSummary(testResults);
         }
         return name.isEmpty() ? "How do you want to be notified?" : "Alert " + name;
     }
 
-    public String address() {
+    public String formAction() {
         return PageLinks.to(PATH, "alert", name);
     }
 
@@ -54,39 +54,47 @@ public record AlertChannelPage(
         };
     }
 
-    static HttpResponse<?> show(ConsoleRequest visit) {
-        String name = visit.field("alert");
-        return page(visit, name, via(visit, name), Map.of(), List.of(), null);
+    static HttpResponse<?> show(ConsoleRequest request) {
+        String name = request.field("alert");
+        return render(request, name, resolveChannel(request, name), Map.of(), List.of(), null);
     }
 
-    static HttpResponse<?> save(ConsoleRequest visit, CommandRunner commands) {
-        String name = visit.field("alert");
-        Via via = via(visit, name);
-        Map<String, String> values = CommandForm.changed(offer(visit, name), visit::field);
-        FilledCommandForm filled = new FilledCommandForm(offer(visit, name), values);
+    static HttpResponse<?> save(ConsoleRequest request, CommandRunner commandRunner) {
+        String name = request.field("alert");
+        Via via = resolveChannel(request, name);
+        Map<String, String> values =
+                CommandForm.changedValues(requireSpec(request, name), request::field);
+        FilledCommandForm filled = new FilledCommandForm(requireSpec(request, name), values);
         String saved = name.isEmpty() ? values.getOrDefault("0", "") : name;
         boolean changes = name.isEmpty() || values.size() > 1;
         try {
             if (changes) {
-                CommandRun run = commands.run(visit, filled, "", true);
+                CommandRun run = commandRunner.run(request, filled, "", true);
                 if (run.state() == CommandRun.State.WAITING) {
-                    return visit.done("/approvals", "Not saved yet: it waits for a second person");
+                    return request.redirectWithToast(
+                            "/approvals", "Not saved yet: it waits for a second person");
                 }
-                var _ = run.json(Object.class);
+                var _ = run.parseJson(Object.class);
             }
         } catch (ApiException e) {
-            return page(
-                    visit, name, via, filled.values(), List.of(), AlertChannelFields.plain(e, via));
+            return render(
+                    request,
+                    name,
+                    via,
+                    filled.values(),
+                    List.of(),
+                    AlertChannelFields.toFormError(e, via));
         }
-        if (visit.field("test").isEmpty()) {
-            return visit.done("/alerts", changes ? "Saved" : "Nothing to change");
+        if (request.field("test").isEmpty()) {
+            return request.redirectWithToast("/alerts", changes ? "Saved" : "Nothing to change");
         }
         try {
-            List<AlertApi.AlertTried> tried = visit.api().testAlert(new AlertApi.AlertTrial(saved));
-            return page(visit, saved, via, Map.of(), tried, null);
+            List<AlertApi.AlertTried> testResults =
+                    request.api().testAlert(new AlertApi.AlertTrial(saved));
+            return render(request, saved, via, Map.of(), testResults, null);
         } catch (ApiException e) {
-            return page(
-                    visit,
+            return render(
+                    request,
                     saved,
                     via,
                     Map.of(),
@@ -98,40 +106,42 @@ public record AlertChannelPage(
         }
     }
 
-    private static HttpResponse<?> page(
-            ConsoleRequest visit,
+    private static HttpResponse<?> render(
+            ConsoleRequest request,
             String name,
             Via via,
-            Map<String, String> typed,
-            List<AlertApi.AlertTried> tried,
+            Map<String, String> submitted,
+            List<AlertApi.AlertTried> testResults,
             @Nullable ApiException error) {
         Map<String, String> values =
-                !typed.isEmpty()
-                        ? typed
+                !submitted.isEmpty()
+                        ? submitted
                         : name.isEmpty()
                                 ? Map.of("via", AlertResource.word(via))
                                 : Map.of("0", name);
         CommandForm form =
-                AlertChannelFields.narrow(CommandForm.of(visit, offer(visit, name), values), via);
-        return visit.page("admin/channel", new AlertChannelPage(name, via, form, tried, error));
+                AlertChannelFields.forChannel(
+                        CommandForm.of(request, requireSpec(request, name), values), via);
+        return request.render(
+                "admin/channel", new AlertChannelPage(name, via, form, testResults, error));
     }
 
-    private static CommandFormSpec offer(ConsoleRequest visit, String name) {
-        CommandFormSpec offer =
+    private static CommandFormSpec requireSpec(ConsoleRequest request, String name) {
+        CommandFormSpec spec =
                 CommandFormSpec.find(name.isEmpty() ? "alert add" : "alert set").orElseThrow();
-        CommandRunner.require(visit, offer);
-        return offer;
+        CommandRunner.requirePermission(request, spec);
+        return spec;
     }
 
-    private static Via via(ConsoleRequest visit, String name) {
-        var _ = offer(visit, name);
+    private static Via resolveChannel(ConsoleRequest request, String name) {
+        var _ = requireSpec(request, name);
         if (name.isEmpty()) {
             return Arrays.stream(Via.values())
-                    .filter(via -> AlertResource.word(via).equals(visit.field("via")))
+                    .filter(via -> AlertResource.word(via).equals(request.field("via")))
                     .findFirst()
                     .orElse(Via.MAIL);
         }
-        return visit.api().resources("alert").stream()
+        return request.api().resources("alert").stream()
                 .filter(alert -> alert.name().equals(name))
                 .findFirst()
                 .map(alert -> AlertResource.of(alert.toResource()).via())

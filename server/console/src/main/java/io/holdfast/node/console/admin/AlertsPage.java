@@ -15,24 +15,25 @@ import java.util.Optional;
  *
  * @param channels empty if the user may not see them
  */
-public record AlertsPage(List<Need> needs, Optional<List<Channel>> routes) {
+public record AlertsPage(List<Need> problems, Optional<List<Channel>> channels) {
     /**
      * A configured alert.
      *
      * @param scope which problems and reports it sends
      * @param problem why delivery may fail; otherwise empty
      */
-    public record Channel(String name, String to, String tells, String problem) {}
+    public record Channel(String name, String destination, String scope, String problem) {}
 
-    static AlertsPage of(List<Need> needs, Optional<List<ResourceView>> alerts) {
+    static AlertsPage of(List<Need> problems, Optional<List<ResourceView>> alerts) {
         return new AlertsPage(
-                needs,
-                alerts.map(all -> all.stream().map(a -> way(a.toResource(), needs)).toList()));
+                problems,
+                alerts.map(all ->
+                        all.stream().map(a -> toChannel(a.toResource(), problems)).toList()));
     }
 
-    private static Channel way(Resource resource, List<Need> needs) {
+    private static Channel toChannel(Resource resource, List<Need> problems) {
         AlertResource alert = AlertResource.of(resource);
-        String to =
+        String destination =
                 switch (alert.via()) {
                     case MAIL -> "Mail to " + String.join(", ", alert.mail().orElseThrow().to());
                     case PROGRAM -> "Program " + alert.program().orElseThrow();
@@ -42,7 +43,7 @@ public record AlertsPage(List<Need> needs, Optional<List<Channel>> routes) {
                 };
         return new Channel(
                 alert.name(),
-                to,
+                destination,
                 (alert.severity() == AlertResource.Severity.CRITICAL
                                 ? "Critical problems"
                                 : "Everything")
@@ -52,7 +53,7 @@ public record AlertsPage(List<Need> needs, Optional<List<Channel>> routes) {
                                 .report()
                                 .map(r -> "; a " + AlertResource.word(r) + " report")
                                 .orElse(""),
-                needs.stream()
+                problems.stream()
                         .filter(n ->
                                 n.kind().equals("alert-fails")
                                         && n.subject()
@@ -63,22 +64,22 @@ public record AlertsPage(List<Need> needs, Optional<List<Channel>> routes) {
     }
 
     public String title() {
-        boolean deaf = routes.filter(List::isEmpty).isPresent();
-        return needs.isEmpty()
-                ? "Nothing needs attention" + (deaf ? ", but nobody would be notified" : "")
-                : PageFormat.count(needs.size(), "thing")
-                        + (needs.size() == 1 ? " needs" : " need")
+        boolean noChannels = channels.filter(List::isEmpty).isPresent();
+        return problems.isEmpty()
+                ? "Nothing needs attention" + (noChannels ? ", but nobody would be notified" : "")
+                : PageFormat.count(problems.size(), "thing")
+                        + (problems.size() == 1 ? " needs" : " need")
                         + " attention"
-                        + (deaf ? ", and nobody is notified" : "");
+                        + (noChannels ? ", and nobody is notified" : "");
     }
 
-    public static String verdict(List<AlertApi.AlertTried> tried) {
-        long failed = tried.stream().filter(t -> t.problem() != null).count();
+    public static String testSummary(List<AlertApi.AlertTried> results) {
+        long failed = results.stream().filter(t -> t.problem() != null).count();
         return failed == 0
                 ? "Every node has sent the test"
                 : failed
                         + " of "
-                        + PageFormat.count(tried.size(), "node")
+                        + PageFormat.count(results.size(), "node")
                         + " could not send the test";
     }
 }

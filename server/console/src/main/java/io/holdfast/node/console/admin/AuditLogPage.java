@@ -12,7 +12,7 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /** The model of the audit log page. */
-public record AuditLogPage(Filters asked, AuditApi.AuditPage found) {
+public record AuditLogPage(Filters filters, AuditApi.AuditPage results) {
     /**
      * The filters from the URL; an empty one is not set.
      *
@@ -26,7 +26,7 @@ public record AuditLogPage(Filters asked, AuditApi.AuditPage found) {
             before = before.matches("[0-9]{1,18}") ? before : "";
         }
 
-        AuditApi.AuditFilter filter(Instant now) {
+        AuditApi.AuditFilter toAuditFilter(Instant now) {
             return new AuditApi.AuditFilter(
                     who.isEmpty() ? null : who,
                     text,
@@ -37,15 +37,15 @@ public record AuditLogPage(Filters asked, AuditApi.AuditPage found) {
                                     Instant.EPOCH,
                                     now.minus(Duration.ofDays(Long.parseLong(days)))),
                     before.isEmpty() ? null : Long.valueOf(before),
-                    ListSlice.EACH);
+                    ListSlice.PAGE_SIZE);
         }
 
-        public boolean isPlain() {
+        public boolean isEmpty() {
             return (who + text + result + days + before).isEmpty();
         }
 
         /** Returns the URL of the entries before the given one, with the same filters. */
-        public String link(Object entry) {
+        public String linkBefore(Object entry) {
             return PageLinks.to(
                     "/audit", "who", who, "text", text, "result", result, "days", days, "before",
                     entry);
@@ -68,25 +68,25 @@ public record AuditLogPage(Filters asked, AuditApi.AuditPage found) {
     }
 
     public String title() {
-        return (found.size() == 0
+        return (results.size() == 0
                         ? "The audit log is empty"
                         : "The audit log has "
-                                + PageFormat.count(found.size())
-                                + (found.size() == 1 ? " entry" : " entries"))
-                + (found.waiting() == 0
+                                + PageFormat.count(results.size())
+                                + (results.size() == 1 ? " entry" : " entries"))
+                + (results.waiting() == 0
                         ? ""
                         : "; "
-                                + PageFormat.count(found.waiting())
-                                + (found.waiting() == 1 ? " waits" : " wait")
+                                + PageFormat.count(results.waiting())
+                                + (results.waiting() == 1 ? " waits" : " wait")
                                 + " to be written");
     }
 
     /** Returns the entries that are waiting to be written, then the written ones; newest first. */
     public List<AuditView> rows() {
-        return Stream.concat(found.noted().stream(), found.entries().stream()).toList();
+        return Stream.concat(results.noted().stream(), results.entries().stream()).toList();
     }
 
-    public static String tone(AuditView entry) {
+    public static String badgeTone(AuditView entry) {
         return switch (Deed.Result.ofWord(entry.result())) {
             case DONE, WAITS -> "";
             case UNKNOWN -> "warn";
@@ -94,7 +94,7 @@ public record AuditLogPage(Filters asked, AuditApi.AuditPage found) {
         };
     }
 
-    public static String verdict(List<AuditApi.AuditProof> proofs) {
+    public static String verificationSummary(List<AuditApi.AuditProof> proofs) {
         long answered = proofs.stream().filter(AuditApi.AuditProof::answered).count();
         return proofs.stream().anyMatch(p -> p.answered() && !p.problems().isEmpty())
                 ? "The audit log is not intact"

@@ -24,19 +24,25 @@ import java.util.function.Function;
  */
 public record KeysPage(
         List<CertificateView> certificates,
-        SortedMap<String, Integer> keys,
+        SortedMap<String, Integer> clientCountsByKey,
         List<Invitation> invitations,
         List<RevocationResource> revocations) {
 
     static KeysPage of(
             List<CertificateView> certificates,
-            Function<Resource.Type, List<ResourceView>> record) {
-        SortedMap<String, Integer> keys = new TreeMap<>();
-        record.apply(Resource.Type.DOMAIN_KEY).forEach(key -> keys.put(key.name(), 0));
-        record.apply(Resource.Type.CLIENT)
+            Function<Resource.Type, List<ResourceView>> resourcesByType) {
+        SortedMap<String, Integer> clientCountsByKey = new TreeMap<>();
+        resourcesByType
+                .apply(Resource.Type.DOMAIN_KEY)
+                .forEach(key -> clientCountsByKey.put(key.name(), 0));
+        resourcesByType
+                .apply(Resource.Type.CLIENT)
                 .forEach(c ->
-                        keys.merge(
-                                c.info().getOrDefault("domainKey", ClusterFolderCreator.DOMAIN_KEY),
+                        clientCountsByKey.merge(
+                                c.info()
+                                        .getOrDefault(
+                                                "domainKey",
+                                                ClusterFolderCreator.DEFAULT_DOMAIN_KEY),
                                 1,
                                 Integer::sum));
         return new KeysPage(
@@ -48,11 +54,11 @@ public record KeysPage(
                                                 c -> c.until() == null ? 0 : c.until().micros())
                                         .thenComparing(CertificateView::identity))
                         .toList(),
-                keys,
-                record.apply(Resource.Type.INVITATION).stream()
+                clientCountsByKey,
+                resourcesByType.apply(Resource.Type.INVITATION).stream()
                         .map(r -> Invitation.of(r.toResource()))
                         .toList(),
-                record.apply(Resource.Type.REVOCATION).stream()
+                resourcesByType.apply(Resource.Type.REVOCATION).stream()
                         .sorted(Comparator.comparing(ResourceView::id).reversed())
                         .map(r -> RevocationResource.of(r.toResource()))
                         .toList());
@@ -70,16 +76,17 @@ public record KeysPage(
                         : "No certificate expires soon";
     }
 
-    public boolean isSpare(String key) {
-        return keys.getOrDefault(key, 0) == 0 && !key.equals(ClusterFolderCreator.DOMAIN_KEY);
+    public boolean isRemovable(String key) {
+        return clientCountsByKey.getOrDefault(key, 0) == 0
+                && !key.equals(ClusterFolderCreator.DEFAULT_DOMAIN_KEY);
     }
 
-    public static Moment end(Invitation invitation) {
+    public static Moment expiry(Invitation invitation) {
         return Moment.of(ChronoUnit.MICROS.between(Instant.EPOCH, invitation.until()));
     }
 
-    public static String state(Invitation invitation, Instant now) {
-        return invitation.isTaken()
+    public static String stateLabel(Invitation invitation, Instant now) {
+        return invitation.isClaimed()
                 ? "used, not finished"
                 : now.isAfter(invitation.until()) ? "expired" : "not used";
     }

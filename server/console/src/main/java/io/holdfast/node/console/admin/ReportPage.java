@@ -25,7 +25,7 @@ public record ReportPage(
         List<String> groups,
         @Nullable AdminReport report,
         @Nullable ApiException error) {
-    private static final int MOST_DAYS_LISTED = 31;
+    private static final int MAX_DAYS_LISTED = 31;
 
     /** The periods to choose from, in days. */
     public List<Integer> periods() {
@@ -33,7 +33,7 @@ public record ReportPage(
     }
 
     /** Returns a link to {@code path} with this page's period and group. */
-    public String address(String path) {
+    public String linkTo(String path) {
         return PageLinks.to(path, "days", scope.days(), "group", scope.group());
     }
 
@@ -46,18 +46,18 @@ public record ReportPage(
                 : PageLinks.command("report", "--days", days, "--group", group);
     }
 
-    public boolean isLong() {
-        return scope.days() > MOST_DAYS_LISTED;
+    public boolean isGroupedByMonth() {
+        return scope.days() > MAX_DAYS_LISTED;
     }
 
     /** The outcomes of each day or month from the first with a backup due, oldest first. */
-    public Map<String, Outcomes> parts() {
+    public Map<String, Outcomes> outcomesByPeriod() {
         List<HistoryView.Day> days = report == null ? List.of() : report.days();
         return days.stream()
                 .dropWhile(day -> day.outcomes().due() == 0)
                 .collect(
                         Collectors.toMap(
-                                day -> isLong() ? day.date().substring(0, 7) : day.date(),
+                                day -> isGroupedByMonth() ? day.date().substring(0, 7) : day.date(),
                                 HistoryView.Day::outcomes,
                                 Outcomes::plus,
                                 TreeMap::new));

@@ -18,44 +18,45 @@ import java.util.List;
 /** Serves the administrator's report, as a page and as CSV. */
 @PageController
 class ReportPageController {
-    private static final int WEEK = 7;
+    private static final int DEFAULT_DAYS = 7;
 
     /** Without it, Excel does not read the file as UTF-8. */
     private static final String BYTE_ORDER_MARK = "\uFEFF";
 
     @Get("/report")
-    HttpResponse<?> page(ConsoleRequest visit) {
-        AdminReportReader.Scope scope = scope(visit);
+    HttpResponse<?> showReport(ConsoleRequest request) {
+        AdminReportReader.Scope scope = scope(request);
         List<String> groups =
-                CommandForm.resources(visit, "group").stream().map(ResourceView::name).toList();
+                CommandForm.resources(request, "group").stream().map(ResourceView::name).toList();
         try {
-            return visit.page("admin/report", new ReportPage(scope, groups, read(visit), null));
+            return request.render(
+                    "admin/report", new ReportPage(scope, groups, readReport(request), null));
         } catch (ApiException e) {
             if (e.isForbidden()) {
                 throw e;
             }
-            return visit.page("admin/report", new ReportPage(scope, groups, null, e));
+            return request.render("admin/report", new ReportPage(scope, groups, null, e));
         }
     }
 
     @Get("/report.csv")
-    HttpResponse<?> csv(ConsoleRequest visit) {
-        String table = BYTE_ORDER_MARK + AdminReportCsv.of(read(visit));
-        LocalDate today = LocalDate.ofInstant(visit.now(), ZoneOffset.UTC);
+    HttpResponse<?> downloadCsv(ConsoleRequest request) {
+        String table = BYTE_ORDER_MARK + AdminReportCsv.of(readReport(request));
+        LocalDate today = LocalDate.ofInstant(request.now(), ZoneOffset.UTC);
         return HttpResponse.ok(table.getBytes(StandardCharsets.UTF_8))
                 .contentType("text/csv; charset=utf-8")
                 .header("Content-Disposition", "attachment; filename=backups-" + today + ".csv");
     }
 
-    private static AdminReport read(ConsoleRequest visit) {
-        return AdminReportReader.read(visit.api(), scope(visit), visit.now());
+    private static AdminReport readReport(ConsoleRequest request) {
+        return AdminReportReader.read(request.api(), scope(request), request.now());
     }
 
-    private static AdminReportReader.Scope scope(ConsoleRequest visit) {
-        String days = visit.field("days");
-        String group = visit.field("group");
+    private static AdminReportReader.Scope scope(ConsoleRequest request) {
+        String days = request.field("days");
+        String group = request.field("group");
         return new AdminReportReader.Scope(
-                days.matches("[0-9]{1,9}") ? Integer.parseInt(days) : WEEK,
+                days.matches("[0-9]{1,9}") ? Integer.parseInt(days) : DEFAULT_DAYS,
                 group.isEmpty() ? null : group,
                 null);
     }

@@ -13,23 +13,23 @@ import org.jspecify.annotations.Nullable;
  * @param error why the submitted form was refused
  */
 public record SettingsPage(
-        boolean fourEyes, List<ResourceView> contacts, @Nullable ApiException error) {
+        boolean twoPersonApproval, List<ResourceView> contacts, @Nullable ApiException error) {
 
     /** Returns a sentence that says what happens when a site is lost. */
     public static String title(StatusView status) {
         return title(
                 status.replication(),
                 status.ackPolicy().equals("protection") && status.ackPolicyBinds(),
-                takeover(status));
+                autoFailoverMode(status));
     }
 
-    static String title(String replication, boolean refuses, String takeover) {
+    static String title(String replication, boolean refusesChanges, String autoFailoverMode) {
         return replication.equals("NONE")
                 ? "This cluster has one site, so failover is not possible"
                 : "Without the other site, "
-                        + (refuses ? "changes are refused" : "work continues")
+                        + (refusesChanges ? "changes are refused" : "work continues")
                         + "; a takeover "
-                        + switch (takeover) {
+                        + switch (autoFailoverMode) {
                             case "off" -> "is manual";
                             case "metadata" -> "is automatic";
                             default -> "is automatic if it loses no backup";
@@ -37,7 +37,7 @@ public record SettingsPage(
     }
 
     /** Returns {@code off}, or the condition that an automatic failover requires. */
-    public static String takeover(StatusView status) {
+    public static String autoFailoverMode(StatusView status) {
         return "on".equals(status.autoFailover())
                 ? String.valueOf(status.autoFailoverRequires())
                 : "off";

@@ -15,52 +15,55 @@ import java.util.function.Function;
 @PageController
 class ApprovalPageController {
     @Get("/approvals")
-    HttpResponse<?> list(ConsoleRequest visit) {
-        return visit.page(
+    HttpResponse<?> list(ConsoleRequest request) {
+        return request.render(
                 "approvals/list",
-                new ApprovalQueuePage(visit.api().approvals(), visit.name(), visit.rights()));
+                new ApprovalQueuePage(
+                        request.api().approvals(), request.userName(), request.rights()));
     }
 
     @Get("/approvals/{id}")
-    HttpResponse<?> request(ConsoleRequest visit, UUID id) {
-        return visit.page(
-                "approvals/request", ApprovalRequestPage.of(visit.api().approvals(), id, null));
+    HttpResponse<?> showRequest(ConsoleRequest request, UUID id) {
+        return request.render(
+                "approvals/request", ApprovalRequestPage.of(request.api().approvals(), id, null));
     }
 
     @Post("/approvals/{id}/approve")
-    HttpResponse<?> approve(ConsoleRequest visit, UUID id) {
+    HttpResponse<?> approve(ConsoleRequest request, UUID id) {
         return decide(
-                visit,
+                request,
                 id,
                 verdict -> {
-                    if (!visit.field("cluster").strip().equalsIgnoreCase(visit.status().name())) {
+                    if (!request.field("cluster")
+                            .strip()
+                            .equalsIgnoreCase(request.status().name())) {
                         throw new ApiException(
                                 ApiException.Kind.USAGE,
                                 "That is not the name of this cluster.",
-                                "Type " + visit.status().name() + " to approve.");
+                                "Type " + request.status().name() + " to approve.");
                     }
-                    return visit.api().approve(verdict);
+                    return request.api().approve(verdict);
                 });
     }
 
     @Post("/approvals/{id}/reject")
-    HttpResponse<?> reject(ConsoleRequest visit, UUID id) {
-        return decide(visit, id, visit.api()::reject);
+    HttpResponse<?> reject(ConsoleRequest request, UUID id) {
+        return decide(request, id, request.api()::reject);
     }
 
     private static HttpResponse<?> decide(
-            ConsoleRequest visit,
+            ConsoleRequest request,
             UUID id,
             Function<ApprovalApi.Verdict, Saved<ApprovalApi.Request>> call) {
         try {
-            return visit.done(
+            return request.redirectWithToast(
                     "/approvals",
-                    ApprovalRequestPage.toast(
-                            call.apply(new ApprovalApi.Verdict(id, visit.field("reason")))));
+                    ApprovalRequestPage.toastMessage(
+                            call.apply(new ApprovalApi.Verdict(id, request.field("reason")))));
         } catch (ApiException e) {
-            return visit.page(
+            return request.render(
                             "approvals/request",
-                            ApprovalRequestPage.of(visit.api().approvals(), id, e))
+                            ApprovalRequestPage.of(request.api().approvals(), id, e))
                     .status(e.httpStatus());
         }
     }

@@ -10,16 +10,16 @@ import java.util.List;
  *
  * @param name the viewing user's name
  */
-public record ApprovalQueuePage(ApprovalApi.Approvals all, String name, Rights rights) {
+public record ApprovalQueuePage(ApprovalApi.Approvals approvals, String name, Rights rights) {
     public String title() {
-        long mine = all.waiting().stream().filter(r -> r.hindrance() == null).count();
-        if (mine > 0) {
-            return waiting(mine) + " for you";
+        long approvable = approvals.waiting().stream().filter(r -> r.hindrance() == null).count();
+        if (approvable > 0) {
+            return waitingLabel(approvable) + " for you";
         }
-        if (!all.waiting().isEmpty()) {
-            return waiting(all.waiting().size()) + " for a second person";
+        if (!approvals.waiting().isEmpty()) {
+            return waitingLabel(approvals.waiting().size()) + " for a second person";
         }
-        if (!all.on()) {
+        if (!approvals.on()) {
             return "One person alone can delete backups";
         }
         return rights.may(Permission.APPROVE)
@@ -27,26 +27,28 @@ public record ApprovalQueuePage(ApprovalApi.Approvals all, String name, Rights r
                 : "Nothing of yours waits for a second person";
     }
 
-    private static String waiting(long requests) {
+    private static String waitingLabel(long requests) {
         return requests + (requests == 1 ? " request waits" : " requests wait");
     }
 
     /** Returns a warning if there are too few approvers; otherwise an empty string. */
     public String warning() {
-        if (!all.on() || all.people().size() > 2) {
+        if (!approvals.on() || approvals.people().size() > 2) {
             return "";
         }
-        return all.people().size() == 2
+        return approvals.people().size() == 2
                 ? "While one of the two is away, nothing can be approved. Add a third approver."
                 : "There are fewer than two approvers, so nothing can be approved. An administrator who asks to become one can approve that alone after 14 days.";
     }
 
     /** Whether the user may ask to become an approver. That includes current approvers, who may have a new key. */
-    public boolean mayJoin() {
-        return all.on() && rights.mayChange();
+    public boolean canBecomeApprover() {
+        return approvals.on() && rights.mayChange();
     }
 
-    public List<ApprovalApi.Request> ended() {
-        return all.requests().stream().filter(r -> r.state() != ApprovalApi.State.WAITING).toList();
+    public List<ApprovalApi.Request> closedRequests() {
+        return approvals.requests().stream()
+                .filter(r -> r.state() != ApprovalApi.State.WAITING)
+                .toList();
     }
 }

@@ -14,9 +14,9 @@ import org.jspecify.annotations.Nullable;
  */
 public record ApprovalRequestPage(ApprovalApi.Request request, @Nullable ApiException error) {
     static ApprovalRequestPage of(
-            ApprovalApi.Approvals all, UUID id, @Nullable ApiException error) {
+            ApprovalApi.Approvals approvals, UUID id, @Nullable ApiException error) {
         return new ApprovalRequestPage(
-                all.requests().stream()
+                approvals.requests().stream()
                         .filter(r -> r.id().equals(id))
                         .findFirst()
                         .orElseThrow(() ->
@@ -29,7 +29,7 @@ public record ApprovalRequestPage(ApprovalApi.Request request, @Nullable ApiExce
                 error);
     }
 
-    static String toast(Saved<ApprovalApi.Request> saved) {
+    static String toastMessage(Saved<ApprovalApi.Request> saved) {
         String what =
                 switch (saved.result().state()) {
                     case WAITING -> "Signed; it needs one more person";
@@ -39,11 +39,11 @@ public record ApprovalRequestPage(ApprovalApi.Request request, @Nullable ApiExce
         return what + (saved.level() == Level.PROTECTED ? "" : " (saved at one site only)");
     }
 
-    public boolean waits() {
+    public boolean isPending() {
         return request.state() == ApprovalApi.State.WAITING;
     }
 
-    public static String state(ApprovalApi.Request request) {
+    public static String stateLabel(ApprovalApi.Request request) {
         return switch (request.state()) {
             case WAITING -> request.signed().size() + " of 2 signatures";
             case DONE -> "carried out";
@@ -52,7 +52,7 @@ public record ApprovalRequestPage(ApprovalApi.Request request, @Nullable ApiExce
         };
     }
 
-    public static String tone(ApprovalApi.Request request) {
+    public static String badgeTone(ApprovalApi.Request request) {
         return switch (request.state()) {
             case WAITING -> "warn";
             case DONE -> "good";

@@ -13,27 +13,28 @@ import java.util.UUID;
 @PageController
 class BackupPageController {
     @Get("/jobs")
-    HttpResponse<?> jobs(ConsoleRequest visit) {
-        return visit.page("backups/jobs", JobsPage.of(visit));
+    HttpResponse<?> listJobs(ConsoleRequest request) {
+        return request.render("backups/jobs", JobsPage.of(request));
     }
 
     @Get("/jobs/{id}")
-    HttpResponse<?> job(ConsoleRequest visit, UUID id) {
-        return visit.page("backups/job", JobPage.of(visit, id));
+    HttpResponse<?> showJob(ConsoleRequest request, UUID id) {
+        return request.render("backups/job", JobPage.of(request, id));
     }
 
     @Get("/jobs/{id}/log")
-    HttpResponse<?> log(ConsoleRequest visit, UUID id) {
-        return HttpResponse.ok(JobPage.text(visit.api().job(id)).getBytes(StandardCharsets.UTF_8))
+    HttpResponse<?> downloadLog(ConsoleRequest request, UUID id) {
+        return HttpResponse.ok(
+                        JobPage.formatLog(request.api().job(id)).getBytes(StandardCharsets.UTF_8))
                 .contentType("text/plain; charset=utf-8")
                 .header("Content-Disposition", "attachment; filename=job-" + id + ".log");
     }
 
     @Post("/jobs/{id}/cancel")
-    HttpResponse<?> cancel(ConsoleRequest visit, UUID id) {
-        return visit.done(
+    HttpResponse<?> cancelJob(ConsoleRequest request, UUID id) {
+        return request.redirectWithToast(
                 "/jobs/" + id,
-                switch (visit.api().cancelJob(id).state()) {
+                switch (request.api().cancelJob(id).state()) {
                     case OPEN -> "Cancellation requested";
                     case CANCELLED -> "Cancelled";
                     case COMPLETE, COMPLETE_WITH_WARNINGS, FAILED, CHECKPOINTED ->
@@ -42,21 +43,21 @@ class BackupPageController {
     }
 
     @Get("/clients")
-    HttpResponse<?> clients(ConsoleRequest visit) {
-        return visit.page("backups/clients", ClientsPage.of(visit));
+    HttpResponse<?> listClients(ConsoleRequest request) {
+        return request.render("backups/clients", ClientsPage.of(request));
     }
 
     @Get("/clients/{name}")
-    HttpResponse<?> client(ConsoleRequest visit, String name) {
-        return visit.page("backups/client", ClientPage.of(visit, name));
+    HttpResponse<?> showClient(ConsoleRequest request, String name) {
+        return request.render("backups/client", ClientPage.of(request, name));
     }
 
     @Post("/clients/{name}/backup")
-    HttpResponse<?> backUp(ConsoleRequest visit, String name) {
-        String level = visit.field("level").isEmpty() ? "incremental" : visit.field("level");
-        return visit.go(
+    HttpResponse<?> backUp(ConsoleRequest request, String name) {
+        String level = request.field("level").isEmpty() ? "incremental" : request.field("level");
+        return request.redirect(
                 "/jobs/"
-                        + visit.api()
+                        + request.api()
                                 .startBackup(new Requests.Backup(name, null, level, null))
                                 .id());
     }

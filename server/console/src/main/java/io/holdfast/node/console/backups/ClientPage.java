@@ -39,76 +39,80 @@ import java.util.function.Supplier;
  * @param jobs the client's newest jobs
  */
 public record ClientPage(
-        ListFilters query,
+        ListFilters filters,
         HistoryView history,
         Resource resource,
         ClientView plan,
-        OptionalPageSection<CatalogApi.PieceList> points,
+        OptionalPageSection<CatalogApi.PieceList> backups,
         OptionalPageSection<List<HoldView>> holds,
         List<JobSearchApi.Row> jobs) {
-    private static final int FIRST_POINTS = 8;
-    private static final int JOBS = 5;
+    private static final int FIRST_PAGE_BACKUPS = 8;
+    private static final int MAX_JOBS = 5;
 
-    static ClientPage of(ConsoleRequest visit, String name) {
-        ListFilters query = ListFilters.of(visit, PageLinks.client(name), "days", "until");
-        return visit.kept(query.toString(), api -> ask(api, name, query)).value();
+    static ClientPage of(ConsoleRequest request, String name) {
+        ListFilters filters = ListFilters.of(request, PageLinks.clientPage(name), "days", "until");
+        return request.cachedUntilChange(filters.toString(), api -> fetch(api, name, filters))
+                .value();
     }
 
-    private static ClientPage ask(NodeApi api, String name, ListFilters query) {
-        HistoryView history = api.history(new HistoryApi.Period(name, days(query)));
-        Supplier<ApiException> none =
+    private static ClientPage fetch(NodeApi api, String name, ListFilters filters) {
+        HistoryView history = api.history(new HistoryApi.Period(name, requestedDays(filters)));
+        Supplier<ApiException> notFound =
                 () ->
                         new ApiException(
                                 ApiException.Kind.NOT_FOUND,
                                 "There is no client '" + name + "'",
                                 "See the list of clients.");
-        UUID id = history.clients().stream().findFirst().orElseThrow(none).id();
+        UUID id = history.clients().stream().findFirst().orElseThrow(notFound).id();
         var older =
                 new Requests.PieceFilter(
                         name,
-                        shown(query) + 1,
+                        maxBackupsShown(filters) + 1,
                         false,
-                        query.number("until", Long.MAX_VALUE, Long.MAX_VALUE));
+                        filters.number("until", Long.MAX_VALUE, Long.MAX_VALUE));
         return new ClientPage(
-                query,
+                filters,
                 history,
                 api.resources("client").stream()
                         .filter(r -> r.id().equals(id))
                         .findFirst()
-                        .orElseThrow(none)
+                        .orElseThrow(notFound)
                         .toResource(),
-                api.clients().stream().filter(c -> c.id().equals(id)).findFirst().orElseThrow(none),
+                api.clients().stream()
+                        .filter(c -> c.id().equals(id))
+                        .findFirst()
+                        .orElseThrow(notFound),
                 OptionalPageSection.of(() -> api.listPieces(older)),
                 OptionalPageSection.of(api::holds),
                 api
                         .searchJobs(new JobSearchApi.Search(null, name, null, null, 0, null, 0))
                         .rows()
                         .stream()
-                        .limit(JOBS)
+                        .limit(MAX_JOBS)
                         .toList());
     }
 
-    private static int days(ListFilters query) {
-        return (int) Math.max(2, query.number("days", DailyStatusChart.DAYS, 366));
+    private static int requestedDays(ListFilters filters) {
+        return (int) Math.max(2, filters.number("days", DailyStatusChart.DAYS, 366));
     }
 
-    public int days() {
-        return days(query);
+    public int requestedDays() {
+        return requestedDays(filters);
     }
 
-    private static int shown(ListFilters query) {
-        return query.given("until") == null ? FIRST_POINTS : JobSearchApi.PAGE;
+    private static int maxBackupsShown(ListFilters filters) {
+        return filters.textOrNull("until") == null ? FIRST_PAGE_BACKUPS : JobSearchApi.PAGE;
     }
 
-    public int shown() {
-        return shown(query);
+    public int maxBackupsShown() {
+        return maxBackupsShown(filters);
     }
 
     public HistoryView.Client client() {
         return history.clients().getFirst();
     }
 
-    public String outcomes() {
+    public String outcomeSummary() {
         Outcomes all = client().total();
         if (all.due() == 0) {
             return "no backup yet in this time";
@@ -120,35 +124,37 @@ public record ClientPage(
                 + " good ("
                 + all.percent()
                 + ")"
-                + some(all.good() - all.atBoth(), "of them at one site")
-                + some(all.failed(), "failed")
-                + some(all.missed(), "missed")
-                + some(all.cancelled(), "cancelled");
+                + countSuffix(all.good() - all.atBoth(), "of them at one site")
+                + countSuffix(all.failed(), "failed")
+                + countSuffix(all.missed(), "missed")
+                + countSuffix(all.cancelled(), "cancelled");
     }
 
-    private static String some(long count, String what) {
-        return count == 0 ? "" : ", " + PageFormat.count(count) + " " + what;
+    private static String countSuffix(long count, String label) {
+        return count == 0 ? "" : ", " + PageFormat.count(count) + " " + label;
     }
 
     /** Whether a backup is verified and retained at both sites, and both are reachable. */
-    public boolean isAtBoth(PieceView point) {
-        return isCopied(point) && client().silentSite() == null;
+    public boolean isAtBothSites(PieceView backup) {
+        return isReplicated(backup) && client().silentSite() == null;
     }
 
-    private static boolean isCopied(PieceView point) {
-        return point.protection() == Protection.DR_PROTECTED && point.keptAt().size() == 2;
+    private static boolean isReplicated(PieceView backup) {
+        return backup.protection() == Protection.DR_PROTECTED && backup.keptAt().size() == 2;
     }
 
-    public String where(PieceView point) {
-        if (point.facts().isGone()) {
-            return Letters.lower(point.state());
+    public String locationLabel(PieceView backup) {
+        if (backup.facts().isGone()) {
+            return Letters.lower(backup.state());
         }
-        if (isCopied(point) && !isAtBoth(point)) {
+        if (isReplicated(backup) && !isAtBothSites(backup)) {
             return "now only at " + ("dr".equals(client().silentSite()) ? "local" : "DR");
         }
-        return isAtBoth(point)
+        return isAtBothSites(backup)
                 ? "both sites"
-                : point.keptAt().size() == 1 ? "only at " + point.keptAt().getFirst() : "one site";
+                : backup.keptAt().size() == 1
+                        ? "only at " + backup.keptAt().getFirst()
+                        : "one site";
     }
 
     /** Returns the problem that reports this client's suspect or bad backups, if any. */
@@ -161,64 +167,64 @@ public record ClientPage(
     }
 
     /** Describes the time range to which a WAL backup can restore. */
-    public String walRange(PieceView point) {
-        return WalSource.Coverage.parse(point.optional().getOrDefault(WalSource.COVERS, ""))
+    public String walRange(PieceView backup) {
+        return WalSource.Coverage.parse(backup.optional().getOrDefault(WalSource.COVERS, ""))
                 .map(range ->
                         "any moment from %s to %s"
                                 .formatted(
-                                        PageFormat.exact(Moment.at(range.from())),
-                                        PageFormat.exact(Moment.at(range.until()))))
+                                        PageFormat.timestamp(Moment.at(range.from())),
+                                        PageFormat.timestamp(Moment.at(range.until()))))
                 .orElse("WAL");
     }
 
     /** Describes a backup's new data and changed files, as far as they are known. */
-    public String changes(PieceView point) {
-        return point.storedBytes().map(bytes -> Sizes.of(bytes) + " new").orElse("")
-                + FileChanges.of(point.optional())
+    public String changeSummary(PieceView backup) {
+        return backup.storedBytes().map(bytes -> Sizes.of(bytes) + " new").orElse("")
+                + FileChanges.of(backup.optional())
                         .map(changes -> "; changes: " + changes.words())
                         .orElse("");
     }
 
-    public String keptUntil(PieceView point) {
-        Moment expiry = point.expiry();
+    public String expiryLabel(PieceView backup) {
+        Moment expiry = backup.expiry();
         return Objects.requireNonNullElse(holds.value(), List.<HoldView>of()).stream()
                 .filter(hold ->
                         hold.piece() == null
-                                ? point.client().equals(hold.client())
-                                : point.piece().equals(hold.piece()))
-                .map(hold -> "on hold: " + JobLabels.brief(hold.reason()))
+                                ? backup.client().equals(hold.client())
+                                : backup.piece().equals(hold.piece()))
+                .map(hold -> "on hold: " + JobLabels.abbreviate(hold.reason()))
                 .findFirst()
                 .orElse(
                         expiry != null
                                 ? PageFormat.date(expiry)
-                                : point.byPolicy() ? "by its policy" : "forever");
+                                : backup.byPolicy() ? "by its policy" : "forever");
     }
 
     /** The beginning of each day, in epoch seconds. */
-    public List<Long> times() {
+    public List<Long> chartTimes() {
         return history.days().stream()
                 .map(day -> LocalDate.parse(day.date()).toEpochDay() * 86_400)
                 .toList();
     }
 
-    private long most() {
+    private long maxDailyBytes() {
         return history.days().stream()
                 .mapToLong(day -> day.outcomes().storedBytes())
                 .reduce(1, Math::max);
     }
 
-    private int thousands() {
-        return Math.min(4, (int) (Math.log10((double) most()) / 3));
+    private int unitExponent() {
+        return Math.min(4, (int) (Math.log10((double) maxDailyBytes()) / 3));
     }
 
     /** Returns the unit of {@link #storedPerDay}. */
-    public String unit() {
-        return List.of("B", "kB", "MB", "GB", "TB").get(thousands());
+    public String chartUnit() {
+        return List.of("B", "kB", "MB", "GB", "TB").get(unitExponent());
     }
 
     /** Returns the amount stored on each day, in {@link #chartUnit}. */
-    public List<Double> stored() {
-        double unit = Math.pow(1000, thousands());
+    public List<Double> storedPerDay() {
+        double unit = Math.pow(1000, unitExponent());
         return history.days().stream()
                 .map(day -> Math.rint(day.outcomes().storedBytes() / unit * 100) / 100)
                 .toList();

@@ -24,28 +24,29 @@ import java.util.stream.Collectors;
  * @param statesAtDr by name, while DR is active
  */
 public record ClientsPage(
-        ListFilters query,
+        ListFilters filters,
         HistoryView history,
         Map<String, ResourceView> resources,
-        ParsedClientCache parsed,
+        ParsedClientCache clientCache,
         boolean hasTwoSites,
         Map<String, String> statesAtDr) {
-    static ClientsPage of(ConsoleRequest visit) {
+    static ClientsPage of(ConsoleRequest request) {
         return new ClientsPage(
-                ListFilters.of(visit, "/clients", "q", "show", "skip"),
-                visit.kept("history", api -> api.history(HistoryApi.Period.MONTH)).value(),
-                resources(visit.api()),
-                visit.clients(),
-                !visit.status().replication().equals("NONE"),
-                visit.status().clients().stream()
-                        .filter(_ -> visit.status().mode().equals("DR"))
+                ListFilters.of(request, "/clients", "q", "show", "skip"),
+                request.cachedUntilChange("history", api -> api.history(HistoryApi.Period.MONTH))
+                        .value(),
+                clientsByName(request.api()),
+                request.clientCache(),
+                !request.status().replication().equals("NONE"),
+                request.status().clients().stream()
+                        .filter(_ -> request.status().mode().equals("DR"))
                         .collect(
                                 Collectors.toMap(
                                         StatusView.ClientState::name,
                                         StatusView.ClientState::state)));
     }
 
-    static Map<String, ResourceView> resources(NodeApi api) {
+    static Map<String, ResourceView> clientsByName(NodeApi api) {
         return api.resources("client").stream()
                 .collect(Collectors.toMap(ResourceView::name, r -> r));
     }
@@ -82,12 +83,12 @@ public record ClientsPage(
      * Returns the clients that match the search text and a category: {@code critical}, {@code attention}, or anything else for
      * all.
      */
-    public List<Client> matching(String show) {
-        String text = query.text("q").strip().transform(Letters::lower);
+    public List<Client> matchingClients(String category) {
+        String text = filters.text("q").strip().transform(Letters::lower);
         return history.clients().stream()
                 .filter(c -> resources.containsKey(c.name()))
                 .filter(c ->
-                        switch (show) {
+                        switch (category) {
                             case "critical" -> c.critical();
                             case "attention" ->
                                     !c.retired()
@@ -96,11 +97,11 @@ public record ClientsPage(
                                                     || hasTwoSites && !c.atBoth());
                             default -> true;
                         })
-                .filter(c -> text.isEmpty() || words(c).contains(text))
+                .filter(c -> text.isEmpty() || searchableText(c).contains(text))
                 .toList();
     }
 
-    private String words(Client client) {
+    private String searchableText(Client client) {
         ClientResource view = resource(client);
         return String.join(
                         " ",
@@ -113,18 +114,18 @@ public record ClientsPage(
     }
 
     public List<Client> rows() {
-        return matching(query.text("show")).stream()
-                .skip(query.skip())
+        return matchingClients(filters.text("show")).stream()
+                .skip(filters.offset())
                 .limit(JobSearchApi.PAGE)
                 .toList();
     }
 
     public ClientResource resource(Client client) {
-        return parsed.read(Objects.requireNonNull(resources.get(client.name())));
+        return clientCache.parse(Objects.requireNonNull(resources.get(client.name())));
     }
 
     /** Describes what the loss of the local site would mean for the client. */
-    public String afterLoss(Client client) {
+    public String siteLossImpact(Client client) {
         switch (statesAtDr.getOrDefault(client.name(), "")) {
             case "ACTIVE" -> {
                 return "backups continue";

@@ -30,9 +30,9 @@ public record JobPage(
         JobSearchApi.Course course,
         OptionalPageSection<JobView> detail,
         boolean hasTwoSites,
-        Predicate<Permission> may) {
-    private static final int LINES = 80;
-    private static final int LINE = 300;
+        Predicate<Permission> hasPermission) {
+    private static final int MAX_LOG_LINES = 80;
+    private static final int MAX_LINE_CHARS = 300;
 
     private static final List<Hint> HINTS =
             List.of(
@@ -66,34 +66,35 @@ public record JobPage(
                             "holdfast status"));
 
     /** Advice for the failures whose message matches {@code messageRegex}. */
-    public record Hint(String about, String advice, String command) {}
+    public record Hint(String messageRegex, String advice, String command) {}
 
     /** A step of the job; {@code tone} is {@code wait} if the job has not reached it. */
     public record Step(String tone, String text, String figure) {}
 
-    static JobPage of(ConsoleRequest visit, UUID id) {
+    static JobPage of(ConsoleRequest request, UUID id) {
         Duration live = Duration.ofMillis(500);
         JobSearchApi.Course course =
-                visit.recent("course " + id, live, api -> api.jobCourse(id)).value();
+                request.cached("course " + id, live, api -> api.jobCourse(id)).value();
         Row job = course.job();
         OptionalPageSection<JobView> detail =
                 OptionalPageSection.of(() ->
-                        visit.recent(
+                        request.cached(
                                         "job " + id + job.outcome(),
-                                        JobLabels.runs(job) ? live : Duration.ofMinutes(1),
+                                        JobLabels.isRunning(job) ? live : Duration.ofMinutes(1),
                                         api -> api.job(id))
                                 .value());
         return new JobPage(
                 course,
                 detail,
-                !visit.status().replication().equals("NONE"),
+                !request.status().replication().equals("NONE"),
                 permission ->
-                        visit.rights().may(permission)
+                        request.rights().may(permission)
                                 || Optional.ofNullable(
-                                                ClientsPage.resources(visit.api())
+                                                ClientsPage.clientsByName(request.api())
                                                         .get(job.clientName()))
                                         .filter(client ->
-                                                visit.rights().may(permission, client.toResource()))
+                                                request.rights()
+                                                        .may(permission, client.toResource()))
                                         .isPresent());
     }
 
@@ -118,16 +119,16 @@ public record JobPage(
 
     /** Whether the job is running and the user may stop it. */
     public boolean canBeCancelled() {
-        return JobLabels.runs(job())
-                && may.test(isBackup() ? Permission.BACK_UP : Permission.RESTORE);
+        return JobLabels.isRunning(job())
+                && hasPermission.test(isBackup() ? Permission.BACK_UP : Permission.RESTORE);
     }
 
     /** Returns advice if the job failed with a known kind of error. */
-    public Optional<Hint> hint() {
+    public Optional<Hint> failureHint() {
         return HINTS.stream()
                 .filter(hint ->
                         job().outcome().equals("failed")
-                                && Pattern.compile(hint.about(), Pattern.CASE_INSENSITIVE)
+                                && Pattern.compile(hint.messageRegex(), Pattern.CASE_INSENSITIVE)
                                         .matcher(message())
                                         .find())
                 .findFirst();
@@ -135,22 +136,25 @@ public record JobPage(
 
     /** Returns the job's steps, each with its progress. */
     public List<Step> steps() {
-        boolean made = canBeRestored() || List.of("done", "expired").contains(job().outcome());
+        boolean succeeded = canBeRestored() || List.of("done", "expired").contains(job().outcome());
         JobView.Progress progress = job().progress();
         List<Step> steps = new ArrayList<>();
         steps.add(
-                new Step("good", "Ordered", PageFormat.clock(PageFormat.instant(job().started()))));
+                new Step(
+                        "good",
+                        "Ordered",
+                        PageFormat.timeOfDay(PageFormat.toInstant(job().started()))));
         steps.add(
                 new Step(
-                        made ? "good" : JobLabels.tone(job()),
+                        succeeded ? "good" : JobLabels.badgeClass(job()),
                         isBackup()
                                 ? "Read and store"
                                 : job().jobKind() == JobKind.RESTORE
                                         ? "Fetch and write"
                                         : "Compare",
-                        progress == null ? "" : PageFormat.span(progress.seconds())));
-        if (isBackup() && (canBeRestored() || JobLabels.runs(job()))) {
-            steps.add(new Step(made ? "good" : "wait", "Safe at one site", ""));
+                        progress == null ? "" : PageFormat.duration(progress.seconds())));
+        if (isBackup() && (canBeRestored() || JobLabels.isRunning(job()))) {
+            steps.add(new Step(succeeded ? "good" : "wait", "Safe at one site", ""));
             if (hasTwoSites) {
                 steps.add(
                         new Step(
@@ -158,7 +162,7 @@ public record JobPage(
                                 "Copied to both sites",
                                 Optional.ofNullable(detail.value())
                                         .map(JobView::protectedSeconds)
-                                        .map(s -> "+" + PageFormat.span(s))
+                                        .map(s -> "+" + PageFormat.duration(s))
                                         .orElse("")));
             }
         }
@@ -166,7 +170,7 @@ public record JobPage(
     }
 
     /** The times of {@link #speeds}, in epoch seconds. */
-    public List<Long> times() {
+    public List<Long> chartTimes() {
         return course.samples().stream().skip(1).map(sample -> sample.millis() / 1000).toList();
     }
 
@@ -179,7 +183,7 @@ public record JobPage(
     }
 
     /** Describes the average speed. Requires at least two samples. */
-    public String pace() {
+    public String speedSummary() {
         Sample first = course.samples().getFirst();
         Sample last = course.samples().getLast();
         return speed(first, last, Sample::bytesRead)
@@ -196,8 +200,8 @@ public record JobPage(
     }
 
     /** Explains why the job's log is empty: an agent does not log successes. */
-    public String silence() {
-        if (JobLabels.runs(job())) {
+    public String emptyLogMessage() {
+        if (JobLabels.isRunning(job())) {
             return "Nothing to report so far. Warnings, errors and skipped files appear here.";
         }
         if (job().warnings() > 0) {
@@ -209,21 +213,22 @@ public record JobPage(
     }
 
     /** Returns the last log lines, as many as the page shows. */
-    public static List<JobView.LogLine> tail(JobView job) {
-        return job.log().subList(Math.max(0, job.log().size() - LINES), job.log().size());
+    public static List<JobView.LogLine> logTail(JobView job) {
+        return job.log().subList(Math.max(0, job.log().size() - MAX_LOG_LINES), job.log().size());
     }
 
-    public static String shown(JobView.LogLine line) {
-        String text = text(line);
-        return (text.length() > LINE ? text.substring(0, LINE) + "…" : text) + "\n";
+    public static String truncatedLine(JobView.LogLine line) {
+        String text = formatLog(line);
+        return (text.length() > MAX_LINE_CHARS ? text.substring(0, MAX_LINE_CHARS) + "…" : text)
+                + "\n";
     }
 
-    static String text(JobView job) {
-        return job.log().stream().map(line -> text(line) + "\n").collect(Collectors.joining());
+    static String formatLog(JobView job) {
+        return job.log().stream().map(line -> formatLog(line) + "\n").collect(Collectors.joining());
     }
 
     /** Replaces control characters, so that a file name cannot forge a log line or control a terminal. */
-    private static String text(JobView.LogLine line) {
+    private static String formatLog(JobView.LogLine line) {
         return ((line.level().equals("INFO") ? "" : line.level() + " ")
                         + (line.path().isEmpty() ? "" : line.path() + ": ")
                         + line.message())

@@ -14,9 +14,9 @@ public record ListFilters(String path, Map<String, String> fields) {
         fields = Map.copyOf(fields);
     }
 
-    static ListFilters of(ConsoleRequest visit, String path, String... names) {
+    static ListFilters of(ConsoleRequest request, String path, String... names) {
         return new ListFilters(
-                path, Stream.of(names).collect(Collectors.toMap(name -> name, visit::field)));
+                path, Stream.of(names).collect(Collectors.toMap(name -> name, request::field)));
     }
 
     /** Returns a filter's value; empty if it is not set. */
@@ -24,23 +24,23 @@ public record ListFilters(String path, Map<String, String> fields) {
         return fields.getOrDefault(name, "");
     }
 
-    @Nullable String given(String name) {
+    @Nullable String textOrNull(String name) {
         return text(name).isBlank() ? null : text(name);
     }
 
     /** Returns a filter's value, or {@code fallback} if it is not a number from 0 to {@code max}. */
-    public long number(String name, long otherwise, long most) {
-        return text(name).matches("\\d{1,18}") && Long.parseLong(text(name)) <= most
+    public long number(String name, long fallback, long max) {
+        return text(name).matches("\\d{1,18}") && Long.parseLong(text(name)) <= max
                 ? Long.parseLong(text(name))
-                : otherwise;
+                : fallback;
     }
 
-    public int skip() {
+    public int offset() {
         return (int) number("skip", 0, 1_000_000);
     }
 
     /** Returns the URL of the list's first page with one filter changed. */
-    public String with(String name, Object value) {
+    public String linkWith(String name, Object value) {
         Map<String, Object> next = new TreeMap<>(fields);
         next.remove("skip");
         next.put(name, value);

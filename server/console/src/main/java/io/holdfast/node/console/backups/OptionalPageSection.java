@@ -6,9 +6,9 @@ import org.jspecify.annotations.Nullable;
 
 /** An optional section of a page: its value, or why there is none. */
 public record OptionalPageSection<T>(@Nullable T value, @Nullable ApiException error) {
-    static <T> OptionalPageSection<T> of(Supplier<T> ask) {
+    static <T> OptionalPageSection<T> of(Supplier<T> query) {
         try {
-            return new OptionalPageSection<>(ask.get(), null);
+            return new OptionalPageSection<>(query.get(), null);
         } catch (ApiException e) {
             return new OptionalPageSection<>(null, e);
         }

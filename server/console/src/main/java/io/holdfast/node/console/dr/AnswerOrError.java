@@ -7,19 +7,19 @@ import org.jspecify.annotations.Nullable;
 
 /** A result or an error, so that one part of a page can fail alone. Holds neither if nothing was requested. */
 public record AnswerOrError<T>(@Nullable T value, @Nullable ApiException error) {
-    static <T> AnswerOrError<T> of(Supplier<T> question) {
+    static <T> AnswerOrError<T> of(Supplier<T> query) {
         try {
-            return new AnswerOrError<>(question.get(), null);
+            return new AnswerOrError<>(query.get(), null);
         } catch (ApiException e) {
             return new AnswerOrError<>(null, e);
         }
     }
 
-    static <T> AnswerOrError<T> not() {
+    static <T> AnswerOrError<T> empty() {
         return new AnswerOrError<>(null, null);
     }
 
-    Optional<T> known() {
+    Optional<T> toOptional() {
         return Optional.ofNullable(value);
     }
 }

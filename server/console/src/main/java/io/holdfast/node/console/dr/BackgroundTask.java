@@ -28,30 +28,30 @@ public final class BackgroundTask<T> {
      */
     public record Run<T>(
             UUID id,
-            Moment began,
+            Moment startedAt,
             boolean running,
             @Nullable T result,
             @Nullable ApiException error) {}
 
-    private @Nullable Run<T> newest;
+    private @Nullable Run<T> latestRun;
 
     /** Starts a run unless one is in progress, and returns the id of the current run. */
-    synchronized UUID begin(Instant now, Function<UUID, T> work) {
-        if (newest != null && newest.running()) {
-            return newest.id();
+    synchronized UUID startIfIdle(Instant now, Function<UUID, T> work) {
+        if (latestRun != null && latestRun.running()) {
+            return latestRun.id();
         }
         UUID id = Uuid7.of(now.toEpochMilli(), RANDOM);
-        newest = new Run<>(id, Moment.of(now.toEpochMilli() * 1000), true, null, null);
+        latestRun = new Run<>(id, Moment.of(now.toEpochMilli() * 1000), true, null, null);
         Thread.ofVirtual()
                 .name("errand")
                 .start(() -> {
                     try {
-                        end(work.apply(id), null);
+                        complete(work.apply(id), null);
                     } catch (ApiException e) {
-                        end(null, e);
+                        complete(null, e);
                     } catch (RuntimeException e) {
                         LOG.error("Operation {} of the console has failed", id, e);
-                        end(
+                        complete(
                                 null,
                                 new ApiException(
                                         ApiException.Kind.UNKNOWN,
@@ -62,18 +62,19 @@ public final class BackgroundTask<T> {
         return id;
     }
 
-    private synchronized void end(@Nullable T result, @Nullable ApiException error) {
-        newest =
-                newest().map(run -> new Run<T>(run.id(), run.began(), false, result, error))
+    private synchronized void complete(@Nullable T result, @Nullable ApiException error) {
+        latestRun =
+                latestRun()
+                        .map(run -> new Run<T>(run.id(), run.startedAt(), false, result, error))
                         .orElseThrow();
     }
 
-    synchronized Optional<Run<T>> newest() {
-        return Optional.ofNullable(newest);
+    synchronized Optional<Run<T>> latestRun() {
+        return Optional.ofNullable(latestRun);
     }
 
     /** Returns the latest run if it is in progress or has this id. Only the page that started a run shows its outcome. */
-    Optional<Run<T>> shown(String id) {
-        return newest().filter(run -> run.running() || run.id().toString().equals(id));
+    Optional<Run<T>> visibleRun(String id) {
+        return latestRun().filter(run -> run.running() || run.id().toString().equals(id));
     }
 }

@@ -12,34 +12,34 @@ import java.util.stream.Collectors;
  *
  * @param problems filtered to those about catalogs
  */
-public record CatalogsPage(List<CatalogState> catalogs, List<Need> needs) {
+public record CatalogsPage(List<CatalogState> catalogs, List<Need> problems) {
     public CatalogsPage {
-        needs =
-                needs.stream()
+        problems =
+                problems.stream()
                         .filter(n ->
                                 n.subject().startsWith("catalog")
                                         || List.of("catalog", "row-set-aside").contains(n.kind()))
                         .toList();
     }
 
-    public PageHeadline head() {
-        String what =
+    public PageHeadline headline() {
+        String explanation =
                 "A catalog lists what was backed up, when, and where it is stored. It holds no file names.";
         if (catalogs.isEmpty()) {
-            return new PageHeadline("This node knows of no catalog", what);
+            return new PageHeadline("This node knows of no catalog", explanation);
         }
-        List<String> silent =
+        List<String> unreachable =
                 catalogs.stream()
                         .filter(c -> !c.reachable())
                         .map(c -> c.name() + " at " + c.site())
                         .toList();
-        if (!silent.isEmpty()) {
+        if (!unreachable.isEmpty()) {
             return new PageHeadline(
-                    "No answer from catalog " + FailoverChecklists.some(silent),
+                    "No answer from catalog " + FailoverChecklists.summarizeNames(unreachable),
                     "Start the node that serves it. It then fetches what it has missed.");
         }
-        if (!needs.isEmpty()) {
-            return new PageHeadline("The catalogs answer, but need attention", what);
+        if (!problems.isEmpty()) {
+            return new PageHeadline("The catalogs answer, but need attention", explanation);
         }
         // Several catalogs of local may have one database at DR.
         Map<String, Long> bySite =
@@ -63,6 +63,6 @@ public record CatalogsPage(List<CatalogState> catalogs, List<Need> needs) {
                                 : dr == local
                                         ? " at each site"
                                         : " at local, and " + PageFormat.count(dr) + " at DR"),
-                what);
+                explanation);
     }
 }

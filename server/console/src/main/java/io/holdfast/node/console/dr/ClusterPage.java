@@ -14,28 +14,28 @@ import java.util.Objects;
  * @param members sorted by site: local, DR, witness
  * @param problems filtered to those about nodes and sites
  */
-public record ClusterPage(SiteStatusSummary sites, List<Member> members, List<Need> needs) {
-    private static final List<String> ORDER = List.of("local", "dr", "witness");
+public record ClusterPage(SiteStatusSummary sites, List<Member> members, List<Need> problems) {
+    private static final List<String> SITE_ORDER = List.of("local", "dr", "witness");
 
     public ClusterPage {
         members =
                 members.stream()
                         .sorted(
-                                Comparator.comparingInt((Member m) -> ORDER.indexOf(m.site()))
+                                Comparator.comparingInt((Member m) -> SITE_ORDER.indexOf(m.site()))
                                         .thenComparing(Member::node))
                         .toList();
-        needs =
-                needs.stream()
+        problems =
+                problems.stream()
                         .filter(n ->
                                 n.subject().startsWith("node") || n.subject().startsWith("site"))
                         .toList();
     }
 
-    public PageHeadline head() {
-        List<String> silent =
+    public PageHeadline headline() {
+        List<String> unreachable =
                 members.stream().filter(m -> !m.reachable()).map(Member::node).toList();
         String title =
-                switch (silent.size()) {
+                switch (unreachable.size()) {
                     case 0 ->
                             (members.size() == 1
                                             ? "The one node answers"
@@ -44,17 +44,18 @@ public record ClusterPage(SiteStatusSummary sites, List<Member> members, List<Ne
                                                     : "All " + members.size() + " nodes answer")
                                     + (!sites.hasLeader()
                                             ? ", but there is no leader"
-                                            : needs.isEmpty() ? "" : ", but there are problems");
-                    case 1 -> "Node " + silent.getFirst() + " does not answer";
-                    default -> silent.size() + " of " + members.size() + " nodes do not answer";
+                                            : problems.isEmpty() ? "" : ", but there are problems");
+                    case 1 -> "Node " + unreachable.getFirst() + " does not answer";
+                    default ->
+                            unreachable.size() + " of " + members.size() + " nodes do not answer";
                 };
         long versions =
                 members.stream().map(Member::version).filter(Objects::nonNull).distinct().count();
         return new PageHeadline(
                 title,
-                SiteStatusSummary.title(sites.active())
+                SiteStatusSummary.capitalizedName(sites.active())
                         + " is "
-                        + sites.is(sites.active())
+                        + sites.statusLabel(sites.active())
                         + "."
                         + (versions > 1
                                 ? " The nodes run "
@@ -63,7 +64,7 @@ public record ClusterPage(SiteStatusSummary sites, List<Member> members, List<Ne
                                 : ""));
     }
 
-    public String does(Member member) {
+    public String roleLabel(Member member) {
         boolean led = sites.hasLeader() && member.site().equals(sites.active().site());
         return switch (member.role()) {
             case "ACTIVE", "AWAIT_CONFIRM" ->
@@ -78,8 +79,8 @@ public record ClusterPage(SiteStatusSummary sites, List<Member> members, List<Ne
         };
     }
 
-    public String tone(Member member) {
-        return switch (does(member)) {
+    public String badgeTone(Member member) {
+        return switch (roleLabel(member)) {
             case "leads" -> "live";
             case "follows", "stands by", "votes" -> "good";
             case "no answer" -> "bad";

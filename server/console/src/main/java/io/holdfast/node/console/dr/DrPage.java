@@ -31,25 +31,27 @@ import org.jspecify.annotations.Nullable;
 public record DrPage(
         SiteStatusSummary sites,
         AnswerOrError<OutlookView> outlook,
-        List<ChecklistItem> ahead,
+        List<ChecklistItem> readinessChecks,
         AnswerOrError<LossLedgerView> ledger,
         AnswerOrError<ReconcileView> report,
-        Optional<BackgroundTask.Run<SwitchoverView>> move,
+        Optional<BackgroundTask.Run<SwitchoverView>> switchover,
         List<ChecklistItem> steps,
         Optional<BackgroundTask.Run<RehearsalView>> rehearsal,
         boolean movedWithStandIns) {
-    public PageHeadline head() {
+    public PageHeadline headline() {
         String active = SiteStatusSummary.name(sites.active());
         String passive = SiteStatusSummary.name(sites.passive());
-        String other = SiteStatusSummary.title(sites.passive());
-        if (moved().isPresent() && sites.hasLeader()) {
+        String other = SiteStatusSummary.capitalizedName(sites.passive());
+        if (switchoverResult().isPresent() && sites.hasLeader()) {
             return new PageHeadline(
-                    sites.atDr()
+                    sites.isDrActive()
                             ? "The cluster has moved to DR"
                             : "The cluster is back at the local site",
-                    "No data was lost. " + SiteStatusSummary.title(sites.active()) + " is active.");
+                    "No data was lost. "
+                            + SiteStatusSummary.capitalizedName(sites.active())
+                            + " is active.");
         }
-        return switch (isMoving() ? Phase.MOVING : sites.phase()) {
+        return switch (isSwitchingSites() ? Phase.MOVING : sites.phase()) {
             case MOVING ->
                     new PageHeadline(
                             "The active site is being changed …",
@@ -58,11 +60,11 @@ public record DrPage(
                     new PageHeadline(
                             "The " + active + " site does not answer",
                             "It is the active site and has been unreachable for "
-                                    + sites.silence(sites.active())
+                                    + sites.outageDuration(sites.active())
                                     + ". Start it again; if it is lost, take over.");
-            case WAITS ->
+            case AWAITING_CONFIRMATION ->
                     new PageHeadline(
-                            SiteStatusSummary.title(sites.active())
+                            SiteStatusSummary.capitalizedName(sites.active())
                                     + " waits to hear from "
                                     + passive,
                             "It starts no job until it knows that "
@@ -76,10 +78,10 @@ public record DrPage(
                     new PageHeadline(
                             "This cluster has one site: losing it loses all backups",
                             "Add a DR site: it receives all that was backed up so far, while backups continue.");
-            case ALONE ->
-                    sites.atDr()
+            case PASSIVE_SILENT ->
+                    sites.isDrActive()
                             ? new PageHeadline(
-                                    "Running from the DR site" + since(),
+                                    "Running from the DR site" + sinceSuffix(),
                                     "Local does not answer. What is backed up now is only at DR.")
                             : new PageHeadline(
                                     "The DR site does not answer",
@@ -87,11 +89,11 @@ public record DrPage(
             case RETURNING ->
                     new PageHeadline(
                             other
-                                    + (sites.view().change() == null || sites.tookOver()
+                                    + (sites.view().change() == null || sites.hasFailedOver()
                                             ? " is back, and is being merged"
                                             : " joins as the standby"),
                             "It runs no jobs. Backups that only it had are replicated automatically.");
-            case UNSIGNED ->
+            case AWAITING_SIGN_OFF ->
                     new PageHeadline(
                             other + " is back, with changes to review",
                             "They never reached "
@@ -101,15 +103,15 @@ public record DrPage(
                     new PageHeadline(
                             other + " is catching up",
                             "This is automatic. Only missing data is transferred.");
-            case LEVEL -> sites.atDr() ? readyForHome() : ready();
+            case IN_SYNC -> sites.isDrActive() ? failbackHeadline() : readinessHeadline();
         };
     }
 
-    private PageHeadline readyForHome() {
+    private PageHeadline failbackHeadline() {
         return new PageHeadline(
-                sites.tookOver()
+                sites.hasFailedOver()
                         ? "Local is back, and can take over again"
-                        : "Running from the DR site" + since(),
+                        : "Running from the DR site" + sinceSuffix(),
                 (sites.view().backupsAtRisk() == 0
                                 ? "Local has caught up."
                                 : "Not at both sites yet: "
@@ -118,18 +120,18 @@ public record DrPage(
                         + " Failback loses no data.");
     }
 
-    private PageHeadline ready() {
-        if (outlook.known().isEmpty()) {
+    private PageHeadline readinessHeadline() {
+        if (outlook.toOptional().isEmpty()) {
             return new PageHeadline(
                     "The DR site is in sync", "It acknowledges each change of the cluster state.");
         }
         Optional<ChecklistItem> bad =
-                ahead.stream().filter(c -> c.tone().equals("bad")).findFirst();
+                readinessChecks.stream().filter(c -> c.tone().equals("bad")).findFirst();
         if (bad.isPresent()) {
             return new PageHeadline(
                     "Not ready to fail over to the DR site", bad.get().text() + ".");
         }
-        OutlookView known = outlook.known().orElseThrow();
+        OutlookView known = outlook.toOptional().orElseThrow();
         if (!known.rehearsals().isEmpty()
                 && known.rehearsals().getFirst().verdict() == RehearsalView.Verdict.FAILED) {
             return new PageHeadline(
@@ -150,51 +152,52 @@ public record DrPage(
                                 + ", running or not at DR.");
     }
 
-    private String since() {
+    private String sinceSuffix() {
         StandingView.Change change = sites.view().change();
         return change == null ? "" : " since " + PageFormat.date(change.at());
     }
 
     /** Whether the active site is being changed, by this console or anybody else. */
-    public boolean isMoving() {
-        return move.filter(BackgroundTask.Run::running).isPresent()
+    public boolean isSwitchingSites() {
+        return switchover.filter(BackgroundTask.Run::running).isPresent()
                 || sites.phase() == Phase.MOVING;
     }
 
     /** Whether a switchover or rehearsal is in progress, so that the page should refresh every second. */
     public boolean isBusy() {
-        return isMoving() || rehearsal.filter(BackgroundTask.Run::running).isPresent();
+        return isSwitchingSites() || rehearsal.filter(BackgroundTask.Run::running).isPresent();
     }
 
     /** Returns the switchover's result while its epoch is the current one. */
-    public Optional<SwitchoverView> moved() {
-        return move.map(BackgroundTask.Run::result)
+    public Optional<SwitchoverView> switchoverResult() {
+        return switchover
+                .map(BackgroundTask.Run::result)
                 .filter(done -> done.epoch().equals(sites.view().epoch()));
     }
 
-    public @Nullable ApiException moveError() {
-        return move.map(BackgroundTask.Run::error).orElse(null);
+    public @Nullable ApiException switchoverError() {
+        return switchover.map(BackgroundTask.Run::error).orElse(null);
     }
 
     /** Returns the completed, current and pending steps of a failback. */
-    public List<ChecklistItem> wayHome() {
+    public List<ChecklistItem> failbackChecklist() {
         Phase phase = sites.phase();
         StandingView.Change change = sites.view().change();
-        boolean back = sites.linked();
-        boolean level = back && sites.inSync() && phase != Phase.RETURNING;
-        List<ChecklistItem> way = new ArrayList<>();
-        way.add(
+        boolean back = sites.areBothReachable();
+        boolean inSync = back && sites.inSync() && phase != Phase.RETURNING;
+        List<ChecklistItem> checklist = new ArrayList<>();
+        checklist.add(
                 new ChecklistItem(
                         "good",
                         "DR has taken over",
                         "",
                         change == null
                                 ? ""
-                                : PageFormat.exact(change.at())
+                                : PageFormat.timestamp(change.at())
                                         + (change.kind().equals("AUTOMATIC")
                                                 ? ", automatically"
                                                 : ", by " + change.who())));
-        way.add(
+        checklist.add(
                 new ChecklistItem(
                         back ? "good" : "now",
                         "Start the nodes of local",
@@ -202,35 +205,35 @@ public record DrPage(
                         back
                                 ? ""
                                 : "Switch their machines on, as they are. They learn that DR is active, and stay passive: there is no need to isolate them."));
-        way.add(
+        checklist.add(
                 new ChecklistItem(
-                        level ? "good" : back ? "now" : "wait",
+                        inSync ? "good" : back ? "now" : "wait",
                         "Merge and catch up",
-                        report.known()
-                                .filter(r -> !level && r.bytesMissing() > 0)
+                        report.toOptional()
+                                .filter(r -> !inSync && r.bytesMissing() > 0)
                                 .map(r ->
                                         Sizes.of(r.bytesMoved())
                                                 + " of "
                                                 + Sizes.of(r.bytesMissing()))
                                 .orElse(""),
-                        level ? "" : "This is automatic. Only missing data is transferred."));
+                        inSync ? "" : "This is automatic. Only missing data is transferred."));
         if (sites.view().needsSignature()) {
-            way.add(
+            checklist.add(
                     new ChecklistItem(
                             "now", "Review the changes of local, and sign", "", "", "#report"));
         }
-        way.add(
+        checklist.add(
                 new ChecklistItem(
                         "wait",
                         "Switch over to local",
                         "",
                         "At a time you choose. Its button will be here."));
-        return way;
+        return checklist;
     }
 
     /** Returns the problems that block a switchover and that the page does not otherwise show. */
-    public static List<StatusView.Need> obstacles(List<StatusView.Need> needs) {
-        return needs.stream()
+    public static List<StatusView.Need> switchoverBlockers(List<StatusView.Need> problems) {
+        return problems.stream()
                 .filter(n ->
                         List.of("stuck", "not-shipped", "storage-lost", "site-leaves")
                                 .contains(n.kind()))
@@ -238,7 +241,7 @@ public record DrPage(
     }
 
     /** Returns the badge for the outcome of a job in the loss ledger. */
-    public static ChecklistItem fate(LossLedgerView.Entry entry) {
+    public static ChecklistItem outcomeBadge(LossLedgerView.Entry entry) {
         return switch (Objects.requireNonNullElse(entry.resolution(), entry.state())) {
             case "MERGED" -> new ChecklistItem("good", "merged", "", "");
             case "ABORTED", "OPEN" -> new ChecklistItem("", "unfinished: run it again", "", "");
@@ -249,7 +252,7 @@ public record DrPage(
     }
 
     /** The first suspended clients, critical ones first. */
-    public static List<StatusView.ClientState> suspended(StatusView status) {
+    public static List<StatusView.ClientState> suspendedClients(StatusView status) {
         return status.clients().stream()
                 .filter(client -> client.state().equals("SUSPENDED"))
                 .sorted(Comparator.comparing(client -> !client.category().equals("critical")))

@@ -28,55 +28,55 @@ import java.util.stream.Stream;
 /** Serves the pages for DR readiness, data loss and failback. */
 @PageController
 class DrPageController {
-    private static final Duration FRESH = Duration.ofSeconds(1);
-    private static final int SAMPLES = 3;
+    private static final Duration CACHE_TTL = Duration.ofSeconds(1);
+    private static final int REHEARSAL_SAMPLES = 3;
 
     private final BackgroundTask<SwitchoverView> switchover = new BackgroundTask<>();
     private final BackgroundTask<RehearsalView> rehearsal = new BackgroundTask<>();
 
     @Get("/dr")
-    HttpResponse<?> show(ConsoleRequest visit) {
-        boolean seesAll = visit.rights().may(Permission.VIEW);
+    HttpResponse<?> show(ConsoleRequest request) {
+        boolean seesAll = request.rights().may(Permission.VIEW);
         Optional<BackgroundTask.Run<SwitchoverView>> move =
-                switchover.shown(visit.field("move")).filter(_ -> seesAll);
-        SiteStatusSummary sites = visit.sites();
+                switchover.visibleRun(request.field("move")).filter(_ -> seesAll);
+        SiteStatusSummary sites = request.sites();
         boolean loss =
-                sites.tookOver()
+                sites.hasFailedOver()
                         || sites.view().needsSignature()
-                        || visit.field("show").equals("loss");
+                        || request.field("show").equals("loss");
         AnswerOrError<LossLedgerView> ledger =
-                loss ? AnswerOrError.of(visit.api()::lossLedger) : AnswerOrError.not();
+                loss ? AnswerOrError.of(request.api()::lossLedger) : AnswerOrError.empty();
         AnswerOrError<ReconcileView> report =
-                loss && sites.linked()
+                loss && sites.areBothReachable()
                         ? AnswerOrError.of(() ->
-                                visit.recent(
+                                request.cached(
                                                 "reconcile " + sites.phase(),
-                                                FRESH,
+                                                CACHE_TTL,
                                                 NodeApi::reconcileReport)
                                         .value())
-                        : AnswerOrError.not();
+                        : AnswerOrError.empty();
         Optional<BackgroundTask.Run<RehearsalView>> rehearsing =
-                rehearsal.shown(visit.field("rehearsal")).filter(_ -> seesAll);
+                rehearsal.visibleRun(request.field("rehearsal")).filter(_ -> seesAll);
         AnswerOrError<OutlookView> outlook =
-                sites.hasOneSite() ? AnswerOrError.not() : outlook(visit);
-        return visit.page(
+                sites.hasOneSite() ? AnswerOrError.empty() : fetchOutlook(request);
+        return request.render(
                 "dr/dr",
                 new DrPage(
                         sites,
                         outlook,
-                        ahead(visit, outlook),
+                        readinessChecks(request, outlook),
                         ledger,
                         report,
                         move,
-                        FailoverChecklists.steps(move, SwitchoverView::steps, visit.api()),
+                        FailoverChecklists.steps(move, SwitchoverView::steps, request.api()),
                         rehearsing,
-                        move.isPresent() && hasStandIns(visit)));
+                        move.isPresent() && hasStandIns(request)));
     }
 
     /** Also returns true if the answer is unknown, for example while there is no leader. */
-    private static boolean hasStandIns(ConsoleRequest visit) {
+    private static boolean hasStandIns(ConsoleRequest request) {
         try {
-            return visit.api().clients().stream()
+            return request.api().clients().stream()
                     .map(ClientView::facts)
                     .anyMatch(facts -> facts == null || facts.drAddress() != null);
         } catch (ApiException e) {
@@ -84,19 +84,23 @@ class DrPageController {
         }
     }
 
-    static AnswerOrError<OutlookView> outlook(ConsoleRequest visit) {
+    static AnswerOrError<OutlookView> fetchOutlook(ConsoleRequest request) {
         return AnswerOrError.of(() ->
-                visit.recent("outlook " + visit.sites().view().epoch(), FRESH, NodeApi::outlook)
+                request.cached(
+                                "outlook " + request.sites().view().epoch(),
+                                CACHE_TTL,
+                                NodeApi::outlook)
                         .value());
     }
 
-    static List<ChecklistItem> ahead(ConsoleRequest visit, AnswerOrError<OutlookView> outlook) {
-        AnswerOrError<StatusView> asked = AnswerOrError.of(visit::status);
+    static List<ChecklistItem> readinessChecks(
+            ConsoleRequest request, AnswerOrError<OutlookView> outlook) {
+        AnswerOrError<StatusView> asked = AnswerOrError.of(request::status);
         StatusView status = asked.value();
         OutlookView known = outlook.value();
         return status != null && known != null
-                ? FailoverChecklists.ahead(
-                        visit.sites(), known, status.stores(), status.catalogs(), status.needs())
+                ? FailoverChecklists.readinessChecks(
+                        request.sites(), known, status.stores(), status.catalogs(), status.needs())
                 : Stream.of(outlook, asked)
                         .flatMap(a -> Stream.ofNullable(a.error()))
                         .map(e ->
@@ -109,74 +113,82 @@ class DrPageController {
     }
 
     @Post("/dr/switchover")
-    HttpResponse<?> switchOver(ConsoleRequest visit) {
-        DrFormSupport.require(visit, Permission.MOVE);
-        if (!DrFormSupport.confirms(visit, visit.sites().view().name())) {
-            return visit.go("/dr?show=move&wrong=word#move");
+    HttpResponse<?> switchOver(ConsoleRequest request) {
+        DrFormSupport.requirePermission(request, Permission.MOVE);
+        if (!DrFormSupport.isConfirmed(request, request.sites().view().name())) {
+            return request.redirect("/dr?show=move&wrong=word#move");
         }
-        if (!DrFormSupport.isOfNow(visit)) {
-            return visit.go(
+        if (!DrFormSupport.isCurrentEpoch(request)) {
+            return request.redirect(
                     PageLinks.to(
                             "/dr",
                             "move",
-                            switchover.newest().map(BackgroundTask.Run::id).orElse(null),
+                            switchover.latestRun().map(BackgroundTask.Run::id).orElse(null),
                             "wrong",
                             "epoch"));
         }
-        NodeApi api = visit.api();
-        String name = visit.name();
-        String to = visit.sites().passive().site();
+        NodeApi api = request.api();
+        String name = request.userName();
+        String to = request.sites().passive().site();
         UUID move =
-                switchover.begin(
-                        visit.now(),
+                switchover.startIfIdle(
+                        request.now(),
                         id ->
                                 api.switchover(
                                         new Requests.Switchover(
-                                                to, name, DrFormSupport.REASON, id, null, null)));
-        return visit.go(PageLinks.to("/dr", "move", move));
+                                                to,
+                                                name,
+                                                DrFormSupport.AUDIT_REASON,
+                                                id,
+                                                null,
+                                                null)));
+        return request.redirect(PageLinks.to("/dr", "move", move));
     }
 
     @Post("/dr/report/{item}/{version}")
-    HttpResponse<?> apply(ConsoleRequest visit, UUID item, long version) {
-        DrFormSupport.require(visit, Permission.MOVE);
-        ReconcileView.Setting made =
-                visit.api()
-                        .reconcileApply(new Requests.Reapply(item, version, visit.name()))
+    HttpResponse<?> reapplyChange(ConsoleRequest request, UUID item, long version) {
+        DrFormSupport.requirePermission(request, Permission.MOVE);
+        ReconcileView.Setting applied =
+                request.api()
+                        .reconcileApply(new Requests.Reapply(item, version, request.userName()))
                         .result();
-        return visit.done(
+        return request.redirectWithToast(
                 "/dr#report",
-                "The change of " + made.type() + " " + made.resource() + " is applied");
+                "The change of " + applied.type() + " " + applied.resource() + " is applied");
     }
 
     @Post("/dr/sign")
-    HttpResponse<?> sign(ConsoleRequest visit) {
-        DrFormSupport.require(visit, Permission.MOVE);
-        if (!DrFormSupport.confirms(visit, visit.sites().view().name())) {
-            return visit.go("/dr?wrong=word#report");
+    HttpResponse<?> signReport(ConsoleRequest request) {
+        DrFormSupport.requirePermission(request, Permission.MOVE);
+        if (!DrFormSupport.isConfirmed(request, request.sites().view().name())) {
+            return request.redirect("/dr?wrong=word#report");
         }
-        if (!DrFormSupport.isOfNow(visit)) {
-            return visit.go("/dr?wrong=epoch#report");
+        if (!DrFormSupport.isCurrentEpoch(request)) {
+            return request.redirect("/dr?wrong=epoch#report");
         }
 
-        visit.api().reconcileSign(new Requests.Sign(visit.name(), DrFormSupport.REASON, null));
-        return visit.done("/dr", "The report is signed");
+        request.api()
+                .reconcileSign(
+                        new Requests.Sign(request.userName(), DrFormSupport.AUDIT_REASON, null));
+        return request.redirectWithToast("/dr", "The report is signed");
     }
 
     @Post("/dr/rehearse")
-    HttpResponse<?> rehearse(ConsoleRequest visit) {
-        DrFormSupport.require(visit, Permission.MOVE);
-        NodeApi api = visit.api();
+    HttpResponse<?> rehearse(ConsoleRequest request) {
+        DrFormSupport.requirePermission(request, Permission.MOVE);
+        NodeApi api = request.api();
         UUID run =
-                rehearsal.begin(
-                        visit.now(), id -> api.rehearse(new Requests.Rehearsal(SAMPLES, id)));
-        return visit.go(PageLinks.to("/dr", "rehearsal", run) + "#rehearsals");
+                rehearsal.startIfIdle(
+                        request.now(),
+                        id -> api.rehearse(new Requests.Rehearsal(REHEARSAL_SAMPLES, id)));
+        return request.redirect(PageLinks.to("/dr", "rehearsal", run) + "#rehearsals");
     }
 
     @Get("/dr/rehearsals/{id}")
-    HttpResponse<?> report(ConsoleRequest visit, UUID id) {
-        return visit.page(
+    HttpResponse<?> showRehearsal(ConsoleRequest request, UUID id) {
+        return request.render(
                 "dr/rehearsal",
-                visit.api().resources(Resource.Type.REHEARSAL.word()).stream()
+                request.api().resources(Resource.Type.REHEARSAL.word()).stream()
                         .filter(r -> r.id().equals(id))
                         .findFirst()
                         .orElseThrow(() ->

@@ -20,21 +20,21 @@ import org.jspecify.annotations.Nullable;
 
 /** The checklists before and during a change of the active site. */
 public final class FailoverChecklists {
-    private static final int NAMED = 6;
+    private static final int MAX_LISTED_NAMES = 6;
 
     private FailoverChecklists() {}
 
     /** Returns the expected effects of a failover to the passive site now. */
-    static List<ChecklistItem> ahead(
+    static List<ChecklistItem> readinessChecks(
             SiteStatusSummary sites,
             OutlookView outlook,
             List<StatusView.Store> stores,
             List<StatusView.CatalogState> catalogs,
-            List<StatusView.Need> needs) {
+            List<StatusView.Need> problems) {
         String to = SiteStatusSummary.name(sites.passive());
         List<ChecklistItem> checks = new ArrayList<>();
         checks.add(
-                needs.stream()
+                problems.stream()
                         .filter(n ->
                                 n.kind().equals("damage")
                                         && n.subject().endsWith(" " + sites.passive().site()))
@@ -47,7 +47,8 @@ public final class FailoverChecklists {
                                         n.what(),
                                         "/storage"))
                         .orElseGet(() ->
-                                restores(sites.passive(), outlook.unmapped(), stores, catalogs)));
+                                restoreCheck(
+                                        sites.passive(), outlook.unmapped(), stores, catalogs)));
         List<String> silent =
                 sites.passive().nodes().stream()
                         .filter(n -> n.role() == null)
@@ -59,7 +60,7 @@ public final class FailoverChecklists {
                             2 * silent.size() > sites.passive().nodes().size() ? "bad" : "warn",
                             "Nodes at " + to + " do not answer",
                             silent.size() + " of " + sites.passive().nodes().size(),
-                            some(silent),
+                            summarizeNames(silent),
                             "/cluster"));
         }
         if (outlook.goOn() > 0 && checks.stream().noneMatch(c -> c.tone().equals("bad"))) {
@@ -77,7 +78,7 @@ public final class FailoverChecklists {
                             "warn",
                             "Critical, but without an address at DR",
                             PageFormat.count(outlook.criticalWaiting().size(), "client"),
-                            some(outlook.criticalWaiting()),
+                            summarizeNames(outlook.criticalWaiting()),
                             "/clients?show=critical"));
         }
         if (outlook.othersWaiting() > 0) {
@@ -89,11 +90,11 @@ public final class FailoverChecklists {
                             "",
                             "/clients"));
         }
-        checks.add(loss(sites, outlook.atRisk()));
+        checks.add(dataLossCheck(sites, outlook.atRisk()));
         return checks;
     }
 
-    private static ChecklistItem restores(
+    private static ChecklistItem restoreCheck(
             StandingView.Side side,
             List<IdentifierView> unmapped,
             List<StatusView.Store> stores,
@@ -104,7 +105,7 @@ public final class FailoverChecklists {
                     "bad",
                     "The Replication table lacks some addresses at " + to,
                     PageFormat.count(unmapped.size()) + " missing",
-                    some(unmapped.stream().map(IdentifierView::logical).toList()),
+                    summarizeNames(unmapped.stream().map(IdentifierView::logical).toList()),
                     "/replication");
         }
         List<String> dead =
@@ -127,19 +128,21 @@ public final class FailoverChecklists {
                         "bad",
                         "Restores and backups at " + to + " would fail",
                         "",
-                        "No answer from " + some(dead),
+                        "No answer from " + summarizeNames(dead),
                         "/storage");
     }
 
     /** Describes the possible data loss. Never promises that there is none while the active site is unreachable. */
-    private static ChecklistItem loss(SiteStatusSummary sites, List<LossLedgerView.Entry> atRisk) {
+    private static ChecklistItem dataLossCheck(
+            SiteStatusSummary sites, List<LossLedgerView.Entry> atRisk) {
         String count = atRisk.isEmpty() ? "" : PageFormat.count(atRisk.size(), "job");
-        String whose = some(atRisk.stream().map(LossLedgerView.Entry::clientName).toList());
+        String clientNames =
+                summarizeNames(atRisk.stream().map(LossLedgerView.Entry::clientName).toList());
         Moment since = sites.active().silentSince();
         if (since != null) {
             String after =
                     sites.active().heard() && sites.inSync()
-                            ? "after " + PageFormat.exact(since)
+                            ? "after " + PageFormat.timestamp(since)
                             : "since both sites were last in sync";
             return new ChecklistItem(
                     "warn",
@@ -147,14 +150,14 @@ public final class FailoverChecklists {
                     count,
                     (atRisk.isEmpty()
                                     ? "No backup is known to be missing."
-                                    : "Incomplete here: " + whose + ".")
+                                    : "Incomplete here: " + clientNames + ".")
                             + " What is lost comes back with that site, if its disks survive.");
         }
-        if (sites.linked() && sites.inSync()) {
+        if (sites.areBothReachable() && sites.inSync()) {
             return atRisk.isEmpty()
                     ? new ChecklistItem("good", "Nothing would be lost", "", "")
                     : new ChecklistItem(
-                            "warn", "Running, or not at both sites", count, whose, "/jobs");
+                            "warn", "Running, or not at both sites", count, clientNames, "/jobs");
         }
         return new ChecklistItem(
                 "warn",
@@ -162,37 +165,39 @@ public final class FailoverChecklists {
                         + SiteStatusSummary.name(sites.passive())
                         + " would be lost",
                 count,
-                whose,
+                clientNames,
                 "/jobs");
     }
 
     /** Returns the steps of a failover or switchover: from its result or, while it runs, from the node's progress. */
     static <T> List<ChecklistItem> steps(
             Optional<BackgroundTask.Run<T>> move,
-            Function<T, List<StepView>> ofAnswer,
+            Function<T, List<StepView>> stepsOfResult,
             NodeApi api) {
         if (move.isEmpty()) {
             return List.of();
         }
         T answer = move.get().result();
         if (answer != null) {
-            return ofAnswer.apply(answer).stream().map(FailoverChecklists::step).toList();
+            return stepsOfResult.apply(answer).stream()
+                    .map(FailoverChecklists::completedStep)
+                    .toList();
         }
         if (!move.get().running()) {
             return List.of();
         }
-        Optional<MoveView> soFar = AnswerOrError.of(() -> api.move(move.get().id())).known();
+        Optional<MoveView> soFar = AnswerOrError.of(() -> api.move(move.get().id())).toOptional();
         return Stream.concat(
                         soFar.stream()
                                 .flatMap(m -> m.steps().stream())
-                                .map(FailoverChecklists::step),
+                                .map(FailoverChecklists::completedStep),
                         Stream.of(
                                 soFar.filter(m -> !m.doing().isEmpty())
                                         .map(m ->
                                                 new ChecklistItem(
                                                         "now",
                                                         "The node " + m.doing(),
-                                                        millis(m.doingMillis()),
+                                                        formatMillis(m.doingMillis()),
                                                         ""))
                                         .orElse(
                                                 new ChecklistItem(
@@ -200,23 +205,23 @@ public final class FailoverChecklists {
                 .toList();
     }
 
-    private static ChecklistItem step(StepView step) {
-        return new ChecklistItem("good", step.title(), millis(step.millis()), "");
+    private static ChecklistItem completedStep(StepView step) {
+        return new ChecklistItem("good", step.title(), formatMillis(step.millis()), "");
     }
 
     /** Formats a duration as {@code 7 ms} or {@code 1.8 s}, and null as a dash. */
-    public static String millis(@Nullable Long millis) {
+    public static String formatMillis(@Nullable Long millis) {
         return millis == null
                 ? "–"
-                : millis < 1000 ? millis + " ms" : PageFormat.span(millis / 1000.0);
+                : millis < 1000 ? millis + " ms" : PageFormat.duration(millis / 1000.0);
     }
 
     /** Joins the first few distinct names, followed by the number of the rest. */
-    public static String some(List<String> names) {
+    public static String summarizeNames(List<String> names) {
         List<String> all = names.stream().distinct().toList();
-        return String.join(", ", all.stream().limit(NAMED).toList())
-                + (all.size() > NAMED
-                        ? " and " + PageFormat.count(all.size() - NAMED) + " more"
+        return String.join(", ", all.stream().limit(MAX_LISTED_NAMES).toList())
+                + (all.size() > MAX_LISTED_NAMES
+                        ? " and " + PageFormat.count(all.size() - MAX_LISTED_NAMES) + " more"
                         : "");
     }
 }

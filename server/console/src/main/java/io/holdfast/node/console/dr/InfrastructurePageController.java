@@ -21,33 +21,35 @@ import java.util.function.Function;
 /** Serves the pages for nodes, stores and catalogs. */
 @PageController
 class InfrastructurePageController {
-    private static final Duration FRESH = Duration.ofSeconds(5);
+    private static final Duration CACHE_TTL = Duration.ofSeconds(5);
 
     /** For queries that contact every store. */
-    private static final Duration SLOW = Duration.ofMinutes(1);
+    private static final Duration SLOW_QUERY_TTL = Duration.ofMinutes(1);
 
-    private final BackgroundTask<List<GcPlanView.Store>> plan = new BackgroundTask<>();
+    private final BackgroundTask<List<GcPlanView.Store>> gcPlanTask = new BackgroundTask<>();
 
     @Get("/cluster")
-    HttpResponse<?> cluster(ConsoleRequest visit) {
-        return visit.page(
+    HttpResponse<?> showCluster(ConsoleRequest request) {
+        return request.render(
                 "dr/cluster",
-                new ClusterPage(visit.sites(), visit.status().members(), visit.status().needs()));
+                new ClusterPage(
+                        request.sites(), request.status().members(), request.status().needs()));
     }
 
     @Get("/catalogs")
-    HttpResponse<?> catalogs(ConsoleRequest visit) {
-        DrFormSupport.require(visit, Permission.VIEW);
-        return visit.page(
-                "dr/catalogs", new CatalogsPage(visit.status().catalogs(), visit.status().needs()));
+    HttpResponse<?> showCatalogs(ConsoleRequest request) {
+        DrFormSupport.requirePermission(request, Permission.VIEW);
+        return request.render(
+                "dr/catalogs",
+                new CatalogsPage(request.status().catalogs(), request.status().needs()));
     }
 
     @Get("/storage")
-    HttpResponse<?> storage(ConsoleRequest visit) {
-        DrFormSupport.require(visit, Permission.VIEW);
+    HttpResponse<?> showStorage(ConsoleRequest request) {
+        DrFormSupport.requirePermission(request, Permission.VIEW);
         AnswerOrError<GcView> gc =
-                visit.sites().hasLeader()
-                        ? ask(visit, "gc", SLOW, NodeApi::gc)
+                request.sites().hasLeader()
+                        ? cachedQuery(request, "gc", SLOW_QUERY_TTL, NodeApi::gc)
                         : new AnswerOrError<>(
                                 null,
                                 new ApiException(
@@ -55,38 +57,44 @@ class InfrastructurePageController {
                                         "Only the leader of the active site knows it, and none answers.",
                                         ""));
         AnswerOrError<List<ResourceView>> devices =
-                ask(visit, "devices", FRESH, api -> api.resources(Resource.Type.DEVICE.word()));
-        return visit.page(
+                cachedQuery(
+                        request,
+                        "devices",
+                        CACHE_TTL,
+                        api -> api.resources(Resource.Type.DEVICE.word()));
+        return request.render(
                 "dr/storage",
                 new StoragePage(
-                        visit.status().stores(),
-                        visit.status().needs(),
+                        request.status().stores(),
+                        request.status().needs(),
                         devices,
                         gc,
-                        ask(visit, "endings", FRESH, NodeApi::endings),
-                        ask(visit, "holds", FRESH, NodeApi::holds),
-                        ask(visit, "forecasts", SLOW, NodeApi::storeForecasts),
+                        cachedQuery(request, "endings", CACHE_TTL, NodeApi::endings),
+                        cachedQuery(request, "holds", CACHE_TTL, NodeApi::holds),
+                        cachedQuery(request, "forecasts", SLOW_QUERY_TTL, NodeApi::storeForecasts),
                         AnswerOrError.of(() ->
-                                visit.kept("history", api -> api.history(HistoryApi.Period.MONTH))
+                                request.cachedUntilChange(
+                                                "history",
+                                                api -> api.history(HistoryApi.Period.MONTH))
                                         .value())));
     }
 
     /** The plan makes each store walk all its backups, so it is computed only on demand, and one at a time. */
     @Get("/storage/why")
-    HttpResponse<?> why(ConsoleRequest visit) {
-        DrFormSupport.require(visit, Permission.VIEW);
+    HttpResponse<?> showGcPlan(ConsoleRequest request) {
+        DrFormSupport.requirePermission(request, Permission.VIEW);
         Optional<BackgroundTask.Run<List<GcPlanView.Store>>> run =
-                plan.newest().filter(_ -> !visit.field("plan").isEmpty());
+                gcPlanTask.latestRun().filter(_ -> !request.field("plan").isEmpty());
         if (run.isPresent()) {
-            return visit.page("dr/why", run.get());
+            return request.render("dr/why", run.get());
         }
-        NodeApi api = visit.api();
-        return visit.go(
+        NodeApi api = request.api();
+        return request.redirect(
                 PageLinks.to(
                         "/storage/why",
                         "plan",
-                        plan.begin(
-                                visit.now(),
+                        gcPlanTask.startIfIdle(
+                                request.now(),
                                 _ ->
                                         api.gcPlan().stores().stream()
                                                 .map(InfrastructurePageController::withoutPieces)
@@ -105,8 +113,8 @@ class InfrastructurePageController {
                 s.bucket());
     }
 
-    private static <T> AnswerOrError<T> ask(
-            ConsoleRequest visit, String question, Duration fresh, Function<NodeApi, T> call) {
-        return AnswerOrError.of(() -> visit.recent("storage " + question, fresh, call).value());
+    private static <T> AnswerOrError<T> cachedQuery(
+            ConsoleRequest request, String queryKey, Duration maxAge, Function<NodeApi, T> call) {
+        return AnswerOrError.of(() -> request.cached("storage " + queryKey, maxAge, call).value());
     }
 }

@@ -11,22 +11,22 @@ import java.util.Objects;
  *
  * @param nextLink the URL of the next page; on the last page, that of the first
  */
-public record PagedRows<T>(List<T> shown, int before, int all, String next) {
-    private static final int MOST = 50;
+public record PagedRows<T>(List<T> rows, int offset, int total, String nextLink) {
+    private static final int PAGE_SIZE = 50;
 
     /** Returns the page of rows that the URL selects. */
-    public static <T> PagedRows<T> of(ConsoleRequest visit, String section, List<T> all) {
-        int wanted = Objects.requireNonNullElse(Ints.tryParse(visit.field(section)), 0);
+    public static <T> PagedRows<T> of(ConsoleRequest request, String section, List<T> all) {
+        int wanted = Objects.requireNonNullElse(Ints.tryParse(request.field(section)), 0);
         int from = wanted < 0 || wanted >= all.size() ? 0 : wanted;
-        int to = Math.min(all.size(), from + MOST);
+        int to = Math.min(all.size(), from + PAGE_SIZE);
         return new PagedRows<>(
                 all.subList(from, to),
                 from,
                 all.size(),
                 PageLinks.to(
-                                visit.request().getPath(),
+                                request.httpRequest().getPath(),
                                 "show",
-                                visit.field("show"),
+                                request.field("show"),
                                 section,
                                 to < all.size() ? to : null)
                         + "#"

@@ -27,15 +27,15 @@ import java.util.Set;
  */
 public record StoragePage(
         List<Store> stores,
-        List<Need> needs,
+        List<Need> problems,
         AnswerOrError<List<ResourceView>> devices,
         AnswerOrError<GcView> gc,
         AnswerOrError<List<EndingView>> endings,
         AnswerOrError<List<HoldView>> holds,
         AnswerOrError<List<StoreForecast>> forecasts,
         AnswerOrError<HistoryView> history) {
-    private static final int BIGGEST = 10;
-    private static final Set<String> KINDS =
+    private static final int MAX_LISTED_CLIENTS = 10;
+    private static final Set<String> STORAGE_PROBLEM_KINDS =
             Set.of(
                     "storage-lost",
                     "damage",
@@ -52,51 +52,56 @@ public record StoragePage(
     public StoragePage {
         Set<String> seen = new HashSet<>();
         stores = stores.stream().filter(s -> seen.add(s.endpoint())).toList();
-        needs =
-                needs.stream()
-                        .filter(n -> KINDS.contains(n.kind()) || n.subject().startsWith("storage"))
+        problems =
+                problems.stream()
+                        .filter(n ->
+                                STORAGE_PROBLEM_KINDS.contains(n.kind())
+                                        || n.subject().startsWith("storage"))
                         .toList();
     }
 
-    public PageHeadline head() {
+    public PageHeadline headline() {
         if (stores.isEmpty()) {
             return new PageHeadline(
                     "This node knows of no store", "Add a device (a backup target) first.");
         }
-        List<String> silent = stores.stream().filter(s -> !s.reachable()).map(Store::site).toList();
-        if (!silent.isEmpty()) {
+        List<String> unreachable =
+                stores.stream().filter(s -> !s.reachable()).map(Store::site).toList();
+        if (!unreachable.isEmpty()) {
             return new PageHeadline(
                     "No answer from "
-                            + (silent.size() == 1 ? "the store" : silent.size() + " stores")
+                            + (unreachable.size() == 1
+                                    ? "the store"
+                                    : unreachable.size() + " stores")
                             + " at "
-                            + FailoverChecklists.some(silent),
+                            + FailoverChecklists.summarizeNames(unreachable),
                     "Start the node that serves it. If its disks are lost while its site is active, use the other site's store.");
         }
         Store tightest =
                 stores.stream().min(Comparator.comparingLong(Store::freeBytes)).orElseThrow();
-        String room =
+        String usage =
                 Sizes.of(tightest.packBytes())
                         + " stored, "
                         + Sizes.of(tightest.freeBytes())
                         + " free";
-        if (!needs.isEmpty()) {
+        if (!problems.isEmpty()) {
             return new PageHeadline(
-                    has("damage") ? "A store is damaged" : "The stores need attention",
-                    "At " + tightest.site() + ": " + room + ".");
+                    hasProblem("damage") ? "A store is damaged" : "The stores need attention",
+                    "At " + tightest.site() + ": " + usage + ".");
         }
         return new PageHeadline(
-                room,
+                usage,
                 (stores.size() > 1 ? "That is the store with the least free space. " : "")
                         + "Verified monthly. No errors found.");
     }
 
-    public boolean has(String kind) {
-        return needs.stream().anyMatch(n -> n.kind().equals(kind));
+    public boolean hasProblem(String kind) {
+        return problems.stream().anyMatch(n -> n.kind().equals(kind));
     }
 
     /** Describes when the store will be full, or why that is unknown. */
-    public String outlook(Store store) {
-        return forecasts.known().stream()
+    public String capacityForecast(Store store) {
+        return forecasts.toOptional().stream()
                 .flatMap(List::stream)
                 .filter(f -> f.endpoint().equals(store.endpoint()))
                 .map(StoreForecast::sentence)
@@ -105,9 +110,9 @@ public record StoragePage(
     }
 
     /** The size of all backups, what they take on a site's disks, and the ratio of the two. */
-    public String savings(String site) {
+    public String savingsSummary(String site) {
         List<Store> there = stores.stream().filter(store -> store.site().equals(site)).toList();
-        Optional<Long> backups = history.known().flatMap(StoragePage::backupBytes);
+        Optional<Long> backups = history.toOptional().flatMap(StoragePage::backupBytes);
         if (backups.isEmpty() || there.isEmpty() || !there.stream().allMatch(Store::reachable)) {
             return "The size of all backups is not known at the moment.";
         }
@@ -139,16 +144,16 @@ public record StoragePage(
     }
 
     /** The clients whose backups are largest, the biggest first. */
-    public static List<HistoryView.Client> biggest(HistoryView history) {
+    public static List<HistoryView.Client> largestClients(HistoryView history) {
         return history.clients().stream()
                 .filter(client -> size(client) > 0)
                 .sorted(Comparator.comparingLong(StoragePage::size).reversed())
-                .limit(BIGGEST)
+                .limit(MAX_LISTED_CLIENTS)
                 .toList();
     }
 
     /** Returns the status of garbage collection: what it waits for, and a line for each store. */
-    public static List<ChecklistItem> collection(GcView gc) {
+    public static List<ChecklistItem> gcChecklist(GcView gc) {
         List<ChecklistItem> lines = new ArrayList<>();
         gc.waits()
                 .forEach(why ->
@@ -174,7 +179,7 @@ public record StoragePage(
                                 name + " has marked unused data",
                                 figure,
                                 "It is deleted once marked twice, "
-                                        + PageFormat.span((double) store.graceSeconds())
+                                        + PageFormat.duration((double) store.graceSeconds())
                                         + " apart."));
             } else {
                 lines.add(

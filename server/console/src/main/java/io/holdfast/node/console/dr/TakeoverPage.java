@@ -22,13 +22,13 @@ import org.jspecify.annotations.Nullable;
 public record TakeoverPage(
         SiteStatusSummary sites,
         AnswerOrError<PreflightView> preflight,
-        Optional<BackgroundTask.Run<FailoverView>> move,
-        boolean insists,
+        Optional<BackgroundTask.Run<FailoverView>> failover,
+        boolean forceRequested,
         boolean wasLost,
-        List<ChecklistItem> ahead,
+        List<ChecklistItem> readinessChecks,
         List<ChecklistItem> steps) {
     /** The confirmation to type instead of the cluster's name, to override the preflight check. */
-    static final String FORCE = "force";
+    static final String FORCE_WORD = "force";
 
     public enum State {
         /** The other site is unreachable: the page offers the failover. */
@@ -48,69 +48,73 @@ public record TakeoverPage(
     }
 
     public State state() {
-        if (move.filter(BackgroundTask.Run::running).isPresent()
-                || SiteStatusSummary.takesOver(sites.here())) {
+        if (failover.filter(BackgroundTask.Run::running).isPresent()
+                || SiteStatusSummary.isTakingOver(sites.thisSite())) {
             return State.RUNNING;
         }
-        if (done().isPresent()) {
+        if (failoverResult().isPresent()) {
             return State.DONE;
         }
-        if (sites.hasOneSite() || sites.is(sites.here()).equals("active")) {
-            return sites.tookOver() ? State.DONE : State.NOTHING;
+        if (sites.hasOneSite() || sites.statusLabel(sites.thisSite()).equals("active")) {
+            return sites.hasFailedOver() ? State.DONE : State.NOTHING;
         }
         PreflightView.Verdict verdict =
-                preflight.known().map(PreflightView::verdict).orElse(PreflightView.Verdict.ALLOWED);
+                preflight
+                        .toOptional()
+                        .map(PreflightView::verdict)
+                        .orElse(PreflightView.Verdict.ALLOWED);
         if (verdict == PreflightView.Verdict.REFUSED) {
             return State.REFUSED;
         }
-        if (sites.linked()) {
-            return insists ? State.NEEDS_FORCE : State.ANSWERS;
+        if (sites.areBothReachable()) {
+            return forceRequested ? State.NEEDS_FORCE : State.ANSWERS;
         }
         return verdict == PreflightView.Verdict.ALLOWED ? State.LOST : State.NEEDS_FORCE;
     }
 
     public String title() {
-        String there = "The " + SiteStatusSummary.name(sites.there()) + " site";
+        String there = "The " + SiteStatusSummary.name(sites.otherSite()) + " site";
         return switch (state()) {
-            case LOST, NEEDS_FORCE -> there + (sites.linked() ? " is alive" : " does not answer");
+            case LOST, NEEDS_FORCE ->
+                    there + (sites.areBothReachable() ? " is alive" : " does not answer");
             case ANSWERS -> there + (wasLost ? " answers again" : " answers");
             case REFUSED -> "Node " + sites.view().node() + " cannot take over now";
-            case RUNNING -> "Taking over at " + SiteStatusSummary.name(sites.here()) + " …";
-            case DONE -> SiteStatusSummary.title(sites.here()) + " has taken over";
+            case RUNNING -> "Taking over at " + SiteStatusSummary.name(sites.thisSite()) + " …";
+            case DONE -> SiteStatusSummary.capitalizedName(sites.thisSite()) + " has taken over";
             case NOTHING -> "There is nothing to take over here";
         };
     }
 
     /** Returns the failover's result while its epoch is the current one. */
-    public Optional<FailoverView> done() {
-        return move.map(BackgroundTask.Run::result)
+    public Optional<FailoverView> failoverResult() {
+        return failover.map(BackgroundTask.Run::result)
                 .filter(done -> done.epoch().equals(sites.view().epoch()));
     }
 
-    public @Nullable ApiException error() {
-        return move.map(BackgroundTask.Run::error).orElse(null);
+    public @Nullable ApiException failoverError() {
+        return failover.map(BackgroundTask.Run::error).orElse(null);
     }
 
-    public String word() {
-        return state() == State.NEEDS_FORCE ? FORCE : sites.view().name();
+    public String confirmationWord() {
+        return state() == State.NEEDS_FORCE ? FORCE_WORD : sites.view().name();
     }
 
     /** Returns the preflight check's objections. */
     public List<String> refusals() {
-        return preflight.known().map(PreflightView::refusals).orElse(List.of());
+        return preflight.toOptional().map(PreflightView::refusals).orElse(List.of());
     }
 
     /** Returns the equivalent {@code holdfast} command. */
     public String command() {
         String plain =
-                sites.here().site().equals("dr")
+                sites.thisSite().site().equals("dr")
                         ? "holdfast failover"
                         : "holdfast failover --site local";
         return state() == State.NEEDS_FORCE ? plain + " --force" : plain;
     }
 
     /** Returns the contact's {@code tel:} link, without the domestic prefix in numbers such as {@code +49 (0)30 1}. */
-    public static String dial(StandingView.Contact contact) {
+    public static String phoneLink(StandingView.Contact contact) {
         String phone = contact.phone();
         return "tel:"
                 + (phone.startsWith("+") ? phone.replace("(0)", "") : phone)

@@ -21,97 +21,100 @@ import java.util.UUID;
 /** Serves the pages for failing over to this node's site. Needs neither a leader nor the other site. */
 @PageController
 class TakeoverPageController {
-    private static final Duration LATELY = Duration.ofHours(1);
-    private static final Duration FRESH = Duration.ofSeconds(5);
+    private static final Duration RECENT_LOSS_WINDOW = Duration.ofHours(1);
+    private static final Duration PREFLIGHT_TTL = Duration.ofSeconds(5);
 
     private final BackgroundTask<FailoverView> takeover = new BackgroundTask<>();
-    private volatile Instant lost = Instant.EPOCH;
+    private volatile Instant siteLastSeenLostAt = Instant.EPOCH;
 
     @Get("/takeover")
-    HttpResponse<?> show(ConsoleRequest visit) {
-        Optional<BackgroundTask.Run<FailoverView>> move = takeover.shown(visit.field("move"));
-        SiteStatusSummary sites = visit.sites();
-        if (SiteStatusSummary.isSilent(sites.there())) {
-            lost = visit.now();
+    HttpResponse<?> show(ConsoleRequest request) {
+        Optional<BackgroundTask.Run<FailoverView>> move =
+                takeover.visibleRun(request.field("move"));
+        SiteStatusSummary sites = request.sites();
+        if (SiteStatusSummary.isSilent(sites.otherSite())) {
+            siteLastSeenLostAt = request.now();
         }
         boolean open =
                 move.filter(BackgroundTask.Run::running).isEmpty()
-                        && !sites.is(sites.here()).equals("active");
+                        && !sites.statusLabel(sites.thisSite()).equals("active");
         // A cached verdict is invalid once a node has joined, left or changed its role.
-        String question =
+        String queryKey =
                 "preflight "
-                        + sites.here().nodes()
-                        + sites.there().nodes()
+                        + sites.thisSite().nodes()
+                        + sites.otherSite().nodes()
                         + sites.view().hasRecord();
         AnswerOrError<PreflightView> preflight =
                 open
                         ? AnswerOrError.of(() ->
-                                visit.recent(question, FRESH, NodeApi::failoverPreflight).value())
-                        : AnswerOrError.not();
-        return visit.page(
+                                request.cached(queryKey, PREFLIGHT_TTL, NodeApi::failoverPreflight)
+                                        .value())
+                        : AnswerOrError.empty();
+        return request.render(
                 "dr/takeover",
                 new TakeoverPage(
                         sites,
                         preflight,
                         move,
-                        !visit.field("force").isEmpty(),
-                        lost.plus(LATELY).isAfter(visit.now()),
-                        open ? ahead(visit, sites) : List.of(),
-                        FailoverChecklists.steps(move, FailoverView::steps, visit.api())));
+                        !request.field("force").isEmpty(),
+                        siteLastSeenLostAt.plus(RECENT_LOSS_WINDOW).isAfter(request.now()),
+                        open ? readinessChecks(request, sites) : List.of(),
+                        FailoverChecklists.steps(move, FailoverView::steps, request.api())));
     }
 
-    private static List<ChecklistItem> ahead(ConsoleRequest visit, SiteStatusSummary sites) {
-        if (sites.here().equals(sites.active())) {
+    private static List<ChecklistItem> readinessChecks(
+            ConsoleRequest request, SiteStatusSummary sites) {
+        if (sites.thisSite().equals(sites.active())) {
             return List.of(
                     new ChecklistItem(
                             "good",
-                            SiteStatusSummary.title(sites.here())
+                            SiteStatusSummary.capitalizedName(sites.thisSite())
                                     + " continues alone with the data it has",
                             "",
                             ""),
                     new ChecklistItem(
                             "warn",
                             "If "
-                                    + SiteStatusSummary.name(sites.there())
+                                    + SiteStatusSummary.name(sites.otherSite())
                                     + " is active meanwhile, both sites will be active",
                             "",
                             "When they reconnect, one of them is fenced, and its backups are merged."));
         }
-        return DrPageController.ahead(visit, DrPageController.outlook(visit));
+        return DrPageController.readinessChecks(request, DrPageController.fetchOutlook(request));
     }
 
     @Post("/takeover")
-    HttpResponse<?> takeOver(ConsoleRequest visit) {
-        DrFormSupport.require(visit, Permission.MOVE);
-        boolean force = !visit.field("force").isEmpty();
-        if (!DrFormSupport.confirms(
-                visit, force ? TakeoverPage.FORCE : visit.sites().view().name())) {
-            return visit.go(
-                    PageLinks.to("/takeover", "force", visit.field("force"), "wrong", "word"));
+    HttpResponse<?> takeOver(ConsoleRequest request) {
+        DrFormSupport.requirePermission(request, Permission.MOVE);
+        boolean force = !request.field("force").isEmpty();
+        if (!DrFormSupport.isConfirmed(
+                request, force ? TakeoverPage.FORCE_WORD : request.sites().view().name())) {
+            return request.redirect(
+                    PageLinks.to("/takeover", "force", request.field("force"), "wrong", "word"));
         }
-        if (!DrFormSupport.isOfNow(visit)) {
-            return visit.go(
+        if (!DrFormSupport.isCurrentEpoch(request)) {
+            return request.redirect(
                     PageLinks.to(
                             "/takeover",
                             "move",
-                            takeover.newest().map(BackgroundTask.Run::id).orElse(null),
+                            takeover.latestRun().map(BackgroundTask.Run::id).orElse(null),
                             "wrong",
                             "epoch"));
         }
-        NodeApi api = visit.api();
-        String name = visit.name();
+        NodeApi api = request.api();
+        String name = request.userName();
         UUID move =
-                takeover.begin(
-                        visit.now(),
+                takeover.startIfIdle(
+                        request.now(),
                         id ->
                                 api.failover(
                                         new Requests.Failover(
-                                                force, name, DrFormSupport.REASON, id)));
-        return visit.go(PageLinks.to("/takeover", "move", move));
+                                                force, name, DrFormSupport.AUDIT_REASON, id)));
+        return request.redirect(PageLinks.to("/takeover", "move", move));
     }
 
     @Get("/takeover/later")
-    HttpResponse<?> later(ConsoleRequest visit) {
-        return visit.go("/").cookie(TakeoverRedirectRule.later(visit));
+    HttpResponse<?> postpone(ConsoleRequest request) {
+        return request.redirect("/").cookie(TakeoverRedirectRule.postponeCookie(request));
     }
 }

@@ -13,36 +13,37 @@ import java.util.Optional;
 /** Redirects users who may fail over to the takeover page once the active site is lost. */
 @Singleton
 final class TakeoverRedirectRule implements PageRedirectRule {
-    private static final String LATER = "__Host-later";
+    private static final String POSTPONE_COOKIE = "__Host-later";
 
     /** Never redirected, so that users can still sign in and out. */
-    private static final List<String> FREE = List.of("/takeover", "/account", "/login", "/logout");
+    private static final List<String> EXEMPT_PATHS =
+            List.of("/takeover", "/account", "/login", "/logout");
 
     @Override
-    public Optional<String> instead(ConsoleRequest visit) {
-        boolean now =
-                FREE.stream().noneMatch(visit.request().getPath()::startsWith)
-                        && visit.rights().may(Permission.MOVE)
-                        && visit.sites().isTimeToTakeOver()
-                        && visit.request()
+    public Optional<String> redirectPath(ConsoleRequest request) {
+        boolean redirect =
+                EXEMPT_PATHS.stream().noneMatch(request.httpRequest().getPath()::startsWith)
+                        && request.rights().may(Permission.MOVE)
+                        && request.sites().isTimeToTakeOver()
+                        && request.httpRequest()
                                 .getCookies()
-                                .findCookie(LATER)
-                                .filter(c -> c.getValue().equals(silence(visit)))
+                                .findCookie(POSTPONE_COOKIE)
+                                .filter(c -> c.getValue().equals(outageId(request)))
                                 .isEmpty();
-        return now ? Optional.of("/takeover") : Optional.empty();
+        return redirect ? Optional.of("/takeover") : Optional.empty();
     }
 
     /** Returns a cookie that suppresses the redirect for the current outage only. */
-    static Cookie later(ConsoleRequest visit) {
-        return Cookie.of(LATER, silence(visit))
+    static Cookie postponeCookie(ConsoleRequest request) {
+        return Cookie.of(POSTPONE_COOKIE, outageId(request))
                 .path("/")
                 .secure(true)
                 .httpOnly(true)
                 .sameSite(SameSite.Strict);
     }
 
-    private static String silence(ConsoleRequest visit) {
-        Moment since = visit.sites().there().silentSince();
+    private static String outageId(ConsoleRequest request) {
+        Moment since = request.sites().otherSite().silentSince();
         return String.valueOf(since == null ? 0 : since.micros());
     }
 }

@@ -33,14 +33,14 @@ import java.util.stream.Collectors;
 public record OverviewPage(
         StatusView status,
         Optional<HistoryView> history,
-        List<JobView> running,
+        List<JobView> runningJobs,
         List<StoreForecast> stores,
         Optional<List<OutlookView.Rehearsal>> rehearsals,
-        boolean seesAll,
-        List<String> unknown) {
-    private static final int NEEDS = 6;
-    private static final String REHEARSALS = "/dr#rehearsals";
-    private static final String TAKEOVER = "DR takes over in";
+        boolean canViewAll,
+        List<String> errors) {
+    private static final int MAX_PROBLEMS = 6;
+    private static final String REHEARSALS_LINK = "/dr#rehearsals";
+    private static final String TAKEOVER_LABEL = "DR takes over in";
 
     /**
      * One of the numbers below the title.
@@ -55,13 +55,13 @@ public record OverviewPage(
 
     /** Summarizes the cluster's health. Never claims safety at both sites while a site or its store is unreachable. */
     public String title() {
-        if (!answers(status.activeSite())) {
+        if (!isReachable(status.activeSite())) {
             return "The active site, " + status.activeSite() + ", does not answer";
         }
         if (status.mode().equals("DR")) {
             return "The cluster runs from the DR site";
         }
-        if (!isAlone() && !answers("dr")) {
+        if (!isSingleSite() && !isReachable("dr")) {
             return "The DR site does not answer: new backups are at one site only";
         }
         Optional<StatusView.Store> silent =
@@ -72,65 +72,69 @@ public record OverviewPage(
         if (history.isEmpty()) {
             return "Node " + status.node() + " cannot report the clients' status";
         }
-        long all = count(_ -> true);
-        long well = count(c -> c.newest() != null && (c.atBoth() || isAlone()));
+        long all = countClients(_ -> true);
+        long healthy = countClients(c -> c.newest() != null && (c.atBoth() || isSingleSite()));
         if (all == 0) {
             return "No client is backed up";
         }
         String who =
-                well == 0
+                healthy == 0
                         ? "No client"
-                        : well < all
-                                ? PageFormat.count(well) + " of " + PageFormat.count(all, "client")
+                        : healthy < all
+                                ? PageFormat.count(healthy)
+                                        + " of "
+                                        + PageFormat.count(all, "client")
                                 : all == 1
                                         ? "Your client"
                                         : "All " + PageFormat.count(all, "client");
         return who
-                + (isAlone()
-                        ? well == 0
+                + (isSingleSite()
+                        ? healthy == 0
                                 ? " has a backup yet"
                                 : " can be restored, from this one site only"
-                        : well == all
+                        : healthy == all
                                 ? " can be restored at both sites"
-                                : (well <= 1 ? " has its" : " have their")
+                                : (healthy <= 1 ? " has its" : " have their")
                                         + " newest backup at both sites")
-                + (well == all && !status.needs().isEmpty() ? ", but " + needing() : "");
+                + (healthy == all && !status.needs().isEmpty()
+                        ? ", but " + attentionSummary()
+                        : "");
     }
 
-    private String needing() {
+    private String attentionSummary() {
         return PageFormat.count(status.needs().size(), "thing")
                 + (status.needs().size() == 1 ? " needs attention" : " need attention");
     }
 
-    public String lead() {
-        if (status.mode().equals("DR") && answers("dr")) {
-            return (answers("local") ? "Local answers. " : "")
+    public String subtitle() {
+        if (status.mode().equals("DR") && isReachable("dr")) {
+            return (isReachable("local") ? "Local answers. " : "")
                     + "Backed up here: "
-                    + PageFormat.count(inState("ACTIVE"), "client")
+                    + PageFormat.count(countClientsInState("ACTIVE"), "client")
                     + ". Suspended: "
-                    + PageFormat.count(inState("SUSPENDED"))
+                    + PageFormat.count(countClientsInState("SUSPENDED"))
                     + ".";
         }
         if (!status.needs().isEmpty()) {
-            return ActionItem.plain(status.needs().getFirst().what()) + ".";
+            return ActionItem.toPageText(status.needs().getFirst().what()) + ".";
         }
-        if (history.isPresent() && count(_ -> true) == 0) {
+        if (history.isPresent() && countClients(_ -> true) == 0) {
             return "There is no client in use that you may see.";
         }
-        long never = count(c -> c.newest() == null);
+        long never = countClients(c -> c.newest() == null);
         if (never > 0) {
             return PageFormat.count(never, "client")
                     + (never == 1 ? " has" : " have")
                     + " no backup to restore from.";
         }
-        return isAlone()
+        return isSingleSite()
                 ? "Add a DR site so that backups survive the loss of this one."
                 : "Nothing needs attention.";
     }
 
     /** Returns the key figures below the title, at most four. */
     public List<Figure> figures() {
-        List<Figure> figures = new ArrayList<>(List.of(risk()));
+        List<Figure> figures = new ArrayList<>(List.of(riskFigure()));
         periods().stream()
                 .limit(1)
                 .map(Period::outcomes)
@@ -146,18 +150,18 @@ public record OverviewPage(
                                                 + " failed, "
                                                 + PageFormat.count(day.missed())
                                                 + " missed"
-                                                + cancelled(day))));
-        if (!isAlone() && !status.mode().equals("DR")) {
-            figures.add(rehearsed());
+                                                + cancelledSuffix(day))));
+        if (!isSingleSite() && !status.mode().equals("DR")) {
+            figures.add(rehearsalFigure());
         }
         if (history.isPresent()) {
-            long troubled = count(c -> c.trouble() != null);
+            long troubled = countClients(c -> c.trouble() != null);
             figures.add(
                     new Figure(
                             troubled == 0 ? "/clients" : "/clients?show=attention",
                             "Have a good backup",
-                            PageFormat.count(count(c -> c.newest() != null)),
-                            "of " + PageFormat.count(count(_ -> true), "client"),
+                            PageFormat.count(countClients(c -> c.newest() != null)),
+                            "of " + PageFormat.count(countClients(_ -> true), "client"),
                             troubled == 0 ? "soft" : "warn",
                             (troubled == 0 ? "none" : PageFormat.count(troubled))
                                     + (troubled > 1 ? " need" : " needs")
@@ -166,31 +170,31 @@ public record OverviewPage(
         return figures;
     }
 
-    private static String cancelled(Outcomes day) {
+    private static String cancelledSuffix(Outcomes day) {
         return day.cancelled() == 0 ? "" : ", " + PageFormat.count(day.cancelled()) + " cancelled";
     }
 
-    private Figure risk() {
+    private Figure riskFigure() {
         String label = "At risk if " + status.activeSite() + " is lost now";
-        if (isAlone()) {
+        if (isSingleSite()) {
             return new Figure("/dr", label, "Everything", "", "warn", "there is no second site");
         }
-        if (!answers(status.activeSite())) {
+        if (!isReachable(status.activeSite())) {
             return new Figure(
                     "/dr",
                     label,
                     "Unknown",
                     "",
                     "warn",
-                    "no contact for " + PageFormat.span(Math.ceil(status.rpoSeconds())));
+                    "no contact for " + PageFormat.duration(Math.ceil(status.rpoSeconds())));
         }
-        boolean linked = answers("local") && answers("dr");
+        boolean linked = isReachable("local") && isReachable("dr");
         boolean sync = linked && status.replication().equals("SYNC");
         int alone = status.unprotectedPieces();
         return new Figure(
                 "/dr",
                 label,
-                PageFormat.span(Math.ceil(status.rpoSeconds())),
+                PageFormat.duration(Math.ceil(status.rpoSeconds())),
                 "of changes",
                 sync && alone == 0 ? "good" : "warn",
                 alone > 0
@@ -202,20 +206,20 @@ public record OverviewPage(
                                         : "the other site is unreachable");
     }
 
-    private Figure rehearsed() {
+    private Figure rehearsalFigure() {
 
         if (rehearsals.isEmpty()) {
-            return seesAll
+            return canViewAll
                     ? new Figure(
-                            REHEARSALS,
-                            TAKEOVER,
+                            REHEARSALS_LINK,
+                            TAKEOVER_LABEL,
                             "Unknown",
                             "",
                             "soft",
                             "the rehearsals cannot be read")
                     : new Figure(
-                            REHEARSALS,
-                            TAKEOVER,
+                            REHEARSALS_LINK,
+                            TAKEOVER_LABEL,
                             "Not shown",
                             "",
                             "soft",
@@ -223,28 +227,34 @@ public record OverviewPage(
         }
         List<OutlookView.Rehearsal> all = rehearsals.get();
         if (all.isEmpty()) {
-            return new Figure(REHEARSALS, TAKEOVER, "Unknown", "", "soft", "never rehearsed");
+            return new Figure(
+                    REHEARSALS_LINK, TAKEOVER_LABEL, "Unknown", "", "soft", "never rehearsed");
         }
-        return rehearsed(all.getFirst());
+        return rehearsalFigure(all.getFirst());
     }
 
     /** Shows the rehearsal's coverage with its time, since a fast failover may still serve no client. */
-    static Figure rehearsed(OutlookView.Rehearsal last) {
+    static Figure rehearsalFigure(OutlookView.Rehearsal last) {
         Long millis = last.rto().writable();
         Moment at = last.started();
         RehearsalCoverage coverage = last.coverage();
         if (millis == null || at == null || last.verdict() == RehearsalView.Verdict.FAILED) {
             return new Figure(
-                    REHEARSALS, TAKEOVER, "Unknown", "", "bad", "the last rehearsal failed");
+                    REHEARSALS_LINK,
+                    TAKEOVER_LABEL,
+                    "Unknown",
+                    "",
+                    "bad",
+                    "the last rehearsal failed");
         }
         boolean covered =
                 coverage != null
                         && coverage.restored() > 0
                         && coverage.backedUp() == coverage.clients();
         return new Figure(
-                REHEARSALS,
-                TAKEOVER,
-                PageFormat.span(millis / 1e3),
+                REHEARSALS_LINK,
+                TAKEOVER_LABEL,
+                PageFormat.duration(millis / 1e3),
                 "measured",
                 covered ? "soft" : "warn",
                 "rehearsed on "
@@ -263,25 +273,25 @@ public record OverviewPage(
                 .orElse(List.of());
     }
 
-    public List<Problem> needs() {
-        return fold(status.needs());
+    public List<Problem> topProblems() {
+        return groupProblems(status.needs());
     }
 
     /** @param similarCount how many more problems of this kind have no line of their own */
-    public record Problem(ActionItem item, boolean critical, int more) {}
+    public record Problem(ActionItem item, boolean critical, int similarCount) {}
 
     /** Lists the problems, worst first. If there are too many, each kind gets one line, so that repeats do not hide other kinds. */
-    static List<Problem> fold(List<StatusView.Need> needs) {
+    static List<Problem> groupProblems(List<StatusView.Need> needs) {
         return needs.stream()
                 .sorted(NeedSeverity.WORST_FIRST)
                 .collect(
                         Collectors.groupingBy(
-                                need -> needs.size() > NEEDS ? need.kind() : need.line(),
+                                need -> needs.size() > MAX_PROBLEMS ? need.kind() : need.line(),
                                 LinkedHashMap::new,
                                 Collectors.toList()))
                 .values()
                 .stream()
-                .limit(NEEDS)
+                .limit(MAX_PROBLEMS)
                 .map(same ->
                         new Problem(
                                 ActionItem.of(same.getFirst()),
@@ -295,28 +305,28 @@ public record OverviewPage(
         return history.map(HistoryView::days).orElse(List.of());
     }
 
-    public static long noon(HistoryView.Day day) {
+    public static long noonEpochSeconds(HistoryView.Day day) {
         return LocalDate.parse(day.date()).atTime(12, 0).toEpochSecond(ZoneOffset.UTC);
     }
 
-    private boolean isAlone() {
+    private boolean isSingleSite() {
         return status.replication().equals("NONE");
     }
 
-    private boolean answers(String site) {
+    private boolean isReachable(String site) {
         return status.members().stream()
                 .anyMatch(member -> member.site().equals(site) && member.reachable());
     }
 
-    private long inState(String state) {
+    private long countClientsInState(String state) {
         return status.clients().stream().filter(client -> client.state().equals(state)).count();
     }
 
-    private long count(Predicate<HistoryView.Client> which) {
+    private long countClients(Predicate<HistoryView.Client> filter) {
         return history.stream()
                 .flatMap(h -> h.clients().stream())
                 .filter(c -> !c.retired())
-                .filter(which)
+                .filter(filter)
                 .count();
     }
 }

@@ -26,60 +26,61 @@ import java.util.function.Supplier;
 /** Serves the {@link OverviewPage}. Unavailable parts are reported, and the rest is shown. */
 @PageController
 class OverviewPageController {
-    private static final int RUNNING = 8;
+    private static final int MAX_RUNNING_JOBS = 8;
 
     @Get("/")
-    HttpResponse<?> overview(ConsoleRequest visit) {
-        StatusView status = visit.status();
+    HttpResponse<?> overview(ConsoleRequest request) {
+        StatusView status = request.status();
         if (status.clients().isEmpty()
                 && status.leader() != null
-                && visit.rights().may(Permission.CLIENTS)) {
-            return visit.go("/start");
+                && request.rights().may(Permission.CLIENTS)) {
+            return request.redirect("/start");
         }
-        boolean seesAll = visit.rights().may(Permission.VIEW);
-        Set<String> unknown = new LinkedHashSet<>();
-        return visit.page(
+        boolean seesAll = request.rights().may(Permission.VIEW);
+        Set<String> errors = new LinkedHashSet<>();
+        return request.render(
                 "overview/overview",
                 new OverviewPage(
                         status,
-                        ask(
-                                unknown,
+                        tryQuery(
+                                errors,
                                 () ->
-                                        visit.kept(
+                                        request.cachedUntilChange(
                                                 "history",
                                                 api -> api.history(HistoryApi.Period.MONTH))),
                         status.openJobs() == 0
                                 ? List.of()
-                                : ask(
-                                                unknown,
+                                : tryQuery(
+                                                errors,
                                                 () ->
-                                                        visit.recent(
+                                                        request.cached(
                                                                 "overview running",
                                                                 Duration.ofSeconds(1),
-                                                                OverviewPageController::running))
+                                                                OverviewPageController
+                                                                        ::runningJobs))
                                         .orElse(List.of()),
-                        ask(
-                                        unknown,
+                        tryQuery(
+                                        errors,
                                         () ->
-                                                visit.recent(
+                                                request.cached(
                                                         "overview stores",
                                                         Duration.ofSeconds(30),
                                                         NodeApi::storeForecasts))
                                 .orElse(List.of()),
                         seesAll
-                                ? ask(
-                                        unknown,
+                                ? tryQuery(
+                                        errors,
                                         () ->
-                                                visit.kept(
+                                                request.cachedUntilChange(
                                                         "overview rehearsals",
                                                         OverviewPageController::rehearsals))
                                 : Optional.empty(),
                         seesAll,
-                        List.copyOf(unknown)));
+                        List.copyOf(errors)));
     }
 
-    private static List<JobView> running(NodeApi api) {
-        return api.jobs(new Requests.JobFilter(null, JobView.State.OPEN, RUNNING));
+    private static List<JobView> runningJobs(NodeApi api) {
+        return api.jobs(new Requests.JobFilter(null, JobView.State.OPEN, MAX_RUNNING_JOBS));
     }
 
     /** Reads the reports directly: {@code NodeApi.outlook} would resolve every address of every client. */
@@ -89,12 +90,12 @@ class OverviewPageController {
                         .map(ResourceView::toResource));
     }
 
-    private static <T> Optional<T> ask(Set<String> unknown, Supplier<CachedAnswer<T>> question) {
+    private static <T> Optional<T> tryQuery(Set<String> errors, Supplier<CachedAnswer<T>> query) {
         try {
-            return Optional.of(question.get().value());
+            return Optional.of(query.get().value());
         } catch (ApiException e) {
             if (!e.isForbidden()) {
-                unknown.add(e.getMessage());
+                errors.add(e.getMessage());
             }
             return Optional.empty();
         }

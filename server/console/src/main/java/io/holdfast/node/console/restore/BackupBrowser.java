@@ -22,11 +22,11 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /** Fetches the data for the first two restore steps. An unreachable agent or catalog is reported on the page. One per request. */
-record BackupBrowser(ConsoleRequest visit, RestorableClients clients, ReadGrantCache grants) {
+record BackupBrowser(ConsoleRequest request, RestorableClients clients, ReadGrantCache grants) {
 
-    RestoreSearchPage find() {
-        String pattern = visit.field("q").strip();
-        String client = visit.field("client").strip();
+    RestoreSearchPage search() {
+        String pattern = request.field("q").strip();
+        String client = request.field("client").strip();
         try {
             return new RestoreSearchPage(
                     clients,
@@ -34,14 +34,14 @@ record BackupBrowser(ConsoleRequest visit, RestorableClients clients, ReadGrantC
                     client,
                     pattern.isEmpty()
                             ? null
-                            : visit.api()
+                            : request.api()
                                     .find(
                                             new FindApi.Search(
                                                     pattern,
                                                     false,
                                                     client.isEmpty() ? null : client,
                                                     null,
-                                                    RestoreJobPageModel.ROWS)),
+                                                    RestoreJobPageModel.ROWS_PER_PAGE)),
                     null);
         } catch (ApiException e) {
             return new RestoreSearchPage(clients, pattern, client, null, e);
@@ -49,11 +49,11 @@ record BackupBrowser(ConsoleRequest visit, RestorableClients clients, ReadGrantC
     }
 
     /** Returns the requested client's newest good backup, up to the requested day if there is one. */
-    PieceView newest() {
-        String client = visit.field("client").strip();
-        String day = visit.field("day");
-        return choices(client, day.isEmpty() ? null : endOf(day), query())
-                .shown()
+    PieceView newestBackup() {
+        String client = request.field("client").strip();
+        String day = request.field("day");
+        return choices(client, day.isEmpty() ? null : endOfDayMicros(day), query())
+                .initialBackup()
                 .orElseThrow(() ->
                         new ApiException(
                                 ApiException.Kind.NOT_FOUND,
@@ -64,8 +64,8 @@ record BackupBrowser(ConsoleRequest visit, RestorableClients clients, ReadGrantC
     }
 
     /** The client's newest backup that is neither suspect nor bad. */
-    PieceView lastClean() {
-        String client = visit.field("client").strip();
+    PieceView lastCleanBackup() {
+        String client = request.field("client").strip();
         return choices(client, null, query().clean())
                 .preselected()
                 .orElseThrow(() ->
@@ -75,34 +75,35 @@ record BackupBrowser(ConsoleRequest visit, RestorableClients clients, ReadGrantC
                                 "Choose one on its page under Clients."));
     }
 
-    private long endOf(String day) {
+    private long endOfDayMicros(String day) {
         return ChronoUnit.MICROS.between(
-                Instant.EPOCH, TimeParser.parse(day, visit.now(), ZoneId.systemDefault()).last());
+                Instant.EPOCH, TimeParser.parse(day, request.now(), ZoneId.systemDefault()).last());
     }
 
     private BackupQuery query() {
-        return BackupQuery.at(visit.now()).whole();
+        return BackupQuery.at(request.now()).whole();
     }
 
     private RestorePointChoices choices(String client, @Nullable Long until, BackupQuery query) {
         return RestorePointChoices.fetch(
-                visit.api()::listPieces,
-                new Requests.PieceFilter(client, RestoreJobPageModel.ROWS, true, until),
+                request.api()::listPieces,
+                new Requests.PieceFilter(client, RestoreJobPageModel.ROWS_PER_PAGE, true, until),
                 query);
     }
 
     RestoreBrowsePage browse(PieceView piece) throws IOException {
-        String path = visit.field("path").startsWith("/") ? visit.field("path") : piece.root();
-        String via = visit.field("via").strip();
+        String path = request.field("path").startsWith("/") ? request.field("path") : piece.root();
+        String viaClient = request.field("via").strip();
         List<EntryView> entries = List.of();
         ApiException error = null;
         try {
-            entries = list(piece, path, via);
+            entries = listEntries(piece, path, viaClient);
         } catch (ApiException e) {
             error = e;
         }
         boolean answers =
-                via.isEmpty() && (error == null || error.kind() == ApiException.Kind.NOT_FOUND);
+                viaClient.isEmpty()
+                        && (error == null || error.kind() == ApiException.Kind.NOT_FOUND);
         BackupQuery query = piece.facts().isLog() ? query().containing(piece.dataPiece()) : query();
         RestorePointChoices listed = choices(piece.client().toString(), null, query);
         List<PieceView> backups = listed.offered();
@@ -111,22 +112,24 @@ record BackupBrowser(ConsoleRequest visit, RestorableClients clients, ReadGrantC
                     choices(piece.client().toString(), piece.backupTime().micros(), query)
                             .offered();
         }
-        int skip = Math.clamp(RestorePageController.number(visit, "skip"), 0, entries.size());
+        int skip =
+                Math.clamp(RestorePageController.numberField(request, "skip"), 0, entries.size());
         return new RestoreBrowsePage(
                 clients,
                 piece,
                 path,
-                via,
+                viaClient,
                 entries,
                 skip,
                 backups,
                 listed.silent(),
-                answers ? history(piece, path) : null,
+                answers ? findVersions(piece, path) : null,
                 error,
-                error == null && DownloadResponse.isOffered(visit.api(), piece.piece()));
+                error == null && DownloadResponse.isOffered(request.api(), piece.piece()));
     }
 
-    private List<EntryView> list(PieceView piece, String path, String via) throws IOException {
+    private List<EntryView> listEntries(PieceView piece, String path, String viaClient)
+            throws IOException {
         if (!ClientResource.isIn(path, piece.root())) {
             throw new ApiException(
                     ApiException.Kind.NOT_FOUND,
@@ -136,16 +139,16 @@ record BackupBrowser(ConsoleRequest visit, RestorableClients clients, ReadGrantC
         Requests.Listing listing =
                 new Requests.Listing(
                         piece.piece(),
-                        RestoreSelection.below(piece.root(), path),
+                        RestoreSelection.relativize(piece.root(), path),
                         false,
-                        via.isEmpty() ? null : via,
-                        via.isEmpty() ? null : grants.get(visit, piece, via));
-        return visit.api().ls(listing); // not cached: large folders would fill the heap
+                        viaClient.isEmpty() ? null : viaClient,
+                        viaClient.isEmpty() ? null : grants.getOrCreate(request, piece, viaClient));
+        return request.api().ls(listing); // not cached: large folders would fill the heap
     }
 
-    private FoundView history(PieceView piece, String path) {
+    private FoundView findVersions(PieceView piece, String path) {
         try {
-            return visit.api()
+            return request.api()
                     .find(new FindApi.Search(path, true, piece.client().toString(), null, 1));
         } catch (ApiException e) {
             return new FoundView(

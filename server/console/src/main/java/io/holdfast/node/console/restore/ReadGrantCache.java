@@ -20,9 +20,9 @@ import org.jspecify.annotations.Nullable;
  * for its creator only, and only the reader's agents can decrypt it. The passphrase is not kept. Thread-safe.
  */
 final class ReadGrantCache {
-    private record Key(String person, UUID piece, String reader) {}
+    private record Key(String user, UUID piece, String reader) {}
 
-    private final Map<Key, String> held =
+    private final Map<Key, String> grants =
             CacheBuilder.newBuilder()
                     .maximumSize(256)
                     .expireAfterWrite(Duration.ofMinutes(30))
@@ -30,10 +30,10 @@ final class ReadGrantCache {
                     .asMap();
 
     /** Limits concurrent passphrase checks. They share a queue with password checks, and must not block sign-ins. */
-    private final Semaphore tries = new Semaphore(2);
+    private final Semaphore passphrasePermits = new Semaphore(2);
 
-    boolean has(ConsoleRequest visit, PieceView piece, String reader) {
-        return held.containsKey(new Key(visit.name(), piece.piece(), reader));
+    boolean contains(ConsoleRequest request, PieceView piece, String reader) {
+        return grants.containsKey(new Key(request.userName(), piece.piece(), reader));
     }
 
     /**
@@ -42,25 +42,26 @@ final class ReadGrantCache {
      * @return null if the reader needs no grant, as for its own backup
      * @throws ApiException if the passphrase is missing or wrong
      */
-    @Nullable String get(ConsoleRequest visit, PieceView piece, String reader) throws IOException {
-        Key key = new Key(visit.name(), piece.piece(), reader);
-        String grant = held.get(key);
+    @Nullable String getOrCreate(ConsoleRequest request, PieceView piece, String reader)
+            throws IOException {
+        Key key = new Key(request.userName(), piece.piece(), reader);
+        String grant = grants.get(key);
         if (grant != null || reader.equals(piece.client().toString())) {
             return grant;
         }
         Optional<ReadGrantInputs> needed =
-                ReadGrantInputs.prepare(visit.api(), piece.piece(), reader);
+                ReadGrantInputs.fetch(request.api(), piece.piece(), reader);
         if (needed.isEmpty()) {
             return null;
         }
-        if (!visit.request().getMethodName().equals("POST")
-                || visit.field("passphrase").isEmpty()) {
+        if (!request.httpRequest().getMethodName().equals("POST")
+                || request.field("passphrase").isEmpty()) {
             throw new ApiException(
                     ApiException.Kind.USAGE,
                     reader + " has no key for the backups of " + piece.clientName() + ".",
                     "Type the cluster's passphrase.");
         }
-        if (!tries.tryAcquire()) {
+        if (!passphrasePermits.tryAcquire()) {
             throw new ApiException(
                     ApiException.Kind.UNAVAILABLE,
                     "This node is busy checking other passphrases.",
@@ -69,15 +70,15 @@ final class ReadGrantCache {
         try {
             grant =
                     needed.get()
-                            .make(
-                                    visit.field("passphrase").toCharArray(),
+                            .createGrant(
+                                    request.field("passphrase").toCharArray(),
                                     TlsMaterial.load(
-                                            OperatorContext.read(visit.person().context())
+                                            OperatorContext.read(request.user().contextFile())
                                                     .identity()));
         } finally {
-            tries.release();
+            passphrasePermits.release();
         }
-        held.put(key, grant);
+        grants.put(key, grant);
         return grant;
     }
 }

@@ -25,18 +25,18 @@ import java.util.stream.Collectors;
  */
 public record RestorableClients(List<ResourceView> all, boolean atDr, Set<UUID> active) {
     /** Limits only the suggestions; any other client's name can be typed. */
-    private static final int MOST_OFFERED = 200;
+    private static final int MAX_SUGGESTIONS = 200;
 
     /** @throws ApiException if the user may not restore any client */
-    static RestorableClients of(ConsoleRequest visit) {
-        Rights rights = visit.rights();
+    static RestorableClients of(ConsoleRequest request) {
+        Rights rights = request.rights();
         if (!rights.maySomewhere(Permission.RESTORE)) {
             throw ApiException.forbidden(
                     "Your role does not let you " + Permission.RESTORE.deed() + ".",
                     "Ask an administrator for the role restore operator.");
         }
         List<ResourceView> all =
-                visit.recent(
+                request.cached(
                                 "clients to restore",
                                 Duration.ofSeconds(5),
                                 api ->
@@ -48,7 +48,7 @@ public record RestorableClients(List<ResourceView> all, boolean atDr, Set<UUID> 
                                                 .sorted(Comparator.comparing(ResourceView::name))
                                                 .toList())
                         .value();
-        StatusView status = visit.status();
+        StatusView status = request.status();
         return new RestorableClients(
                 all,
                 status.activeSite().equals(Site.DR.word()),
@@ -58,25 +58,25 @@ public record RestorableClients(List<ResourceView> all, boolean atDr, Set<UUID> 
                         .collect(Collectors.toSet()));
     }
 
-    public List<String> names(int most) {
-        return all.stream().map(ResourceView::name).limit(most).toList();
+    public List<String> names(int limit) {
+        return all.stream().map(ResourceView::name).limit(limit).toList();
     }
 
-    public List<String> offered() {
-        return names(MOST_OFFERED);
+    public List<String> suggestedNames() {
+        return names(MAX_SUGGESTIONS);
     }
 
     /** Returns the names of other clients that could receive this backup now. */
-    public List<String> offeredFor(PieceView piece) {
+    public List<String> suggestedTargets(PieceView piece) {
         return all.stream()
                 .filter(client -> hasAgent(client) && !client.id().equals(piece.client()))
                 .map(ResourceView::name)
-                .limit(MOST_OFFERED)
+                .limit(MAX_SUGGESTIONS)
                 .toList();
     }
 
     /** Whether the backup's own client has an agent at the active site. */
-    public boolean canTakeBack(PieceView piece) {
+    public boolean canRestoreToOrigin(PieceView piece) {
         return all.stream()
                 .anyMatch(client -> client.id().equals(piece.client()) && hasAgent(client));
     }

@@ -30,11 +30,11 @@ public record RestoreBrowsePage(
         RestorableClients clients,
         PieceView piece,
         String path,
-        String via,
+        String viaClient,
         List<EntryView> entries,
-        int skip,
+        int offset,
         List<PieceView> backups,
-        List<CatalogApi.Silent> silent,
+        List<CatalogApi.Silent> unreachableCatalogs,
         @Nullable FoundView history,
         @Nullable ApiException error,
         boolean downloadable) {
@@ -50,13 +50,13 @@ public record RestoreBrowsePage(
      * Whether this backup is known to contain the version. The time range of a version that reappeared also spans other
      * versions.
      */
-    public boolean has(FoundView.Version version) {
+    public boolean containsVersion(FoundView.Version version) {
         if (version.piece().equals(piece.piece())) {
             return true;
         }
         if (isFile()) {
             return versions().stream()
-                    .filter(this::spans)
+                    .filter(this::spansBackupTime)
                     .filter(v ->
                             !v.folder()
                                     && v.size() == entries.getFirst().size()
@@ -64,16 +64,16 @@ public record RestoreBrowsePage(
                     .toList()
                     .equals(List.of(version));
         }
-        return versions().stream().filter(this::spans).toList().equals(List.of(version));
+        return versions().stream().filter(this::spansBackupTime).toList().equals(List.of(version));
     }
 
-    private boolean spans(FoundView.Version version) {
+    private boolean spansBackupTime(FoundView.Version version) {
         return version.first().micros() <= piece.backupTime().micros()
                 && piece.backupTime().micros() <= version.last().micros();
     }
 
     /** Returns messages that say why the list of versions may be incomplete. */
-    public List<String> unknown() {
+    public List<String> versionWarnings() {
         if (history == null) {
             return List.of("Versions are unknown: only the client's own agent can list them");
         }
@@ -95,29 +95,29 @@ public record RestoreBrowsePage(
         }
         String listed = entries.getFirst().path();
         return path.equals(piece.root())
-                ? listed.equals(RestoreSelection.name(path))
+                ? listed.equals(RestoreSelection.baseName(path))
                         && versions().stream().noneMatch(FoundView.Version::folder)
-                : listed.equals(RestoreSelection.below(piece.root(), path));
+                : listed.equals(RestoreSelection.relativize(piece.root(), path));
     }
 
     /** Whether no agent could open the backup. */
-    public boolean isClosed() {
+    public boolean isUnreadable() {
         return error != null && error.kind() != ApiException.Kind.NOT_FOUND;
     }
 
     public List<EntryView> rows() {
         return entries.stream()
                 .filter(entry -> !entry.tellsOfMore())
-                .skip(skip)
-                .limit(RestoreJobPageModel.ROWS)
+                .skip(offset)
+                .limit(RestoreJobPageModel.ROWS_PER_PAGE)
                 .toList();
     }
 
     /** Describes the range shown, such as {@code 1 to 50 of 120 items}. */
-    public String range() {
+    public String rangeLabel() {
         boolean cut = !entries.isEmpty() && entries.getLast().tellsOfMore();
-        return (entries.size() > RestoreJobPageModel.ROWS
-                        ? (skip + 1) + " to " + (skip + rows().size()) + " of "
+        return (entries.size() > RestoreJobPageModel.ROWS_PER_PAGE
+                        ? (offset + 1) + " to " + (offset + rows().size()) + " of "
                         : "")
                 + (cut ? "more than " : "")
                 + PageFormat.count(entries.size() - (cut ? 1 : 0), "item");
@@ -125,17 +125,17 @@ public record RestoreBrowsePage(
 
     /** The page with the next entries; empty on the last. */
     public String nextLink() {
-        long next = (long) skip + RestoreJobPageModel.ROWS;
+        long next = (long) offset + RestoreJobPageModel.ROWS_PER_PAGE;
         return next < entries.size() && !entries.get((int) next).tellsOfMore()
                 ? link(path) + "&skip=" + next
                 : "";
     }
 
     /** The folders from the backup's root down to the one that the path is in. */
-    public List<String> above() {
+    public List<String> ancestorFolders() {
         List<String> folders = new ArrayList<>();
         for (String at = path;
-                !RestoreSelection.below(piece.root(), at).isEmpty() && folders.size() < 20; ) {
+                !RestoreSelection.relativize(piece.root(), at).isEmpty() && folders.size() < 20; ) {
             at = RestoreSelection.parent(at);
             folders.addFirst(at);
         }
@@ -143,7 +143,8 @@ public record RestoreBrowsePage(
     }
 
     /** The page of another path in this backup. */
-    public String link(String other) {
-        return PageLinks.to("/restore", "piece", piece.piece(), "path", other, "via", via);
+    public String link(String otherPath) {
+        return PageLinks.to(
+                "/restore", "piece", piece.piece(), "path", otherPath, "via", viaClient);
     }
 }

@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
 public record RestoreDestinationPage(
         RestorableClients clients,
         RestoreSelection selection,
-        String place,
+        String placement,
         String target,
         String client,
         @Nullable ApiException error) {
@@ -25,29 +25,31 @@ public record RestoreDestinationPage(
      * Returns the initial form, which overwrites nothing. {@code viaClient} is the other client that opened the backup, or
      * empty.
      */
-    static RestoreDestinationPage first(
-            RestorableClients clients, RestoreSelection selection, String via, Instant now) {
+    static RestoreDestinationPage initial(
+            RestorableClients clients, RestoreSelection selection, String viaClient, Instant now) {
         return new RestoreDestinationPage(
                 clients,
                 selection,
-                via.isEmpty() && clients.canTakeBack(selection.piece()) ? "beside" : "other",
-                selection.beside(now),
-                via,
+                viaClient.isEmpty() && clients.canRestoreToOrigin(selection.piece())
+                        ? "beside"
+                        : "other",
+                selection.suggestedTarget(now),
+                viaClient,
                 null);
     }
 
-    RestoreDestinationPage with(ApiException refusal) {
-        return new RestoreDestinationPage(clients, selection, place, target, client, refusal);
+    RestoreDestinationPage withError(ApiException refusal) {
+        return new RestoreDestinationPage(clients, selection, placement, target, client, refusal);
     }
 
     /** @throws ApiException USAGE when the form is not filled in */
-    RestorePlan plan() {
+    RestorePlan toPlan() {
         String own = selection.piece().client().toString();
-        RestoreSelection home = selection.inPlace();
-        return switch (place) {
-            case "beside" -> new RestorePlan(home, own, target, Overwrite.REFUSE);
-            case "replace" -> new RestorePlan(home, own, home.folder(), Overwrite.ALWAYS);
-            case "missing" -> new RestorePlan(home, own, home.folder(), Overwrite.NEVER);
+        RestoreSelection inPlace = selection.forInPlaceRestore();
+        return switch (placement) {
+            case "beside" -> new RestorePlan(inPlace, own, target, Overwrite.REFUSE);
+            case "replace" -> new RestorePlan(inPlace, own, inPlace.folder(), Overwrite.ALWAYS);
+            case "missing" -> new RestorePlan(inPlace, own, inPlace.folder(), Overwrite.NEVER);
             case String other when other.equals("other") && !client.isEmpty() ->
                     new RestorePlan(selection, client, target, Overwrite.REFUSE);
             default ->

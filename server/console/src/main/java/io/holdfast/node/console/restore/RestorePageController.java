@@ -29,157 +29,164 @@ import org.jspecify.annotations.Nullable;
 @PageController
 class RestorePageController {
     /** A small job ends within this time, so that the next page shows its outcome even without JavaScript. */
-    private static final Duration MOMENT = Duration.ofSeconds(2);
+    private static final Duration SHORT_JOB_WAIT = Duration.ofSeconds(2);
 
-    private static final Duration POLL = Duration.ofMillis(100);
+    private static final Duration POLL_INTERVAL = Duration.ofMillis(100);
 
-    private final LargeResponseLimiter turns = new LargeResponseLimiter(Duration.ofSeconds(30));
+    private final LargeResponseLimiter responseLimiter =
+            new LargeResponseLimiter(Duration.ofSeconds(30));
     private final ReadGrantCache grants = new ReadGrantCache();
     private final SecureRandom random = new SecureRandom();
 
     @Get("/restore")
-    HttpResponse<?> choose(ConsoleRequest visit) throws IOException {
-        try (var _ = turns.take(visit.name())) {
-            return findOrBrowse(visit);
+    HttpResponse<?> chooseBackup(ConsoleRequest request) throws IOException {
+        try (var _ = responseLimiter.acquire(request.userName())) {
+            return findOrBrowse(request);
         }
     }
 
-    private HttpResponse<?> findOrBrowse(ConsoleRequest visit) throws IOException {
-        BackupBrowser browser = new BackupBrowser(visit, RestorableClients.of(visit), grants);
-        if (!visit.field("piece").isEmpty()) {
-            return visit.page("restore/browse", browser.browse(piece(visit)));
+    private HttpResponse<?> findOrBrowse(ConsoleRequest request) throws IOException {
+        BackupBrowser browser = new BackupBrowser(request, RestorableClients.of(request), grants);
+        if (!request.field("piece").isEmpty()) {
+            return request.render("restore/browse", browser.browse(requestedBackup(request)));
         }
-        if (visit.field("client").isBlank() || !visit.field("q").isBlank()) {
-            return visit.page("restore/find", browser.find());
+        if (request.field("client").isBlank() || !request.field("q").isBlank()) {
+            return request.render("restore/find", browser.search());
         }
         try {
-            return visit.page("restore/browse", browser.browse(browser.newest()));
+            return request.render("restore/browse", browser.browse(browser.newestBackup()));
         } catch (ApiException e) {
-            return visit.page(
+            return request.render(
                     "restore/find",
-                    new RestoreSearchPage(browser.clients(), "", visit.field("client"), null, e));
+                    new RestoreSearchPage(browser.clients(), "", request.field("client"), null, e));
         }
     }
 
     /** Lets another client's agent open a backup, with the passphrase. */
     @Post("/restore/open")
-    HttpResponse<?> open(ConsoleRequest visit) throws IOException {
-        try (var _ = turns.take(visit.name())) {
+    HttpResponse<?> openBackup(ConsoleRequest request) throws IOException {
+        try (var _ = responseLimiter.acquire(request.userName())) {
             RestoreBrowsePage step =
-                    new BackupBrowser(visit, RestorableClients.of(visit), grants)
-                            .browse(piece(visit));
-            return step.isClosed()
-                    ? visit.page("restore/browse", step)
-                    : visit.go(step.link(step.path()));
+                    new BackupBrowser(request, RestorableClients.of(request), grants)
+                            .browse(requestedBackup(request));
+            return step.isUnreadable()
+                    ? request.render("restore/browse", step)
+                    : request.redirect(step.link(step.path()));
         }
     }
 
     @Get("/restore/changes")
-    HttpResponse<?> changes(ConsoleRequest visit) {
-        var _ = RestorableClients.of(visit);
-        try (var _ = turns.take(visit.name())) {
-            return visit.page(
+    HttpResponse<?> showChanges(ConsoleRequest request) {
+        var _ = RestorableClients.of(request);
+        try (var _ = responseLimiter.acquire(request.userName())) {
+            return request.render(
                     "restore/changes",
-                    ChangesPageModel.ask(
-                            visit.api(),
-                            visit.api().piece(id(visit, "point")),
-                            visit.field("since"),
-                            visit.field("folder"),
-                            Math.clamp(number(visit, "skip"), 0, 1 << 30)));
+                    ChangesPageModel.fetch(
+                            request.api(),
+                            request.api().piece(uuidField(request, "point")),
+                            request.field("since"),
+                            request.field("folder"),
+                            Math.clamp(numberField(request, "skip"), 0, 1 << 30)));
         }
     }
 
     @Post("/restore/download")
-    HttpResponse<?> download(ConsoleRequest visit) {
-        var _ = RestorableClients.of(visit);
-        RestoreSelection chosen = selection(visit);
+    HttpResponse<?> download(ConsoleRequest request) {
+        var _ = RestorableClients.of(request);
+        RestoreSelection chosen = selection(request);
         return DownloadResponse.of(
-                visit.api(),
+                request.api(),
                 chosen.piece().piece(),
-                RestoreSelection.below(chosen.piece().root(), chosen.path()));
+                RestoreSelection.relativize(chosen.piece().root(), chosen.path()));
     }
 
     @Get("/restore/last-clean")
-    HttpResponse<?> lastClean(ConsoleRequest visit) {
-        PieceView clean = new BackupBrowser(visit, RestorableClients.of(visit), grants).lastClean();
-        return visit.go(new RestoreSelection(clean, clean.root(), List.of()).whereLink());
+    HttpResponse<?> chooseLastClean(ConsoleRequest request) {
+        PieceView clean =
+                new BackupBrowser(request, RestorableClients.of(request), grants).lastCleanBackup();
+        return request.redirect(
+                new RestoreSelection(clean, clean.root(), List.of()).destinationLink());
     }
 
     @Get("/restore/where")
-    HttpResponse<?> where(ConsoleRequest visit) {
-        return visit.page(
+    HttpResponse<?> showDestination(ConsoleRequest request) {
+        return request.render(
                 "restore/where",
-                RestoreDestinationPage.first(
-                        RestorableClients.of(visit),
-                        selection(visit),
-                        visit.field("via"),
-                        visit.now()));
+                RestoreDestinationPage.initial(
+                        RestorableClients.of(request),
+                        selection(request),
+                        request.field("via"),
+                        request.now()));
     }
 
     @Post("/restore/check")
-    HttpResponse<?> check(ConsoleRequest visit) throws IOException, InterruptedException {
+    HttpResponse<?> startDryRun(ConsoleRequest request) throws IOException, InterruptedException {
         RestoreDestinationPage form =
                 new RestoreDestinationPage(
-                        RestorableClients.of(visit),
-                        selection(visit),
-                        visit.field("place"),
-                        visit.field("target"),
-                        visit.field("client").strip(),
+                        RestorableClients.of(request),
+                        selection(request),
+                        request.field("place"),
+                        request.field("target"),
+                        request.field("client").strip(),
                         null);
         try {
-            return visit.go(begin(visit, form.plan(), true, null));
+            return request.redirect(startJob(request, form.toPlan(), true, null));
         } catch (ApiException e) {
-            return visit.page("restore/where", form.with(e));
+            return request.render("restore/where", form.withError(e));
         }
     }
 
     @Get("/restore/jobs/{id}")
-    HttpResponse<?> job(ConsoleRequest visit, UUID id) {
-        var _ = RestorableClients.of(visit);
+    HttpResponse<?> showJob(ConsoleRequest request, UUID id) {
+        var _ = RestorableClients.of(request);
         RestoreJobPageModel step =
-                step(visit, id, Uuid7.of(visit.now().toEpochMilli(), random), null);
-        return visit.page(step.isDryRun() ? "restore/review" : "restore/progress", step);
+                jobPageModel(request, id, Uuid7.of(request.now().toEpochMilli(), random), null);
+        return request.render(step.isDryRun() ? "restore/review" : "restore/progress", step);
     }
 
     /** Starts the restore that the dry run with this id has checked. */
     @Post("/restore/jobs/{id}")
-    HttpResponse<?> start(ConsoleRequest visit, UUID id) throws IOException, InterruptedException {
-        var _ = RestorableClients.of(visit);
-        RestoreJobPageModel tried = step(visit, id, id(visit, "next"), null);
+    HttpResponse<?> startRestore(ConsoleRequest request, UUID id)
+            throws IOException, InterruptedException {
+        var _ = RestorableClients.of(request);
+        RestoreJobPageModel tried = jobPageModel(request, id, uuidField(request, "next"), null);
         try {
-            return visit.go(
+            return request.redirect(
                     PageLinks.to(
-                            begin(
-                                    visit,
-                                    tried.agreed(
-                                            visit.field("confirm")
+                            startJob(
+                                    request,
+                                    tried.confirmedPlan(
+                                            request.field("confirm")
                                                     .strip()
-                                                    .equals(visit.place().cluster())),
+                                                    .equals(request.nodeInfo().cluster())),
                                     false,
                                     tried.next()),
                             "bytes",
-                            tried.counted().map(RestoreJobPageModel.Counted::bytes).orElse(null)));
+                            tried.dryRunCounts()
+                                    .map(RestoreJobPageModel.Counted::bytes)
+                                    .orElse(null)));
         } catch (ApiException e) {
-            return visit.page("restore/review", step(visit, id, tried.next(), e));
+            return request.render("restore/review", jobPageModel(request, id, tried.next(), e));
         }
     }
 
     /** Starts a job, and returns the URL of its page. */
-    private String begin(ConsoleRequest visit, RestorePlan plan, boolean dryRun, @Nullable UUID id)
+    private String startJob(
+            ConsoleRequest request, RestorePlan plan, boolean dryRun, @Nullable UUID id)
             throws IOException, InterruptedException {
         JobView job =
-                visit.api()
+                request.api()
                         .startRestore(
-                                plan.request(
+                                plan.toRequest(
                                         dryRun,
                                         id,
-                                        grants.get(
-                                                visit, plan.selection().piece(), plan.client())));
-        long end = System.nanoTime() + MOMENT.toNanos();
+                                        grants.getOrCreate(
+                                                request, plan.selection().piece(), plan.client())));
+        long end = System.nanoTime() + SHORT_JOB_WAIT.toNanos();
         try {
             while (job.state() == JobView.State.OPEN && System.nanoTime() < end) {
-                Thread.sleep(POLL);
-                job = visit.api().job(job.id());
+                Thread.sleep(POLL_INTERVAL);
+                job = request.api().job(job.id());
             }
         } catch (ApiException e) {
             // The job has started, so this is not a form error. The job's page shows its state.
@@ -187,9 +194,9 @@ class RestorePageController {
         return "/restore/jobs/" + job.id();
     }
 
-    private RestoreJobPageModel step(
-            ConsoleRequest visit, UUID id, UUID next, @Nullable ApiException error) {
-        JobView job = visit.api().job(id);
+    private RestoreJobPageModel jobPageModel(
+            ConsoleRequest request, UUID id, UUID nextJobId, @Nullable ApiException error) {
+        JobView job = request.api().job(id);
         UUID read = job.piece();
         if (read == null || job.identifiers().isEmpty() || job.jobKind() != JobKind.RESTORE) {
             throw new ApiException(
@@ -198,36 +205,39 @@ class RestorePageController {
                     "See it under Jobs.");
         }
         PieceView piece =
-                visit.recent("backup " + read, Duration.ofHours(1), api -> api.piece(read)).value();
+                request.cached("backup " + read, Duration.ofHours(1), api -> api.piece(read))
+                        .value();
         boolean needsPassphrase =
-                !piece.client().equals(job.client()) && !grants.has(visit, piece, job.clientName());
+                !piece.client().equals(job.client())
+                        && !grants.contains(request, piece, job.clientName());
         return new RestoreJobPageModel(
                 job,
                 RestorePlan.of(job, piece),
-                next,
+                nextJobId,
                 needsPassphrase,
-                number(visit, "bytes"),
+                numberField(request, "bytes"),
                 error);
     }
 
-    private static RestoreSelection selection(ConsoleRequest visit) {
-        return new RestoreSelection(piece(visit), visit.field("folder"), visit.fields("name"));
+    private static RestoreSelection selection(ConsoleRequest request) {
+        return new RestoreSelection(
+                requestedBackup(request), request.field("folder"), request.fields("name"));
     }
 
-    private static PieceView piece(ConsoleRequest visit) {
-        return visit.api().piece(id(visit, "piece"));
+    private static PieceView requestedBackup(ConsoleRequest request) {
+        return request.api().piece(uuidField(request, "piece"));
     }
 
-    private static UUID id(ConsoleRequest visit, String field) {
+    private static UUID uuidField(ConsoleRequest request, String field) {
         try {
-            return UUID.fromString(visit.field(field));
+            return UUID.fromString(request.field(field));
         } catch (IllegalArgumentException e) {
-            throw new FormatException(field, visit.field(field), 0, "an id");
+            throw new FormatException(field, request.field(field), 0, "an id");
         }
     }
 
     /** Returns a numeric field's value; 0 if it is missing or invalid. */
-    static long number(ConsoleRequest visit, String field) {
-        return visit.field(field).matches("\\d{1,18}") ? Long.parseLong(visit.field(field)) : 0;
+    static long numberField(ConsoleRequest request, String field) {
+        return request.field(field).matches("\\d{1,18}") ? Long.parseLong(request.field(field)) : 0;
     }
 }

@@ -21,26 +21,26 @@ public record RestoreSearchPage(
         RestorableClients clients,
         String pattern,
         String client,
-        @Nullable FoundView found,
+        @Nullable FoundView results,
         @Nullable ApiException error) {
 
-    private static final int DAYS = 90;
+    private static final int TIMELINE_DAYS = 90;
 
     /** Summarizes the results, and says so if some backups could not be searched. */
     public String title() {
-        if (found == null) {
+        if (results == null) {
             return clients.all().isEmpty()
                     ? "There is nothing to restore yet"
                     : "What do you want to restore?";
         }
-        if (found.hits().isEmpty()) {
+        if (results.hits().isEmpty()) {
             return "Nothing called "
                     + pattern
-                    + (found.gaps().isEmpty() ? "" : " in what could be searched");
+                    + (results.gaps().isEmpty() ? "" : " in what could be searched");
         }
-        return PageFormat.count(found.paths())
+        return PageFormat.count(results.paths())
                 + " found"
-                + (found.gaps().isEmpty() ? "" : " in what could be searched");
+                + (results.gaps().isEmpty() ? "" : " in what could be searched");
     }
 
     /** Returns the equivalent {@code holdfast} command. */
@@ -52,22 +52,22 @@ public record RestoreSearchPage(
         return PageLinks.command(words.toArray(String[]::new));
     }
 
-    public static String link(FoundView.Hit hit) {
+    public static String versionsLink(FoundView.Hit hit) {
         return PageLinks.to(
                 "/restore", "piece", hit.versions().getFirst().piece(), "path", hit.path());
     }
 
     /** An SVG path with a mark for each of the last 90 days that brought a version. */
-    public static String marks(FoundView.Hit hit, Instant now) {
+    public static String timelinePath(FoundView.Hit hit, Instant now) {
         return hit.versions().stream()
                 .map(version ->
                         Math.max(
                                 0,
-                                Duration.between(PageFormat.instant(version.first()), now)
+                                Duration.between(PageFormat.toInstant(version.first()), now)
                                         .toDays()))
-                .filter(days -> days < DAYS)
+                .filter(days -> days < TIMELINE_DAYS)
                 .distinct()
-                .map(days -> "M" + 2 * (DAYS - 1 - days) + " 2h2.5v12h-2.5z")
+                .map(days -> "M" + 2 * (TIMELINE_DAYS - 1 - days) + " 2h2.5v12h-2.5z")
                 .collect(Collectors.joining());
     }
 }

@@ -42,17 +42,17 @@ public record ClientOnboardingProgress(
         List<Agent> agents,
         boolean ready,
         @Nullable JobView backup,
-        String unknown) {
+        String jobsError) {
     /**
      * The enrolment state of one agent.
      *
      * @param joinCommand null once used, and for all users but the one who just added the client
      */
-    public record Agent(String site, String host, boolean joined, @Nullable Line line) {}
+    public record Agent(String site, String host, boolean joined, @Nullable Line joinCommand) {}
 
     /** A join command, as {@code client add --json} prints it. */
     public record Line(String invitation, String line, String until) {
-        public Moment end() {
+        public Moment expiry() {
             return Moment.of(ChronoUnit.MICROS.between(Instant.EPOCH, Instant.parse(until)));
         }
     }
@@ -69,7 +69,8 @@ public record ClientOnboardingProgress(
      * Returns the client's agents. One has joined, and is listening, once the cluster state has its key and no longer its
      * invitation. Pure.
      */
-    static List<Agent> agents(Resource resource, List<String> invitations, List<Line> lines) {
+    static List<Agent> agents(
+            Resource resource, List<String> invitations, List<Line> joinCommands) {
         ClientResource client = ClientResource.of(resource);
         List<Agent> agents = new ArrayList<>();
         for (Site site : List.of(Site.LOCAL, Site.DR)) {
@@ -78,7 +79,7 @@ public record ClientOnboardingProgress(
                     AgentPublicKey.of(resource, site).isPresent()
                             && !invitations.contains(invitation);
             Line line =
-                    lines.stream()
+                    joinCommands.stream()
                             .filter(l -> !joined && l.invitation().equals(invitation))
                             .findFirst()
                             .orElse(null);
@@ -88,7 +89,7 @@ public record ClientOnboardingProgress(
         return agents;
     }
 
-    public boolean isRunning() {
+    public boolean isBackupRunning() {
         return backup != null && backup.state() == JobView.State.OPEN;
     }
 
@@ -108,7 +109,7 @@ public record ClientOnboardingProgress(
         if (!ready) {
             return name + " waits for its agent";
         }
-        if (isRunning()) {
+        if (isBackupRunning()) {
             return name + " is being backed up";
         }
         return backup == null
@@ -116,26 +117,27 @@ public record ClientOnboardingProgress(
                 : "The backup of " + name + " did not complete";
     }
 
-    static HttpResponse<?> show(ConsoleRequest visit, CommandRunner commands) {
-        String name = visit.field("client");
+    static HttpResponse<?> show(ConsoleRequest request, CommandRunner commandRunner) {
+        String name = request.field("client");
         if (name.isEmpty()) {
-            return visit.page(
-                    "setup/add", new Form(CommandForm.of(visit, offer(visit), Map.of()), null));
+            return request.render(
+                    "setup/add",
+                    new Form(CommandForm.of(request, requireSpec(request), Map.of()), null));
         }
-        Resource client = client(visit, name);
+        Resource client = requireClient(request, name);
         List<Agent> agents =
                 agents(
                         client,
-                        CommandForm.resources(visit, "invitation").stream()
+                        CommandForm.resources(request, "invitation").stream()
                                 .map(ResourceView::name)
                                 .toList(),
-                        lines(commands.of(visit.person().caller()), name));
+                        joinCommands(commandRunner.runsOf(request.user().caller()), name));
         JobView backup = null;
-        String unknown = "";
+        String jobsError = "";
         try {
             backup =
-                    visit
-                            .recent(
+                    request
+                            .cached(
                                     "first jobs " + name,
                                     Duration.ofSeconds(1),
                                     api -> api.jobs(new Requests.JobFilter(name, null, 20)))
@@ -147,19 +149,25 @@ public record ClientOnboardingProgress(
                             .max(Comparator.comparingLong(job -> job.started().micros()))
                             .orElse(null);
         } catch (ApiException e) {
-            unknown = String.valueOf(e.getMessage());
+            jobsError = String.valueOf(e.getMessage());
         }
         boolean ready =
                 agents.stream()
-                        .anyMatch(a -> a.joined() && a.site().equals(visit.status().activeSite()));
-        return visit.page(
+                        .anyMatch(
+                                a -> a.joined() && a.site().equals(request.status().activeSite()));
+        return request.render(
                 "setup/client",
                 new ClientOnboardingProgress(
-                        name, ClientResource.of(client).sources(), agents, ready, backup, unknown));
+                        name,
+                        ClientResource.of(client).sources(),
+                        agents,
+                        ready,
+                        backup,
+                        jobsError));
     }
 
-    static Resource client(ConsoleRequest visit, String name) {
-        return visit.api().resources("client").stream()
+    static Resource requireClient(ConsoleRequest request, String name) {
+        return request.api().resources("client").stream()
                 .filter(r -> r.name().equals(name))
                 .findFirst()
                 .orElseThrow(() ->
@@ -171,49 +179,49 @@ public record ClientOnboardingProgress(
     }
 
     /** Returns the join commands of the user's latest run that added or enrolled the client; empty unless that run printed JSON. */
-    static List<Line> lines(List<CommandRun> runs, String name) {
+    static List<Line> joinCommands(List<CommandRun> runs, String name) {
         return runs.stream()
                 .filter(run ->
                         run.state() == CommandRun.State.DONE
-                                && run.offer().commandName().matches("client (add|enrol)")
-                                && name.equals(run.values().get("0")))
+                                && run.spec().commandName().matches("client (add|enrol)")
+                                && name.equals(run.formValues().get("0")))
                 .findFirst()
-                .filter(run -> run.result().startsWith("{"))
-                .map(run -> run.json(Added.class).result().join())
+                .filter(run -> run.stdout().startsWith("{"))
+                .map(run -> run.parseJson(Added.class).result().join())
                 .orElse(List.of());
     }
 
-    static HttpResponse<?> add(ConsoleRequest visit, CommandRunner commands) {
-        CommandFormSpec command = offer(visit);
+    static HttpResponse<?> addClient(ConsoleRequest request, CommandRunner commandRunner) {
+        CommandFormSpec command = requireSpec(request);
         FilledCommandForm invocation =
-                new FilledCommandForm(command, CommandForm.changed(command, visit::field));
+                new FilledCommandForm(command, CommandForm.changedValues(command, request::field));
         try {
-            var _ = commands.json(visit, invocation, "", Added.class);
-            return visit.go(PageLinks.to("/start/client", "client", invocation.values().get("0")));
+            var _ = commandRunner.runForJson(request, invocation, "", Added.class);
+            return request.redirect(
+                    PageLinks.to("/start/client", "client", invocation.values().get("0")));
         } catch (ApiException e) {
-            return visit.page(
-                    "setup/add", new Form(CommandForm.of(visit, command, invocation.values()), e));
+            return request.render(
+                    "setup/add",
+                    new Form(CommandForm.of(request, command, invocation.values()), e));
         }
     }
 
-    static HttpResponse<?> backUp(ConsoleRequest visit, CommandRunner commands) {
-        String name = visit.field("client");
+    static HttpResponse<?> backUp(ConsoleRequest request, CommandRunner commandRunner) {
+        String name = request.field("client");
         String back = PageLinks.to("/start/client", "client", name);
         CommandRun run =
-                commands.run(
-                        visit,
+                commandRunner.run(
+                        request,
                         FilledCommandForm.of("backup", Map.of("0", name, "no-wait", "true")),
                         "",
                         false);
-        return visit.go(
-                run.await(Duration.ofSeconds(30)) == CommandRun.State.DONE
-                        ? back
-                        : run.address(back));
+        return request.redirect(
+                run.await(Duration.ofSeconds(30)) == CommandRun.State.DONE ? back : run.url(back));
     }
 
-    private static CommandFormSpec offer(ConsoleRequest visit) {
+    private static CommandFormSpec requireSpec(ConsoleRequest request) {
         CommandFormSpec command = CommandFormSpec.find("client add").orElseThrow();
-        CommandRunner.require(visit, command);
+        CommandRunner.requirePermission(request, command);
         return command;
     }
 }

@@ -14,33 +14,36 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /** The form for a new policy: its name and its retention. The editor has the rest. */
-public record NewPolicyPage(String name, RetentionFields keep, @Nullable ApiException error) {
+public record NewPolicyPage(String name, RetentionFields retention, @Nullable ApiException error) {
     private static final String COMMAND = "policy add";
-    private static final Retention USUAL = Retention.of(Duration.ofDays(35));
+    private static final Retention DEFAULT_RETENTION = Retention.of(Duration.ofDays(35));
 
-    static NewPolicyPage of(ConsoleRequest visit) {
-        CommandRunner.require(visit, CommandFormSpec.find(COMMAND).orElseThrow());
+    static NewPolicyPage of(ConsoleRequest request) {
+        CommandRunner.requirePermission(request, CommandFormSpec.find(COMMAND).orElseThrow());
         return new NewPolicyPage(
-                visit.field("name").strip(),
-                RetentionFields.sent(visit::field).orElseGet(() -> RetentionFields.of(USUAL)),
+                request.field("name").strip(),
+                RetentionFields.fromForm(request::field)
+                        .orElseGet(() -> RetentionFields.of(DEFAULT_RETENTION)),
                 null);
     }
 
-    static HttpResponse<?> add(ConsoleRequest visit, CommandRunner commands) {
-        NewPolicyPage page = of(visit);
-        if (!page.keep.problem().isEmpty()) {
-            return visit.page("setup/newPolicy", page);
+    static HttpResponse<?> add(ConsoleRequest request, CommandRunner commandRunner) {
+        NewPolicyPage page = of(request);
+        if (!page.retention.validationError().isEmpty()) {
+            return request.render("setup/newPolicy", page);
         }
         try {
             Map<String, String> values =
-                    Map.of("0", page.name, "retention", page.keep.rule().toString());
-            CommandRun run = commands.run(visit, FilledCommandForm.of(COMMAND, values), "", true);
-            var _ = run.json(Object.class);
-            return visit.done(
+                    Map.of("0", page.name, "retention", page.retention.toRetention().toString());
+            CommandRun run =
+                    commandRunner.run(request, FilledCommandForm.of(COMMAND, values), "", true);
+            var _ = run.parseJson(Object.class);
+            return request.redirectWithToast(
                     PageLinks.to("/policies", "policy", page.name),
                     "Added. Give it to a group to use it");
         } catch (ApiException e) {
-            return visit.page("setup/newPolicy", new NewPolicyPage(page.name, page.keep, e));
+            return request.render(
+                    "setup/newPolicy", new NewPolicyPage(page.name, page.retention, e));
         }
     }
 }

@@ -8,20 +8,24 @@ import java.util.List;
  *
  * @param offsetParam the query parameter that holds the offset
  */
-public record PaginationWindow<T>(List<T> rows, String field, int from, int all) {
-    private static final int ROWS = 50;
+public record PaginationWindow<T>(List<T> rows, String offsetParam, int offset, int total) {
+    private static final int PAGE_SIZE = 50;
 
     /** Returns the page of rows that the URL selects. */
-    public static <T> PaginationWindow<T> of(ConsoleRequest visit, String field, List<T> list) {
-        int from =
-                visit.field(field).matches("\\d{1,9}")
-                        ? Math.min(Integer.parseInt(visit.field(field)), list.size())
+    public static <T> PaginationWindow<T> of(
+            ConsoleRequest request, String offsetParam, List<T> list) {
+        int offset =
+                request.field(offsetParam).matches("\\d{1,9}")
+                        ? Math.min(Integer.parseInt(request.field(offsetParam)), list.size())
                         : 0;
         return new PaginationWindow<>(
-                list.stream().skip(from).limit(ROWS).toList(), field, from, list.size());
+                list.stream().skip(offset).limit(PAGE_SIZE).toList(),
+                offsetParam,
+                offset,
+                list.size());
     }
 
-    public int end() {
-        return from + rows.size();
+    public int nextOffset() {
+        return offset + rows.size();
     }
 }

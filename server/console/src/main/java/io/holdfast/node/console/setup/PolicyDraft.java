@@ -35,28 +35,29 @@ import org.jspecify.annotations.Nullable;
  */
 public record PolicyDraft(
         String name,
-        long clients,
-        Map<String, String> was,
+        long clientCount,
+        Map<String, String> originalValues,
         Map<String, String> changes,
-        @Nullable RetentionCalendar map,
-        String wrong,
-        long expiring,
-        List<String> says) {
-    public static final List<String> KEYS = List.of("rpo", "green-at", "retention");
+        @Nullable RetentionCalendar calendar,
+        String error,
+        long expiringBackups,
+        List<String> impactMessages) {
+    public static final List<String> FIELD_KEYS = List.of("rpo", "green-at", "retention");
 
-    private static final int MOST_SAID = 5;
+    private static final int MAX_WARNINGS = 5;
 
     /** Builds a draft. Pure, except for the forecast, which is requested only if the policy has changed. */
     static PolicyDraft of(
             ResourceView stored,
-            long clients,
+            long clientCount,
             Map<String, String> changes,
             LocalDate today,
-            Function<Requests.Changes, ForecastView> leader) {
-        Map<String, String> was = CommandForm.present(EditableResourceType.POLICY, stored);
+            Function<Requests.Changes, ForecastView> forecaster) {
+        Map<String, String> originalValues =
+                CommandForm.currentValues(EditableResourceType.POLICY, stored);
         ResourceView wanted = stored;
         for (var field : EditableResourceType.POLICY.fields()) {
-            String value = changes.get(field.option().substring(2));
+            String value = changes.get(field.optionName().substring(2));
             if (value != null) {
                 wanted =
                         value.isEmpty()
@@ -65,16 +66,16 @@ public record PolicyDraft(
             }
         }
         PolicyResource before = PolicyResource.of(stored.toResource());
-        RetentionCalendar map = null;
+        RetentionCalendar calendar = null;
         Verdict verdict;
         try {
             PolicyResource after = PolicyResource.of(wanted.toResource());
-            map = RetentionCalendar.of(before.retention(), after.retention(), today);
+            calendar = RetentionCalendar.of(before.retention(), after.retention(), today);
             verdict =
                     after.equals(before)
-                            ? Verdict.SAME
-                            : Verdict.ask(
-                                    leader,
+                            ? Verdict.UNCHANGED
+                            : Verdict.fromForecaster(
+                                    forecaster,
                                     ResourceView.of(
                                             ResourceFields.canonical(wanted.toResource()),
                                             wanted.version()));
@@ -83,27 +84,28 @@ public record PolicyDraft(
         }
         return new PolicyDraft(
                 stored.name(),
-                clients,
-                was,
+                clientCount,
+                originalValues,
                 changes,
-                map,
-                verdict.wrong(),
-                verdict.expiring(),
-                verdict.says());
+                calendar,
+                verdict.error(),
+                verdict.expiringBackups(),
+                verdict.impactMessages());
     }
 
     /** The impact of saving the draft. */
-    private record Verdict(String wrong, long expiring, List<String> says) {
-        static final Verdict SAME =
+    private record Verdict(String error, long expiringBackups, List<String> impactMessages) {
+        static final Verdict UNCHANGED =
                 new Verdict("", 0, List.of("The same as now: nothing expires by saving this."));
 
-        static Verdict refused(String why) {
-            return new Verdict(why, 0, List.of());
+        static Verdict refused(String reason) {
+            return new Verdict(reason, 0, List.of());
         }
 
-        static Verdict ask(Function<Requests.Changes, ForecastView> leader, ResourceView wanted) {
+        static Verdict fromForecaster(
+                Function<Requests.Changes, ForecastView> forecaster, ResourceView wanted) {
             try {
-                return of(leader.apply(new Requests.Changes(List.of(wanted), List.of())));
+                return of(forecaster.apply(new Requests.Changes(List.of(wanted), List.of())));
             } catch (ApiException e) {
                 return e.isForbidden()
                         ? refused(String.valueOf(e.getMessage()))
@@ -117,61 +119,70 @@ public record PolicyDraft(
         }
 
         private static Verdict of(ForecastView forecast) {
-            long expiring = forecast.ending().stream().mapToLong(ForecastView.Ending::pieces).sum();
-            List<String> says = new ArrayList<>();
-            says.add(
-                    expiring == 0
+            long expiringBackups =
+                    forecast.ending().stream().mapToLong(ForecastView.Ending::pieces).sum();
+            List<String> impactMessages = new ArrayList<>();
+            impactMessages.add(
+                    expiringBackups == 0
                             ? "Saving this expires no existing backup within two weeks."
-                            : PageFormat.count(expiring, "backup")
+                            : PageFormat.count(expiringBackups, "backup")
                                     + " of "
                                     + PageFormat.count(forecast.ending().size(), "client")
                                     + " would expire within two weeks if you save this.");
-            forecast.weaker().stream().limit(MOST_SAID).forEach(says::add);
-            if (forecast.weaker().size() > MOST_SAID) {
-                says.add(
+            forecast.weaker().stream().limit(MAX_WARNINGS).forEach(impactMessages::add);
+            if (forecast.weaker().size() > MAX_WARNINGS) {
+                impactMessages.add(
                         "And "
-                                + PageFormat.count(forecast.weaker().size() - MOST_SAID)
+                                + PageFormat.count(forecast.weaker().size() - MAX_WARNINGS)
                                 + " more of that kind.");
             }
             return new Verdict(
                     forecast.refused().stream()
                             .map(ForecastView.Refusal::message)
                             .collect(Collectors.joining(" ")),
-                    expiring,
-                    says);
+                    expiringBackups,
+                    impactMessages);
         }
     }
 
     /** Returns a copy that cannot be saved, because its retention fields are invalid. */
-    PolicyDraft refused(String why) {
-        return new PolicyDraft(name, clients, was, changes, null, why, 0, List.of());
+    PolicyDraft withError(String reason) {
+        return new PolicyDraft(
+                name, clientCount, originalValues, changes, null, reason, 0, List.of());
     }
 
-    public String value(String key) {
-        return changes.getOrDefault(key, was.getOrDefault(key, ""));
+    public String fieldValue(String key) {
+        return changes.getOrDefault(key, originalValues.getOrDefault(key, ""));
     }
 
     /** Returns the common RPOs and the policy's own, in input format, shortest first. */
-    public List<String> rpos() {
-        return Stream.of("15m", "1h", "4h", "6h", "12h", "1d", was.getOrDefault("rpo", ""))
+    public List<String> rpoChoices() {
+        return Stream.of(
+                        "15m",
+                        "1h",
+                        "4h",
+                        "6h",
+                        "12h",
+                        "1d",
+                        originalValues.getOrDefault("rpo", ""))
                 .filter(rpo -> !rpo.isEmpty())
                 .distinct()
                 .sorted(Comparator.comparing(TimeSpan::parse))
                 .toList();
     }
 
-    public FilledCommandForm command() {
+    public FilledCommandForm saveCommand() {
         Map<String, String> values =
                 new HashMap<>(
-                        changes.isEmpty() ? Map.of("retention", value("retention")) : changes);
+                        changes.isEmpty() ? Map.of("retention", fieldValue("retention")) : changes);
         values.put("0", name);
         return FilledCommandForm.of("policy set", values);
     }
 
-    public String button() {
-        if (expiring > 0) {
-            return "Save, and let " + PageFormat.count(expiring, "backup") + " expire…";
+    public String saveButtonLabel() {
+        if (expiringBackups > 0) {
+            return "Save, and let " + PageFormat.count(expiringBackups, "backup") + " expire…";
         }
-        return clients == 0 ? "Save" : "Save for " + PageFormat.count(clients, "client");
+        return clientCount == 0 ? "Save" : "Save for " + PageFormat.count(clientCount, "client");
     }
 }

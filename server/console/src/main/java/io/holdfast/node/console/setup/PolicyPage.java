@@ -33,28 +33,28 @@ import org.jspecify.annotations.Nullable;
  * @param error why the save command was not started
  */
 public record PolicyPage(
-        PolicySummaries all,
+        PolicySummaries summaries,
         @Nullable PolicyDraft draft,
-        RetentionFields keep,
+        RetentionFields retention,
         @Nullable ApiException error) {
-    private static final String RETENTION = "retention";
+    private static final String RETENTION_KEY = "retention";
 
-    static PolicyPage of(ConsoleRequest visit) {
+    static PolicyPage of(ConsoleRequest request) {
         // Not from the cache, so that a policy that was just added or saved is shown as it is.
         List<ResourceView> policies =
-                visit.api().resources("policy").stream()
+                request.api().resources("policy").stream()
                         .sorted(Comparator.comparing(ResourceView::name))
                         .toList();
-        PolicySummaries all =
+        PolicySummaries summaries =
                 PolicySummaries.of(
                         type ->
                                 type.equals("policy")
                                         ? policies
-                                        : CommandForm.resources(visit, type),
-                        backups(visit));
-        String named = visit.field("policy");
+                                        : CommandForm.resources(request, type),
+                        clientStatuses(request));
+        String named = request.field("policy");
         Optional<PolicySummaries.Policy> chosen =
-                all.policies().stream()
+                summaries.policies().stream()
                         .filter(p -> named.isEmpty() || p.name().equals(named))
                         .findFirst();
         if (chosen.isEmpty() && !named.isEmpty()) {
@@ -64,77 +64,84 @@ public record PolicyPage(
                     "See Policies.");
         }
         if (chosen.isEmpty()) {
-            return new PolicyPage(all, null, RetentionFields.of(Retention.FOREVER), null);
+            return new PolicyPage(summaries, null, RetentionFields.of(Retention.FOREVER), null);
         }
         ResourceView stored =
                 policies.stream()
                         .filter(r -> r.name().equals(chosen.get().name()))
                         .findFirst()
                         .orElseThrow();
-        Optional<RetentionFields> sent = RetentionFields.sent(visit::field);
-        RetentionFields keep =
+        Optional<RetentionFields> sent = RetentionFields.fromForm(request::field);
+        RetentionFields retention =
                 sent.orElseGet(() ->
                         RetentionFields.of(PolicyResource.of(stored.toResource()).retention()));
         String rule =
-                sent.isPresent() && keep.problem().isEmpty()
-                        ? keep.rule().toString()
-                        : visit.field(CommandForm.WAS + RETENTION);
+                sent.isPresent() && retention.validationError().isEmpty()
+                        ? retention.toRetention().toString()
+                        : request.field(CommandForm.ORIGINAL_PREFIX + RETENTION_KEY);
         Map<String, String> changes =
-                CommandForm.changed(
+                CommandForm.changedValues(
                         CommandFormSpec.find("policy set").orElseThrow(),
-                        key -> key.equals(RETENTION) ? rule : visit.field(key));
-        changes.keySet().retainAll(PolicyDraft.KEYS);
+                        key -> key.equals(RETENTION_KEY) ? rule : request.field(key));
+        changes.keySet().retainAll(PolicyDraft.FIELD_KEYS);
         PolicyDraft draft =
                 PolicyDraft.of(
                         stored,
                         chosen.get().clients(),
                         changes,
-                        LocalDate.ofInstant(visit.now(), ZoneOffset.UTC),
-                        asked -> forecast(visit, asked));
+                        LocalDate.ofInstant(request.now(), ZoneOffset.UTC),
+                        asked -> forecast(request, asked));
         return new PolicyPage(
-                all, keep.problem().isEmpty() ? draft : draft.refused(keep.problem()), keep, null);
+                summaries,
+                retention.validationError().isEmpty()
+                        ? draft
+                        : draft.withError(retention.validationError()),
+                retention,
+                null);
     }
 
-    private static ForecastView forecast(ConsoleRequest visit, Requests.Changes changes) {
-        CommandRunner.require(visit, CommandFormSpec.find("policy set").orElseThrow());
-        return visit.api().forecast(changes);
+    private static ForecastView forecast(ConsoleRequest request, Requests.Changes changes) {
+        CommandRunner.requirePermission(request, CommandFormSpec.find("policy set").orElseThrow());
+        return request.api().forecast(changes);
     }
 
-    private static List<ClientView> backups(ConsoleRequest visit) {
+    private static List<ClientView> clientStatuses(ConsoleRequest request) {
         try {
-            return visit.recent("clients", Duration.ofSeconds(5), NodeApi::clients).value();
+            return request.cached("clients", Duration.ofSeconds(5), NodeApi::clients).value();
         } catch (ApiException _) {
             return List.of(); // each target is then shown as not known
         }
     }
 
     /** Saves the draft. If backups would expire, the command stops, and its own page asks for confirmation. */
-    static HttpResponse<?> save(ConsoleRequest visit, CommandRunner commands) {
-        boolean trying = !visit.field("try").isEmpty();
-        if (!trying) {
-            CommandRunner.require(visit, CommandFormSpec.find("policy set").orElseThrow());
+    static HttpResponse<?> save(ConsoleRequest request, CommandRunner commandRunner) {
+        boolean preview = !request.field("try").isEmpty();
+        if (!preview) {
+            CommandRunner.requirePermission(
+                    request, CommandFormSpec.find("policy set").orElseThrow());
         }
-        PolicyPage page = of(visit);
+        PolicyPage page = of(request);
         PolicyDraft draft = page.draft();
-        if (trying || draft == null || !draft.wrong().isEmpty()) {
-            return visit.page("setup/policies", page);
+        if (preview || draft == null || !draft.error().isEmpty()) {
+            return request.render("setup/policies", page);
         }
         String back = PageLinks.to("/policies", "policy", draft.name());
         if (draft.changes().isEmpty()) {
-            return visit.done(back, "Nothing to change");
+            return request.redirectWithToast(back, "Nothing to change");
         }
         try {
-            CommandRun run = commands.run(visit, draft.command(), "", false);
+            CommandRun run = commandRunner.run(request, draft.saveCommand(), "", false);
             if (run.await(Duration.ofSeconds(10)) != CommandRun.State.DONE) {
-                return visit.go(run.address(back));
+                return request.redirect(run.url(back));
             }
-            return visit.done(
+            return request.redirectWithToast(
                     back,
-                    run.result().contains("\nSaved. " + Level.UNPROTECTED)
+                    run.stdout().contains("\nSaved. " + Level.UNPROTECTED)
                             ? "Saved, at the active site only"
                             : "Saved");
         } catch (ApiException e) {
-            return visit.page("setup/policies", new PolicyPage(page.all(), draft, page.keep(), e));
+            return request.render(
+                    "setup/policies", new PolicyPage(page.summaries(), draft, page.retention(), e));
         }
     }
 }

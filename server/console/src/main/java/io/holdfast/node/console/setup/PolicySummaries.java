@@ -24,16 +24,21 @@ import java.util.stream.Collectors;
 
 /** Readable summaries of policies, groups and schedules. Pure; one pass over the clients. */
 public record PolicySummaries(List<Policy> policies, List<Group> groups, List<Schedule> schedules) {
-    private static final Pattern SIMPLE =
+    private static final Pattern SIMPLE_CRON_PATTERN =
             Pattern.compile("(\\d+) (\\d+|\\*|\\*/(?:2|3|4|6|8|12)) \\* \\* (\\*|[0-7])");
 
     /** Whether the targets of a policy are met, with a colour and the reason. */
-    public record Verdict(String tone, String word, String why) {}
+    public record Verdict(String tone, String label, String reason) {}
 
     public record Policy(
-            String name, String backsUp, String goodAt, String keeps, long clients, Verdict met) {}
+            String name,
+            String frequency,
+            String goodAt,
+            String retention,
+            long clients,
+            Verdict compliance) {}
 
-    public record Group(GroupResource is, long clients) {}
+    public record Group(GroupResource resource, long clients) {}
 
     /** A schedule, with the number of groups that use it. */
     public record Schedule(String name, String when, String level, long groups) {}
@@ -45,9 +50,9 @@ public record PolicySummaries(List<Policy> policies, List<Group> groups, List<Sc
      * @param clientStatuses the clients' backup status; a missing client counts as not measured
      */
     static PolicySummaries of(
-            Function<String, List<ResourceView>> resources, List<ClientView> backups) {
-        Map<UUID, ClientView> standing =
-                backups.stream().collect(Collectors.toMap(ClientView::id, c -> c));
+            Function<String, List<ResourceView>> resources, List<ClientView> clientStatuses) {
+        Map<UUID, ClientView> statusById =
+                clientStatuses.stream().collect(Collectors.toMap(ClientView::id, c -> c));
         Map<String, List<ResourceView>> members =
                 resources.apply("client").stream()
                         .filter(c -> !"true".equals(c.info().get("retired")))
@@ -62,7 +67,7 @@ public record PolicySummaries(List<Policy> policies, List<Group> groups, List<Sc
                         .map(s ->
                                 new Schedule(
                                         s.name(),
-                                        when(s),
+                                        describeSchedule(s),
                                         s.level(),
                                         groups.stream()
                                                 .filter(g -> g.schedule().equals(s.name()))
@@ -85,15 +90,15 @@ public record PolicySummaries(List<Policy> policies, List<Group> groups, List<Sc
             policies.add(
                     new Policy(
                             policy.name(),
-                            backsUp(policy, times),
-                            goodAt(policy.greenAt()),
-                            keeps(policy),
+                            describeFrequency(policy, times),
+                            describeLevel(policy.greenAt()),
+                            describeRetention(policy),
                             clients.size(),
-                            met(
+                            checkCompliance(
                                     policy,
                                     clients.size(),
                                     clients.stream()
-                                            .map(c -> standing.get(c.id()))
+                                            .map(c -> statusById.get(c.id()))
                                             .filter(Objects::nonNull)
                                             .toList())));
         }
@@ -105,16 +110,16 @@ public record PolicySummaries(List<Policy> policies, List<Group> groups, List<Sc
                 schedules);
     }
 
-    private static String backsUp(PolicyResource policy, List<String> times) {
+    private static String describeFrequency(PolicyResource policy, List<String> times) {
         if (times.isEmpty()) {
             return "no group uses it";
         }
         return policy.rpo()
-                .map(rpo -> "at least every " + span(rpo))
+                .map(rpo -> "at least every " + formatDuration(rpo))
                 .orElse(times.size() == 1 ? times.getFirst() : "by " + times.size() + " schedules");
     }
 
-    static Verdict met(PolicyResource policy, int clients, List<ClientView> known) {
+    static Verdict checkCompliance(PolicyResource policy, int clients, List<ClientView> known) {
         if (clients == 0 || (policy.rpo().isEmpty() && policy.rto().isEmpty())) {
             return new Verdict("soft", clients == 0 ? "no clients" : "no target", "");
         }
@@ -131,7 +136,7 @@ public record PolicySummaries(List<Policy> policies, List<Group> groups, List<Sc
                                 + ": "
                                 + Objects.requireNonNullElse(
                                         rpo.problem(),
-                                        PageFormat.span(rpo.seconds()) + " would be lost now"));
+                                        PageFormat.duration(rpo.seconds()) + " would be lost now"));
             }
             if (rto != null && Boolean.FALSE.equals(rto.held())) {
                 return new Verdict(
@@ -152,11 +157,13 @@ public record PolicySummaries(List<Policy> policies, List<Group> groups, List<Sc
                         "not known",
                         "not measured for " + PageFormat.count(unmeasured, "client"))
                 : new Verdict(
-                        "good", "yes", slowest > 0 ? "slowest: " + PageFormat.span(slowest) : "");
+                        "good",
+                        "yes",
+                        slowest > 0 ? "slowest: " + PageFormat.duration(slowest) : "");
     }
 
     /** Returns the words that complete "good when it is". */
-    public static String goodAt(PolicyResource.GreenAt level) {
+    public static String describeLevel(PolicyResource.GreenAt level) {
         return switch (level) {
             case LOCAL -> "at the active site";
             case DR_LOG -> "known at both sites";
@@ -164,33 +171,35 @@ public record PolicySummaries(List<Policy> policies, List<Group> groups, List<Sc
         };
     }
 
-    private static String keeps(PolicyResource policy) {
-        return keeps(policy.retention())
-                + policy.retentionDr().map(dr -> "; at DR " + keeps(dr)).orElse("")
+    private static String describeRetention(PolicyResource policy) {
+        return describeRetention(policy.retention())
+                + policy.retentionDr().map(dr -> "; at DR " + describeRetention(dr)).orElse("")
                 + (policy.lockUntilExpiry()
                         ? "; locked until expiry"
-                        : policy.locks() ? "; locked for " + span(policy.lock()) : "");
+                        : policy.locks() ? "; locked for " + formatDuration(policy.lock()) : "");
     }
 
-    private static String keeps(Retention retention) {
+    private static String describeRetention(Retention retention) {
         return retention
                 .toString()
-                .replaceFirst("^P[^,]+", retention.keepFor().map(PolicySummaries::span).orElse(""));
+                .replaceFirst(
+                        "^P[^,]+",
+                        retention.keepFor().map(PolicySummaries::formatDuration).orElse(""));
     }
 
     /** Formats a duration, such as {@code 6 h} or {@code 30 days}. */
-    public static String span(Duration time) {
-        return PageFormat.span((double) time.toSeconds());
+    public static String formatDuration(Duration time) {
+        return PageFormat.duration((double) time.toSeconds());
     }
 
     /** Describes a common schedule in words, and any other by its cron expression. */
-    static String when(ScheduleResource schedule) {
-        return begins(schedule)
+    static String describeSchedule(ScheduleResource schedule) {
+        return describeStart(schedule)
                 + schedule.window().map(window -> ", spread until " + window.closes()).orElse("");
     }
 
-    private static String begins(ScheduleResource schedule) {
-        Matcher cron = SIMPLE.matcher(schedule.cron().text());
+    private static String describeStart(ScheduleResource schedule) {
+        Matcher cron = SIMPLE_CRON_PATTERN.matcher(schedule.cron().text());
         String zone = " " + schedule.zone().getId();
         if (!cron.matches() || (cron.group(2).startsWith("*") && !cron.group(3).equals("*"))) {
             return schedule.cron().text() + zone;
@@ -214,7 +223,8 @@ public record PolicySummaries(List<Policy> policies, List<Group> groups, List<Sc
     }
 
     public String title() {
-        List<Policy> missed = policies.stream().filter(p -> p.met().tone().equals("warn")).toList();
+        List<Policy> missed =
+                policies.stream().filter(p -> p.compliance().tone().equals("warn")).toList();
         if (!missed.isEmpty()) {
             return missed.size() == 1
                     ? "Policy " + missed.getFirst().name() + " is not met"

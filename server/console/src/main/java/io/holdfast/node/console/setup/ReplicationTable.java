@@ -50,22 +50,22 @@ public record ReplicationTable(
      * @param users the resources that use the row, such as {@code device archive}
      * @param clients how many clients are backed up through the row; not counted for catalogs
      */
-    public record Row(int number, ReplicationResource is, List<String> users, int clients) {
+    public record Row(int number, ReplicationResource resource, List<String> users, int clients) {
         /** Whether the store or catalog at the row's DR address is reachable; empty if the cluster monitors none there. */
-        public Optional<Boolean> answers(StatusView status) {
+        public Optional<Boolean> isReachable(StatusView status) {
             return Stream.concat(
                             status.stores().stream()
-                                    .filter(s -> leadsTo(s.endpoint()))
+                                    .filter(s -> mapsTo(s.endpoint()))
                                     .map(StatusView.Store::reachable),
                             status.catalogs().stream()
-                                    .filter(c -> leadsTo(c.endpoint()))
+                                    .filter(c -> mapsTo(c.endpoint()))
                                     .map(StatusView.CatalogState::reachable))
                     .reduce(Boolean::logicalAnd);
         }
 
-        private boolean leadsTo(String endpoint) {
-            return endpoint.equals(is.remote().toString())
-                    || endpoint.startsWith(is.remote() + ":");
+        private boolean mapsTo(String endpoint) {
+            return endpoint.equals(resource.remote().toString())
+                    || endpoint.startsWith(resource.remote() + ":");
         }
     }
 
@@ -77,25 +77,28 @@ public record ReplicationTable(
      *
      * @param parts the segments of the result, of which every second one is a replaced address; empty if resolution failed
      */
-    public record Tried(String typed, List<String> parts, String says) {}
+    public record Tried(String input, List<String> parts, String explanation) {}
 
     private record Use(String user, Identifier identifier, List<String> clients) {}
 
     static ReplicationTable of(
-            Function<String, List<ResourceView>> views, ParsedClientCache parsed) {
-        Function<String, Stream<Resource>> all =
+            Function<String, List<ResourceView>> views, ParsedClientCache clientCache) {
+        Function<String, Stream<Resource>> resourcesByType =
                 type -> views.apply(type).stream().map(ResourceView::toResource);
-        List<ClientResource> read = views.apply("client").stream().map(parsed::read).toList();
+        List<ClientResource> read = views.apply("client").stream().map(clientCache::parse).toList();
         AddressMap table =
-                AddressMap.of(all.apply("replication").map(ReplicationResource::of).toList(), read);
+                AddressMap.of(
+                        resourcesByType.apply("replication").map(ReplicationResource::of).toList(),
+                        read);
         List<ClientResource> clients = read.stream().filter(c -> !c.retired()).toList();
         Map<String, List<Use>> byRule = new HashMap<>();
         List<Gap> gaps = new ArrayList<>();
         Map<String, String> examples = new LinkedHashMap<>();
-        for (Use use : uses(all, clients)) {
+        for (Use use : findUses(resourcesByType, clients)) {
             String type = use.user().split(" ", 2)[0];
             examples.putIfAbsent("a " + type, use.identifier().toString());
-            switch (AddressResolver.resolve(use.identifier(), EndpointSiteMap.at(Site.DR), table)) {
+            switch (AddressResolver.resolve(
+                    use.identifier(), EndpointSiteMap.allAt(Site.DR), table)) {
                 case AddressResolution.Resolved(var _, var rewrites) ->
                         rewrites.stream()
                                 .map(AddressResolution.Rewrite::rule)
@@ -112,7 +115,7 @@ public record ReplicationTable(
         }
         List<Row> rows = new ArrayList<>();
         for (ReplicationResource row : table.rows()) {
-            List<Use> uses = byRule.getOrDefault(AddressResolver.rule(row), List.of());
+            List<Use> uses = byRule.getOrDefault(AddressResolver.describeRule(row), List.of());
             rows.add(
                     new Row(
                             rows.size() + 1,
@@ -136,10 +139,11 @@ public record ReplicationTable(
                 examples);
     }
 
-    private static List<Use> uses(
-            Function<String, Stream<Resource>> all, List<ClientResource> clients) {
+    private static List<Use> findUses(
+            Function<String, Stream<Resource>> resourcesByType, List<ClientResource> clients) {
         Map<String, String> deviceOf =
-                all.apply("group")
+                resourcesByType
+                        .apply("group")
                         .map(GroupResource::of)
                         .collect(Collectors.toMap(GroupResource::name, GroupResource::device));
         Map<String, List<String>> stored =
@@ -150,7 +154,8 @@ public record ReplicationTable(
                                         Collectors.mapping(
                                                 ClientResource::name, Collectors.toList())));
         List<Use> uses = new ArrayList<>();
-        all.apply("device")
+        resourcesByType
+                .apply("device")
                 .map(DeviceResource::of)
                 .forEach(d -> {
                     List<String> own = stored.getOrDefault(d.name(), List.of());
@@ -167,13 +172,18 @@ public record ReplicationTable(
                                     own));
                     // Also the storage address alone: its row is in use even if the media address
                     // has none.
-                    uses.add(new Use("device " + d.name(), read(d.storage(), ""), own));
+                    uses.add(new Use("device " + d.name(), readIdentifier(d.storage(), ""), own));
                 });
-        all.apply("catalog")
+        resourcesByType
+                .apply("catalog")
                 .map(CatalogResource::of)
                 .filter(c -> !c.combined())
                 .forEach(c ->
-                        uses.add(new Use("catalog " + c.name(), read(c.address(), ""), List.of())));
+                        uses.add(
+                                new Use(
+                                        "catalog " + c.name(),
+                                        readIdentifier(c.address(), ""),
+                                        List.of())));
         clients.forEach(c ->
                 uses.add(
                         new Use(
@@ -183,8 +193,8 @@ public record ReplicationTable(
         return uses;
     }
 
-    private static Identifier read(Endpoint at, String location) {
-        return new Identifier(at, "READ", List.of(), location);
+    private static Identifier readIdentifier(Endpoint endpoint, String location) {
+        return new Identifier(endpoint, "READ", List.of(), location);
     }
 
     public String title() {
@@ -198,14 +208,17 @@ public record ReplicationTable(
     }
 
     /** Resolves the typed identifier for DR, or the first example if the input is blank. */
-    public Tried attempt(String typed) {
+    public Tried tryResolve(String input) {
         String text =
-                typed.isBlank() ? examples.values().stream().findFirst().orElse("") : typed.strip();
+                input.isBlank() ? examples.values().stream().findFirst().orElse("") : input.strip();
         try {
             return switch (AddressResolver.resolve(
-                    Identifier.parse(text), EndpointSiteMap.at(Site.DR), table)) {
+                    Identifier.parse(text), EndpointSiteMap.allAt(Site.DR), table)) {
                 case AddressResolution.Resolved(var physical, var rewrites) ->
-                        new Tried(text, parts(physical.toString(), rewrites), says(rewrites));
+                        new Tried(
+                                text,
+                                splitAtRewrites(physical.toString(), rewrites),
+                                describeRewrites(rewrites));
                 case AddressResolution.Refused(var address, var _) ->
                         new Tried(
                                 text,
@@ -222,7 +235,8 @@ public record ReplicationTable(
         }
     }
 
-    private static List<String> parts(String physical, List<AddressResolution.Rewrite> rewrites) {
+    private static List<String> splitAtRewrites(
+            String physical, List<AddressResolution.Rewrite> rewrites) {
         List<String> parts = new ArrayList<>();
         int from = 0;
         for (AddressResolution.Rewrite rewrite : rewrites) {
@@ -241,7 +255,7 @@ public record ReplicationTable(
         return parts;
     }
 
-    private String says(List<AddressResolution.Rewrite> rewrites) {
+    private String describeRewrites(List<AddressResolution.Rewrite> rewrites) {
         if (rewrites.isEmpty()) {
             return "Nothing is replaced: its addresses are those of DR already.";
         }
@@ -251,7 +265,9 @@ public record ReplicationTable(
                         .distinct()
                         .map(rule ->
                                 rows.stream()
-                                        .filter(r -> AddressResolver.rule(r.is()).equals(rule))
+                                        .filter(r ->
+                                                AddressResolver.describeRule(r.resource())
+                                                        .equals(rule))
                                         .findFirst()
                                         .map(r -> "row " + r.number())
                                         .orElse("the DR address of " + rule))

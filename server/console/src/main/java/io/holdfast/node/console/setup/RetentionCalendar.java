@@ -18,67 +18,71 @@ import java.util.stream.Collectors;
  * @param days oldest first, starting on a Monday
  */
 public record RetentionCalendar(List<Day> days) {
-    private static final DateTimeFormatter DATE =
+    private static final DateTimeFormatter DATE_FORMAT =
             DateTimeFormatter.ofPattern("d MMMM uuuu", Locale.ENGLISH);
-    private static final DateTimeFormatter MONTH =
+    private static final DateTimeFormatter MONTH_FORMAT =
             DateTimeFormatter.ofPattern("MMM", Locale.ENGLISH);
 
     /** Whether one day's backup is kept under the new and the current retention. */
-    public record Day(LocalDate date, boolean stays, boolean stayed) {
-        public String look() {
-            return stays ? "f-accent" : stayed ? "f-bad" : "f-none";
+    public record Day(LocalDate date, boolean keptByNew, boolean keptByCurrent) {
+        public String cssClass() {
+            return keptByNew ? "f-accent" : keptByCurrent ? "f-bad" : "f-none";
         }
 
         /** Returns the month's name on its first Monday; otherwise an empty string. */
-        public String month() {
+        public String monthLabel() {
             return date.getDayOfWeek() == DayOfWeek.MONDAY && date.getDayOfMonth() <= 7
-                    ? MONTH.format(date)
+                    ? MONTH_FORMAT.format(date)
                     : "";
         }
     }
 
-    static RetentionCalendar of(Retention present, Retention wanted, LocalDate today) {
+    static RetentionCalendar of(Retention current, Retention proposed, LocalDate today) {
         List<LocalDate> dates =
                 today.with(DayOfWeek.MONDAY).minusWeeks(52).datesUntil(today.plusDays(1)).toList();
-        Set<Long> stayed = kept(present, dates);
-        Set<Long> stays = kept(wanted, dates);
+        Set<Long> keptByCurrent = retainedTimes(current, dates);
+        Set<Long> keptByNew = retainedTimes(proposed, dates);
         return new RetentionCalendar(
                 dates.stream()
-                        .map(d -> new Day(d, stays.contains(micros(d)), stayed.contains(micros(d))))
+                        .map(d ->
+                                new Day(
+                                        d,
+                                        keptByNew.contains(toEpochMicros(d)),
+                                        keptByCurrent.contains(toEpochMicros(d))))
                         .toList());
     }
 
-    private static Set<Long> kept(Retention retention, List<LocalDate> dates) {
+    private static Set<Long> retainedTimes(Retention retention, List<LocalDate> dates) {
         List<RetentionPlan.Piece> pieces =
                 dates.stream()
                         .map(d ->
                                 new RetentionPlan.Piece(
                                         new UUID(0, d.toEpochDay()),
                                         "",
-                                        micros(d),
+                                        toEpochMicros(d),
                                         retention,
                                         false,
                                         true,
                                         false))
                         .toList();
-        return RetentionPlan.of(pieces, micros(dates.getLast()), true).verdicts().stream()
+        return RetentionPlan.of(pieces, toEpochMicros(dates.getLast()), true).verdicts().stream()
                 .filter(v -> v.action() == RetentionPlan.Action.KEEP)
                 .map(v -> v.piece().timeMicros())
                 .collect(Collectors.toSet());
     }
 
-    private static long micros(LocalDate date) {
+    private static long toEpochMicros(LocalDate date) {
         return TimeUnit.DAYS.toMicros(date.toEpochDay());
     }
 
-    public String sentence() {
-        List<Day> kept = days.stream().filter(Day::stays).toList();
+    public String summary() {
+        List<Day> kept = days.stream().filter(Day::keptByNew).toList();
         return "Of a year of daily backups it keeps "
                 + (kept.size() == days.size()
                         ? "all."
                         : kept.size()
                                 + ", the oldest of "
-                                + DATE.format(kept.getFirst().date())
+                                + DATE_FORMAT.format(kept.getFirst().date())
                                 + ".");
     }
 }

@@ -22,7 +22,7 @@ public record RetentionFields(
     public record Count(String key, String label) {}
 
     /** In the order of {@link Retention}'s components. */
-    public static final List<Count> COUNTS =
+    public static final List<Count> COUNT_FIELDS =
             List.of(
                     new Count("last", "Newest"),
                     new Count("daily", "Daily"),
@@ -43,23 +43,23 @@ public record RetentionFields(
         Duration time = rule.keepFor().orElse(Duration.ZERO);
         String unit =
                 Stream.of("days", "hours", "minutes")
-                        .filter(one -> time.toSeconds() % length(one).toSeconds() == 0)
+                        .filter(one -> time.toSeconds() % unitDuration(one).toSeconds() == 0)
                         .findFirst()
                         .orElse("seconds");
         return new RetentionFields(
                 rule.forever(),
-                text(time.dividedBy(length(unit))),
+                blankIfZero(time.dividedBy(unitDuration(unit))),
                 unit,
                 Map.of(
-                        "last", text(rule.last()),
-                        "daily", text(rule.daily()),
-                        "weekly", text(rule.weekly()),
-                        "monthly", text(rule.monthly()),
-                        "yearly", text(rule.yearly())));
+                        "last", blankIfZero(rule.last()),
+                        "daily", blankIfZero(rule.daily()),
+                        "weekly", blankIfZero(rule.weekly()),
+                        "monthly", blankIfZero(rule.monthly()),
+                        "yearly", blankIfZero(rule.yearly())));
     }
 
     /** Reads the fields of a submitted form; empty if the form has none. */
-    static Optional<RetentionFields> sent(UnaryOperator<String> field) {
+    static Optional<RetentionFields> fromForm(UnaryOperator<String> field) {
         if (!UNITS.containsKey(field.apply("keep-unit"))) {
             return Optional.empty();
         }
@@ -68,25 +68,25 @@ public record RetentionFields(
                         !field.apply("keep-forever").isEmpty(),
                         field.apply("keep-amount").strip(),
                         field.apply("keep-unit"),
-                        COUNTS.stream()
+                        COUNT_FIELDS.stream()
                                 .collect(
                                         Collectors.toMap(
                                                 Count::key,
                                                 c -> field.apply("keep-" + c.key()).strip()))));
     }
 
-    private static Duration length(String unit) {
+    private static Duration unitDuration(String unit) {
         return UNITS.getOrDefault(unit, Duration.ofDays(1));
     }
 
-    private static String text(long number) {
+    private static String blankIfZero(long number) {
         return number == 0 ? "" : Long.toString(number);
     }
 
-    public List<String> units() {
+    public List<String> unitChoices() {
         return Stream.of(unit, "hours", "days", "weeks", "years")
                 .distinct()
-                .sorted((a, b) -> length(a).compareTo(length(b)))
+                .sorted((a, b) -> unitDuration(a).compareTo(unitDuration(b)))
                 .toList();
     }
 
@@ -95,43 +95,47 @@ public record RetentionFields(
     }
 
     /** Returns why the fields are invalid; empty if they are valid. */
-    public String problem() {
+    public String validationError() {
         if (forever) {
             return "";
         }
-        long longest = Retention.MAX_KEEP.dividedBy(length(unit));
-        if (!isAtMost(amount, longest)) {
-            return "The number of " + unit + mustBeAtMost(longest);
+        long maxAmount = Retention.MAX_KEEP.dividedBy(unitDuration(unit));
+        if (!isAtMost(amount, maxAmount)) {
+            return "The number of " + unit + rangeMessage(maxAmount);
         }
-        for (Count count : COUNTS) {
+        for (Count count : COUNT_FIELDS) {
             if (!isAtMost(value(count), Retention.MAX_COUNT)) {
-                return count.label() + mustBeAtMost(Retention.MAX_COUNT);
+                return count.label() + rangeMessage(Retention.MAX_COUNT);
             }
         }
         // All empty would mean forever, which nobody should get by accident.
-        return rule().forever() ? "Fill in at least one number, or keep backups forever." : "";
+        return toRetention().forever()
+                ? "Fill in at least one number, or keep backups forever."
+                : "";
     }
 
-    private static boolean isAtMost(String typed, long most) {
-        return typed.matches("[0-9]{0,12}") && number(typed) <= most;
+    private static boolean isAtMost(String typed, long max) {
+        return typed.matches("[0-9]{0,12}") && parseNumber(typed) <= max;
     }
 
-    private static String mustBeAtMost(long most) {
-        return " must be a whole number from 0 to " + PageFormat.count(most) + ".";
+    private static String rangeMessage(long max) {
+        return " must be a whole number from 0 to " + PageFormat.count(max) + ".";
     }
 
-    private static long number(String digits) {
+    private static long parseNumber(String digits) {
         return Long.parseLong("0" + digits);
     }
 
     /** Returns the rule. The fields must have no {@link #validationError}. */
-    Retention rule() {
+    Retention toRetention() {
         if (forever) {
             return Retention.FOREVER;
         }
-        int[] kept = COUNTS.stream().mapToInt(count -> (int) number(value(count))).toArray();
+        int[] kept =
+                COUNT_FIELDS.stream().mapToInt(count -> (int) parseNumber(value(count))).toArray();
         return new Retention(
-                Optional.of(length(unit).multipliedBy(number(amount))).filter(Duration::isPositive),
+                Optional.of(unitDuration(unit).multipliedBy(parseNumber(amount)))
+                        .filter(Duration::isPositive),
                 kept[0],
                 kept[1],
                 kept[2],

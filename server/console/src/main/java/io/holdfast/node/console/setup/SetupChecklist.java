@@ -30,9 +30,9 @@ public record SetupChecklist(List<Step> steps) {
      */
     public record Step(
             String name,
-            String goal,
+            String pageTitle,
             boolean done,
-            String says,
+            String description,
             String command,
             String button,
             String link) {}
@@ -45,34 +45,35 @@ public record SetupChecklist(List<Step> steps) {
      */
     record Facts(
             List<String> clients,
-            List<String> joined,
+            List<String> joinedClients,
             long backedUp,
-            List<StatusView.Member> dr,
+            List<StatusView.Member> drNodes,
             int alerts,
-            String verdict) {}
+            String rehearsalVerdict) {}
 
-    static SetupChecklist of(ConsoleRequest visit) {
-        if (!visit.rights().may(Permission.VIEW)) {
+    static SetupChecklist of(ConsoleRequest request) {
+        if (!request.rights().may(Permission.VIEW)) {
             throw ApiException.forbidden(
                     "The first steps require access to the whole cluster.", "See Clients.");
         }
-        List<ResourceView> clients = CommandForm.resources(visit, "client");
-        List<ResourceView> rehearsals = CommandForm.resources(visit, "rehearsal");
+        List<ResourceView> clients = CommandForm.resources(request, "client");
+        List<ResourceView> rehearsals = CommandForm.resources(request, "rehearsal");
         List<ClientView> backups =
-                visit.recent("clients", Duration.ofSeconds(5), NodeApi::clients).value();
+                request.cached("clients", Duration.ofSeconds(5), NodeApi::clients).value();
         return of(
                 new Facts(
                         clients.stream().map(ResourceView::name).toList(),
                         clients.stream()
                                 .filter(c ->
-                                        c.optional().containsKey(AgentPublicKey.field(Site.LOCAL)))
+                                        c.optional()
+                                                .containsKey(AgentPublicKey.fieldName(Site.LOCAL)))
                                 .map(ResourceView::name)
                                 .toList(),
                         backups.stream().filter(c -> c.lastBackup() != null).count(),
-                        visit.status().members().stream()
+                        request.status().members().stream()
                                 .filter(m -> m.site().equals(Site.DR.word()))
                                 .toList(),
-                        CommandForm.resources(visit, "alert").size(),
+                        CommandForm.resources(request, "alert").size(),
                         rehearsals.isEmpty()
                                 ? ""
                                 : RehearsalResource.of(rehearsals.getLast().toResource())
@@ -81,15 +82,15 @@ public record SetupChecklist(List<Step> steps) {
 
     static SetupChecklist of(Facts facts) {
         boolean added = !facts.clients().isEmpty();
-        boolean joined = !facts.joined().isEmpty();
+        boolean joined = !facts.joinedClients().isEmpty();
         boolean backedUp = facts.backedUp() > 0;
         String first =
-                Stream.concat(facts.joined().stream(), facts.clients().stream())
+                Stream.concat(facts.joinedClients().stream(), facts.clients().stream())
                         .findFirst()
                         .orElse("");
         String page = PageLinks.to("/start/client", "client", first);
         String ofAll = " of " + PageFormat.count(facts.clients().size(), "client") + ".";
-        Step site = site(facts.dr());
+        Step site = drSiteStep(facts.drNodes());
         return new SetupChecklist(
                 List.of(
                         new Step(
@@ -109,7 +110,7 @@ public record SetupChecklist(List<Step> steps) {
                                 joined,
                                 joined
                                         ? "Joined on "
-                                                + PageFormat.count(facts.joined().size())
+                                                + PageFormat.count(facts.joinedClients().size())
                                                 + ofAll
                                         : "You get one command to paste on that machine.",
                                 added ? "client add" : "",
@@ -126,7 +127,7 @@ public record SetupChecklist(List<Step> steps) {
                                 "Continue with " + first,
                                 page),
                         site,
-                        rehearsal(facts.verdict(), site.done() && backedUp),
+                        rehearsalStep(facts.rehearsalVerdict(), site.done() && backedUp),
                         new Step(
                                 "Get notified of problems",
                                 "No alerts are set up yet",
@@ -139,9 +140,9 @@ public record SetupChecklist(List<Step> steps) {
                                 "/alerts/channel")));
     }
 
-    private static Step site(List<StatusView.Member> dr) {
+    private static Step drSiteStep(List<StatusView.Member> drNodes) {
         String name = "Add the DR site";
-        if (dr.isEmpty()) {
+        if (drNodes.isEmpty()) {
             return new Step(
                     name,
                     "Backups are at one site only",
@@ -151,7 +152,7 @@ public record SetupChecklist(List<Step> steps) {
                     name,
                     "/do/site/add?0=dr&back=/start");
         }
-        return dr.stream()
+        return drNodes.stream()
                 .filter(m -> !m.reachable())
                 .findFirst()
                 .map(m ->
@@ -169,8 +170,8 @@ public record SetupChecklist(List<Step> steps) {
                 .orElse(new Step(name, "", true, "Every node there answers.", "", "", ""));
     }
 
-    private static Step rehearsal(String verdict, boolean possible) {
-        String says =
+    private static Step rehearsalStep(String verdict, boolean possible) {
+        String description =
                 switch (verdict) {
                     case "" ->
                             "Runs in a sandbox beside production, and measures how long a failover takes.";
@@ -184,17 +185,17 @@ public record SetupChecklist(List<Step> steps) {
                         ? "No disaster was rehearsed yet"
                         : "The last rehearsal has failed",
                 Set.of("PASSED", "GAPS").contains(verdict),
-                says,
+                description,
                 possible ? "rehearse" : "",
                 "Rehearse now",
                 "/do/rehearse?back=/start");
     }
 
-    public Optional<Step> next() {
+    public Optional<Step> nextStep() {
         return steps.stream().filter(step -> !step.done()).findFirst();
     }
 
     public String title() {
-        return next().map(Step::goal).orElse("The first steps are done");
+        return nextStep().map(Step::pageTitle).orElse("The first steps are done");
     }
 }

@@ -13,74 +13,74 @@ import java.time.Duration;
 /** Serves the pages for first steps, stand-ins, policies and the Replication table. */
 @PageController
 class SetupPageController {
-    private final CommandRunner commands;
+    private final CommandRunner commandRunner;
 
-    SetupPageController(CommandRunner commands) {
-        this.commands = commands;
+    SetupPageController(CommandRunner commandRunner) {
+        this.commandRunner = commandRunner;
     }
 
     @Get("/start")
-    HttpResponse<?> start(ConsoleRequest visit) {
-        return visit.page("setup/start", SetupChecklist.of(visit));
+    HttpResponse<?> showChecklist(ConsoleRequest request) {
+        return request.render("setup/start", SetupChecklist.of(request));
     }
 
     @Get("/start/client")
-    HttpResponse<?> client(ConsoleRequest visit) {
-        return ClientOnboardingProgress.show(visit, commands);
+    HttpResponse<?> showOnboarding(ConsoleRequest request) {
+        return ClientOnboardingProgress.show(request, commandRunner);
     }
 
     @Post("/start/client")
-    HttpResponse<?> add(ConsoleRequest visit) {
-        return ClientOnboardingProgress.add(visit, commands);
+    HttpResponse<?> addClient(ConsoleRequest request) {
+        return ClientOnboardingProgress.addClient(request, commandRunner);
     }
 
     @Post("/start/backup")
-    HttpResponse<?> backUp(ConsoleRequest visit) {
-        return ClientOnboardingProgress.backUp(visit, commands);
+    HttpResponse<?> backUp(ConsoleRequest request) {
+        return ClientOnboardingProgress.backUp(request, commandRunner);
     }
 
     @Get("/clients/{name}/stand-in")
-    HttpResponse<?> standIn(ConsoleRequest visit, String name) {
-        return visit.page("setup/standIn", StandInPage.of(visit, name, commands));
+    HttpResponse<?> showStandIn(ConsoleRequest request, String name) {
+        return request.render("setup/standIn", StandInPage.of(request, name, commandRunner));
     }
 
     @Post("/clients/{name}/stand-in")
-    HttpResponse<?> addStandIn(ConsoleRequest visit, String name) {
-        return StandInPage.add(visit, name, commands);
+    HttpResponse<?> addStandIn(ConsoleRequest request, String name) {
+        return StandInPage.add(request, name, commandRunner);
     }
 
     @Get("/policies/new")
-    HttpResponse<?> newPolicy(ConsoleRequest visit) {
-        return visit.page("setup/newPolicy", NewPolicyPage.of(visit));
+    HttpResponse<?> showNewPolicy(ConsoleRequest request) {
+        return request.render("setup/newPolicy", NewPolicyPage.of(request));
     }
 
     @Post("/policies/new")
-    HttpResponse<?> addPolicy(ConsoleRequest visit) {
-        return NewPolicyPage.add(visit, commands);
+    HttpResponse<?> addPolicy(ConsoleRequest request) {
+        return NewPolicyPage.add(request, commandRunner);
     }
 
     @Get("/policies")
-    HttpResponse<?> policies(ConsoleRequest visit) {
-        return visit.page("setup/policies", PolicyPage.of(visit));
+    HttpResponse<?> showPolicies(ConsoleRequest request) {
+        return request.render("setup/policies", PolicyPage.of(request));
     }
 
     @Post("/policies")
-    HttpResponse<?> save(ConsoleRequest visit) {
-        return PolicyPage.save(visit, commands);
+    HttpResponse<?> savePolicy(ConsoleRequest request) {
+        return PolicyPage.save(request, commandRunner);
     }
 
     @Get("/replication")
-    HttpResponse<?> replication(ConsoleRequest visit) {
-        if (!visit.rights().may(Permission.VIEW)) {
+    HttpResponse<?> showReplicationTable(ConsoleRequest request) {
+        if (!request.rights().may(Permission.VIEW)) {
             throw ApiException.forbidden(
                     "The Replication table requires access to the whole cluster.", "See Clients.");
         }
-        return visit.page(
+        return request.render(
                 "setup/replication",
-                visit.recent(
+                request.cached(
                                 "replication table",
                                 Duration.ofSeconds(5),
-                                api -> ReplicationTable.of(api::resources, visit.clients()))
+                                api -> ReplicationTable.of(api::resources, request.clientCache()))
                         .value());
     }
 }

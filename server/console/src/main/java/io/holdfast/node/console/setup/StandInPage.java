@@ -29,12 +29,12 @@ public record StandInPage(
     private static final String COMMAND = "client enrol";
 
     public static String path(String client) {
-        return PageLinks.client(client) + "/stand-in";
+        return PageLinks.clientPage(client) + "/stand-in";
     }
 
     /** Whether the user may use this page. */
-    public static boolean isOffered(ConsoleRequest visit) {
-        return CommandRunner.may(visit, COMMAND);
+    public static boolean isAvailable(ConsoleRequest request) {
+        return CommandRunner.canRun(request, COMMAND);
     }
 
     public String title() {
@@ -52,18 +52,18 @@ public record StandInPage(
                 "client", "enrol", client, "--dr-address", address.isEmpty() ? "HOST" : address);
     }
 
-    static StandInPage of(ConsoleRequest visit, String name, CommandRunner commands) {
-        CommandRunner.require(visit, CommandFormSpec.find(COMMAND).orElseThrow());
-        Resource client = ClientOnboardingProgress.client(visit, name);
+    static StandInPage of(ConsoleRequest request, String name, CommandRunner commandRunner) {
+        CommandRunner.requirePermission(request, CommandFormSpec.find(COMMAND).orElseThrow());
+        Resource client = ClientOnboardingProgress.requireClient(request, name);
         // Not from the cache: without its new invitation, a replaced agent counts as joined.
         Agent agent =
                 ClientOnboardingProgress.agents(
                                 client,
-                                visit.api().resources("invitation").stream()
+                                request.api().resources("invitation").stream()
                                         .map(ResourceView::name)
                                         .toList(),
-                                ClientOnboardingProgress.lines(
-                                        commands.of(visit.person().caller()), name))
+                                ClientOnboardingProgress.joinCommands(
+                                        commandRunner.runsOf(request.user().caller()), name))
                         .stream()
                         .filter(one -> one.site().equals(Site.DR.word()))
                         .findFirst()
@@ -75,9 +75,9 @@ public record StandInPage(
                 null);
     }
 
-    static HttpResponse<?> add(ConsoleRequest visit, String name, CommandRunner commands) {
-        StandInPage page = of(visit, name, commands);
-        String address = visit.field("address").strip();
+    static HttpResponse<?> add(ConsoleRequest request, String name, CommandRunner commandRunner) {
+        StandInPage page = of(request, name, commandRunner);
+        String address = request.field("address").strip();
         try {
             // Without an address, the command would give both agents a new secret.
             if (address.isEmpty()) {
@@ -90,15 +90,17 @@ public record StandInPage(
                     Map.of(
                             "0", name,
                             "dr-address", address,
-                            "passphrase-file", visit.field("passphrase"));
-            CommandRun run = commands.run(visit, FilledCommandForm.of(COMMAND, values), "", true);
+                            "passphrase-file", request.field("passphrase"));
+            CommandRun run =
+                    commandRunner.run(request, FilledCommandForm.of(COMMAND, values), "", true);
             if (run.state() == CommandRun.State.WAITING) {
-                return visit.done("/approvals", "Not added yet: it waits for a second person");
+                return request.redirectWithToast(
+                        "/approvals", "Not added yet: it waits for a second person");
             }
-            var _ = run.json(ClientOnboardingProgress.Added.class);
-            return visit.go(path(name));
+            var _ = run.parseJson(ClientOnboardingProgress.Added.class);
+            return request.redirect(path(name));
         } catch (ApiException e) {
-            return visit.page("setup/standIn", new StandInPage(name, page.agent(), address, e));
+            return request.render("setup/standIn", new StandInPage(name, page.agent(), address, e));
         }
     }
 }

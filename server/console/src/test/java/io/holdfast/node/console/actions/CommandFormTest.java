@@ -19,7 +19,7 @@ class CommandFormTest {
     private static final CommandFormSpec SET = CommandFormSpec.find("client set").orElseThrow();
     private static final ResourceView DB1 =
             ResourceView.of(
-                    EditableResourceType.CLIENT.resource(
+                    EditableResourceType.CLIENT.toResource(
                             new UUID(1, 1),
                             "db1",
                             Map.of(
@@ -52,20 +52,23 @@ class CommandFormTest {
         Map<String, String> sent = new HashMap<>();
         for (CommandForm.Field field : form(SET, Map.of("0", "db1")).fields()) {
             sent.put(field.input().key(), field.value().replace("\n", "\r\n"));
-            sent.put(CommandForm.WAS + field.input().key(), field.was());
+            sent.put(CommandForm.ORIGINAL_PREFIX + field.input().key(), field.originalValue());
         }
         assertThat(sent).containsEntry("source", "/etc\r\n/srv");
         sent.remove("critical");
         sent.put("group", "gold");
         assertThat(
-                        CommandForm.line(
-                                SET, CommandForm.changed(SET, key -> sent.getOrDefault(key, ""))))
+                        CommandForm.commandLine(
+                                SET,
+                                CommandForm.changedValues(SET, key -> sent.getOrDefault(key, ""))))
                 .isEqualTo("holdfast client set db1 --critical '' --group gold");
     }
 
     @Test
     void aLinkHidesNothingAndFillsInNoSecret() {
-        assertThat(form(SET, Map.of("0", "db1", "retired", "true", "bandwidth", "")).shown(false))
+        assertThat(
+                        form(SET, Map.of("0", "db1", "retired", "true", "bandwidth", ""))
+                                .sectionFields(false))
                 .extracting(f -> f.input().key())
                 .contains("retired", "bandwidth")
                 .doesNotContain("run-before");
@@ -74,7 +77,7 @@ class CommandFormTest {
                         CommandFormSpec.find("site add").orElseThrow(),
                         Map.of("passphrase-file", "correct horse"));
         assertThat(site.toString()).doesNotContain("horse");
-        assertThat(site.previewed()).contains("host").doesNotContain("passphrase");
+        assertThat(site.previewFieldKeys()).contains("host").doesNotContain("passphrase");
     }
 
     @Test
@@ -87,20 +90,21 @@ class CommandFormTest {
                             throw new ApiException(ApiException.Kind.UNAVAILABLE, "No record.", "");
                         },
                         _ -> List.of());
-        assertThat(form.unknown()).isEqualTo("No record.");
-        assertThat(form.fields()).isNotEmpty().noneMatch(CommandForm.Field::isChosen);
+        assertThat(form.lookupError()).isEqualTo("No record.");
+        assertThat(form.fields()).isNotEmpty().noneMatch(CommandForm.Field::isDropdown);
     }
 
     @Test
     void onlyACommandThatInvitesHasALineToPaste() {
         String text = "Paste this:\n\n  echo 'x' | holdfast join\n\nSaved.\n";
-        assertThat(CommandRunView.parts(text, true))
-                .extracting(CommandRunView.Part::text, CommandRunView.Part::toPaste)
+        assertThat(CommandRunView.splitOutput(text, true))
+                .extracting(CommandRunView.Part::text, CommandRunView.Part::isJoinCommand)
                 .containsExactly(
                         tuple("Paste this:", false),
                         tuple("echo 'x' | holdfast join", true),
                         tuple("Saved.", false));
-        assertThat(CommandRunView.parts(text, false)).noneMatch(CommandRunView.Part::toPaste);
+        assertThat(CommandRunView.splitOutput(text, false))
+                .noneMatch(CommandRunView.Part::isJoinCommand);
     }
 
     @Test
@@ -112,10 +116,11 @@ class CommandFormTest {
                                 "dr-operator",
                                 " restore-operator:group=web , nobody",
                                 ""));
-        assertThat(sent.text()).isEqualTo("viewer,dr-operator,restore-operator:group=web,nobody");
+        assertThat(sent.toArgument())
+                .isEqualTo("viewer,dr-operator,restore-operator:group=web,nobody");
         assertThat(Rights.Role.values())
-                .filteredOn(sent::has)
+                .filteredOn(sent::isChecked)
                 .containsExactly(Rights.Role.VIEWER, Rights.Role.DR_OPERATOR);
-        assertThat(sent.scoped()).isEqualTo("restore-operator:group=web,nobody");
+        assertThat(sent.scopedRoles()).isEqualTo("restore-operator:group=web,nobody");
     }
 }

@@ -50,9 +50,10 @@ class CommandPageControllerTest {
     private static PageServer console;
     private static HttpClient http;
 
-    private record Somebody(Caller caller, Path context, String csrf) implements ConsoleUser {
+    private record Somebody(Caller caller, Path contextFile, String csrfToken)
+            implements ConsoleUser {
         @Override
-        public RestClient client(Endpoint rest) {
+        public RestClient restClient(Endpoint rest) {
             throw new AssertionError("A command makes its own");
         }
     }
@@ -74,7 +75,7 @@ class CommandPageControllerTest {
     static void start() throws IOException {
         node = new HostedNode(temp);
         OperatorContext context = OperatorContext.read(node.context);
-        http = TlsIdentity.pool(TlsMaterial.load(context.identity()));
+        http = TlsIdentity.newHttpClient(TlsMaterial.load(context.identity()));
         console =
                 ConsoleApp.start(
                         AT,
@@ -153,7 +154,7 @@ class CommandPageControllerTest {
     void everyFormOpensAndAViewerGetsThoseAloneThatRead() throws Exception {
         String listed = get("viewer", "/do").body();
         for (CommandFormSpec command : CommandFormSpec.all()) {
-            String path = CommandRunner.path(command);
+            String path = CommandRunner.formPath(command);
             assertThat(get(ADMIN, path + "?0=%22%3E%3Cimg%3E").body())
                     .as(path)
                     .contains("holdfast " + command.commandName())

@@ -21,10 +21,11 @@ class AdminPageModelsTest {
     @Test
     void filtersGoIntoLinkAndCommandAndNonsenseIntoNeither() {
         var asked = new AuditLogPage.Filters("ada", "a&b; rm", "", "7", "-1");
-        assertThat(asked.link(51)).isEqualTo("/audit?who=ada&text=a%26b%3B%20rm&days=7&before=51");
+        assertThat(asked.linkBefore(51))
+                .isEqualTo("/audit?who=ada&text=a%26b%3B%20rm&days=7&before=51");
         assertThat(asked.command())
                 .isEqualTo("holdfast audit list --who ada --text 'a&b; rm' --since 7d");
-        assertThat(asked.filter(Instant.EPOCH.plus(Duration.ofDays(7))))
+        assertThat(asked.toAuditFilter(Instant.EPOCH.plus(Duration.ofDays(7))))
                 .isEqualTo(new AuditApi.AuditFilter("ada", "a&b; rm", null, 0L, null, 50));
     }
 
@@ -32,11 +33,11 @@ class AdminPageModelsTest {
     void whatWasNotSeenIsNotCalledGood() {
         var whole = new AuditApi.AuditProof("l1", true, 1, "", List.of());
         var silent = new AuditApi.AuditProof("d1", false, 0, "", List.of("silent"));
-        assertThat(AuditLogPage.verdict(List.of(whole))).endsWith("at every node");
-        assertThat(AuditLogPage.verdict(List.of(whole, silent)))
+        assertThat(AuditLogPage.verificationSummary(List.of(whole))).endsWith("at every node");
+        assertThat(AuditLogPage.verificationSummary(List.of(whole, silent)))
                 .endsWith("1 of 2 nodes; the rest is unknown");
         assertThat(
-                        AuditLogPage.verdict(
+                        AuditLogPage.verificationSummary(
                                 List.of(
                                         silent,
                                         new AuditApi.AuditProof(
@@ -79,7 +80,7 @@ class AdminPageModelsTest {
                                                         Map.of()))
                                         .toList()));
         assertThat(page.title()).isEqualTo("1 thing needs attention");
-        assertThat(page.routes().orElseThrow())
+        assertThat(page.channels().orElseThrow())
                 .extracting(AlertsPage.Channel::problem)
                 .containsExactly("", "no secret");
     }
@@ -95,7 +96,7 @@ class AdminPageModelsTest {
     @Test
     void longListsComeInFifties() {
         List<Integer> all = IntStream.range(0, 120).boxed().toList();
-        assertThat(ListSlice.of(all, "100").shown()).hasSize(20).startsWith(100);
-        assertThat(ListSlice.of(all, "120").shown()).hasSize(50).startsWith(0);
+        assertThat(ListSlice.of(all, "100").rows()).hasSize(20).startsWith(100);
+        assertThat(ListSlice.of(all, "120").rows()).hasSize(50).startsWith(0);
     }
 }

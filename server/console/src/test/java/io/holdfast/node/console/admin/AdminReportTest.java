@@ -104,7 +104,7 @@ class AdminReportTest {
         var page =
                 new ReportPage(
                         new AdminReportReader.Scope(90, null, null), List.of(), report, null);
-        assertThat(page.parts())
+        assertThat(page.outcomesByPeriod())
                 .containsOnlyKeys("2026-11", "2026-12")
                 .containsEntry("2026-11", BAD_WEEK.plus(BAD_WEEK));
     }

@@ -60,21 +60,21 @@ class BackupPageControllerTest {
                 .containsExactly("good", "good", "good", "wait");
         JobPage failed = page(job("failed", "The agent did not answer for 30 s"));
         assertThat(failed.steps()).extracting(JobPage.Step::tone).containsExactly("good", "bad");
-        assertThat(failed.hint().orElseThrow().command()).contains("holdfast-agent@");
-        assertThat(page(job("failed", "Permission denied")).hint().orElseThrow().command())
+        assertThat(failed.failureHint().orElseThrow().command()).contains("holdfast-agent@");
+        assertThat(page(job("failed", "Permission denied")).failureHint().orElseThrow().command())
                 .contains("holdfast-agent@");
-        assertThat(page(job("failed", "Something new")).hint()).isEmpty();
+        assertThat(page(job("failed", "Something new")).failureHint()).isEmpty();
     }
 
     @Test
     void aJobThatFailedAtOnceSendsNobodyToLookForItsLines() {
-        assertThat(page(job("failed", "Source /srv does not exist")).silence())
+        assertThat(page(job("failed", "Source /srv does not exist")).emptyLogMessage())
                 .doesNotContain("keeps them", "without a warning");
     }
 
     @Test
     void aFileNameMakesNoSecondLine() {
-        assertThat(JobPage.shown(new JobView.LogLine("WARNING", "a\nERROR b", "gone")))
+        assertThat(JobPage.truncatedLine(new JobView.LogLine("WARNING", "a\nERROR b", "gone")))
                 .isEqualTo("WARNING a?ERROR b: gone\n");
     }
 
@@ -83,7 +83,7 @@ class BackupPageControllerTest {
         ListFilters query =
                 new ListFilters(
                         "/jobs", Map.of("q", "a&b", "skip", "50", "days", "-1", "kind", ""));
-        assertThat(query.with("days", 7)).isEqualTo("/jobs?days=7&q=a%26b");
+        assertThat(query.linkWith("days", 7)).isEqualTo("/jobs?days=7&q=a%26b");
         assertThat(query.number("days", 1, 30)).isOne();
     }
 
@@ -99,6 +99,7 @@ class BackupPageControllerTest {
     void aStripSaysWhatItDraws() {
         assertThat(DailyStatusChart.label("bmb"))
                 .isEqualTo("Last 3 days: 2 copied to both sites, 1 missed");
-        assertThat(DailyStatusChart.Day.BOTH.path("bmb")).isEqualTo("M0 0h4v18h-4zM12 0h4v18h-4z");
+        assertThat(DailyStatusChart.Day.BOTH.svgPath("bmb"))
+                .isEqualTo("M0 0h4v18h-4zM12 0h4v18h-4z");
     }
 }

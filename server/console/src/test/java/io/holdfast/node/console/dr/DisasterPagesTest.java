@@ -54,14 +54,14 @@ class DisasterPagesTest {
         SiteStatusSummary sites = sites(here, owner, active, passive, 5);
         SiteStatusBanner shown = SiteStatusBanner.of(sites, 0);
         assertThat(
-                        sites.is(sites.active())
+                        sites.statusLabel(sites.active())
                                 + ", "
-                                + sites.is(sites.passive())
+                                + sites.statusLabel(sites.passive())
                                 + ": "
                                 + shown.tone())
                 .isEqualTo(line);
         assertThat(shown.bar().isPresent()).isEqualTo(owner.equals("dr"));
-        assertThat(page(sites, List.of(), List.of()).head().title()).startsWith(title);
+        assertThat(page(sites, List.of(), List.of()).headline().title()).startsWith(title);
     }
 
     @ParameterizedTest
@@ -134,14 +134,14 @@ class DisasterPagesTest {
                         List.of(),
                         List.of());
         assertThat(page.state()).isEqualTo(state);
-        assertThat(page.word()).isEqualTo(word);
+        assertThat(page.confirmationWord()).isEqualTo(word);
     }
 
     @Test
     void ofASilentSiteNobodySaysThatNothingIsLost() {
         assertThat(
                         page(sites("dr", "local", "-", "STANDBY", 40), List.of(), List.of())
-                                .ahead()
+                                .readinessChecks()
                                 .getLast()
                                 .text())
                 .startsWith("May be lost: what local did after");
@@ -159,7 +159,7 @@ class DisasterPagesTest {
                                                     new StatusView.Store(
                                                             site, "h:1", false, -1, -1, -1)),
                                             List.of())
-                                    .head()
+                                    .headline()
                                     .title())
                     .startsWith(title);
             assertThat(
@@ -172,7 +172,7 @@ class DisasterPagesTest {
                                                             "store of site " + site,
                                                             "",
                                                             "")))
-                                    .head()
+                                    .headline()
                                     .title())
                     .startsWith(title);
         }
@@ -192,14 +192,14 @@ class DisasterPagesTest {
                                                         new StatusView.CatalogState(
                                                                 "b", "dr", "d:1", true, 500)),
                                         List.of())
-                                .head()
+                                .headline()
                                 .title())
                 .isEqualTo("The catalogs list 500 backups at each site");
     }
 
     @Test
     void aNumberIsDialledWithoutWhatIsForTheEye() {
-        assertThat(TakeoverPage.dial(new StandingView.Contact("x", "+49 (0)30 12-3")))
+        assertThat(TakeoverPage.phoneLink(new StandingView.Contact("x", "+49 (0)30 12-3")))
                 .isEqualTo("tel:+4930123");
     }
 
@@ -209,16 +209,16 @@ class DisasterPagesTest {
         BackgroundTask<String> task = new BackgroundTask<>();
         CompletableFuture<String> answer = new CompletableFuture<>();
         UUID first =
-                task.begin(
+                task.startIfIdle(
                         Instant.EPOCH,
                         _ -> {
                             throw new ApiException(ApiException.Kind.REFUSED, answer.join(), "");
                         });
-        assertThat(task.begin(Instant.EPOCH, _ -> "twice")).isEqualTo(first);
+        assertThat(task.startIfIdle(Instant.EPOCH, _ -> "twice")).isEqualTo(first);
         answer.complete("no");
-        Waits.await().until(() -> task.shown("").isEmpty());
-        assertThat(task.shown(first.toString()).orElseThrow().error()).hasMessage("no");
-        assertThat(task.begin(Instant.EPOCH, _ -> "again")).isNotEqualTo(first);
+        Waits.await().until(() -> task.visibleRun("").isEmpty());
+        assertThat(task.visibleRun(first.toString()).orElseThrow().error()).hasMessage("no");
+        assertThat(task.startIfIdle(Instant.EPOCH, _ -> "again")).isNotEqualTo(first);
     }
 
     private static DrPage page(
@@ -226,9 +226,9 @@ class DisasterPagesTest {
         return new DrPage(
                 sites,
                 new AnswerOrError<>(WELL, null),
-                FailoverChecklists.ahead(sites, WELL, stores, List.of(), needs),
-                AnswerOrError.not(),
-                AnswerOrError.not(),
+                FailoverChecklists.readinessChecks(sites, WELL, stores, List.of(), needs),
+                AnswerOrError.empty(),
+                AnswerOrError.empty(),
                 Optional.empty(),
                 List.of(),
                 Optional.empty(),

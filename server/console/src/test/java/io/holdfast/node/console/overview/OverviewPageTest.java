@@ -113,7 +113,7 @@ class OverviewPageTest {
                         List.of());
 
         assertThat(page.title()).isEqualTo(title);
-        assertThat(page.lead().equals("1 client has no backup to restore from."))
+        assertThat(page.subtitle().equals("1 client has no backup to restore from."))
                 .isEqualTo(clients != null && clients.contains("n"));
         assertThat(page.figures().getFirst().tone())
                 .isEqualTo(answering.startsWith("local dr") ? "good" : "warn");
@@ -150,7 +150,8 @@ class OverviewPageTest {
                 new RehearsalResource("r", "GAPS", ApiJson.print(report), "text")
                         .toResource(report.id());
         OverviewPage.Figure figure =
-                OverviewPage.rehearsed(RehearsalReports.inShort(Stream.of(stored)).getFirst());
+                OverviewPage.rehearsalFigure(
+                        RehearsalReports.inShort(Stream.of(stored)).getFirst());
         assertThat(figure.note())
                 .endsWith("1 of 2 clients could be backed up there, 0 were restored");
         assertThat(figure.tone()).isEqualTo("warn");
@@ -165,8 +166,9 @@ class OverviewPageTest {
         needs.add(new StatusView.Need("failed-backup", "client a", "failure", ""));
         needs.add(new StatusView.Need("suspect-backup", "client z", "ransomware", ""));
 
-        assertThat(OverviewPage.fold(needs))
-                .extracting(line -> line.item().text() + " " + line.critical() + " " + line.more())
+        assertThat(OverviewPage.groupProblems(needs))
+                .extracting(line ->
+                        line.item().text() + " " + line.critical() + " " + line.similarCount())
                 .containsExactly("ransomware true 0", "failure true 0", "silent 0 false 11");
     }
 }

@@ -37,12 +37,12 @@ class RestoreStepsTest {
                         "/new",
                         "",
                         null)
-                .plan();
+                .toPlan();
     }
 
     /** As a node plans the dry run, and as an agent words its outcome. */
     private static RestoreJobPageModel tried(RestorePlan plan, long replaced, long free) {
-        Requests.Restore asked = plan.request(true, null, null);
+        Requests.Restore asked = plan.toRequest(true, null, null);
         CatalogRecord row =
                 new CatalogRecord(
                         HOME.piece(),
@@ -73,7 +73,7 @@ class RestoreStepsTest {
                 new IdentifierView(
                         planned.pairs().getFirst().output().toString(), null, null, List.of());
         String message =
-                new RestorePreview.Result(1200, replaced, 0, 500, 0, null, "").text()
+                new RestorePreview.Result(1200, replaced, 0, 500, 0, null, "").summary()
                         + ". "
                         + free
                         + " bytes are free there";
@@ -111,7 +111,7 @@ class RestoreStepsTest {
                         plan("beside", "/home"),
                         plan("missing", "/home/ada"),
                         plan("replace", "/home/a,b", " ", "<b>?:%41\\xff"))) {
-            assertThat(tried(plan, 1, 900).agreed(true)).isEqualTo(plan);
+            assertThat(tried(plan, 1, 900).confirmedPlan(true)).isEqualTo(plan);
         }
     }
 
@@ -120,10 +120,10 @@ class RestoreStepsTest {
         RestoreJobPageModel harmful = tried(plan("replace", "/home"), 2, 900);
         RestoreJobPageModel harmless = tried(plan("replace", "/home"), 0, 900);
 
-        assertThat(harmful.button()).isEqualTo("Restore 1,202 files, overwrite 2");
-        assertThatThrownBy(() -> harmful.agreed(false)).hasMessageContaining("overwrites");
+        assertThat(harmful.buttonLabel()).isEqualTo("Restore 1,202 files, overwrite 2");
+        assertThatThrownBy(() -> harmful.confirmedPlan(false)).hasMessageContaining("overwrites");
         assertThat(harmless.title()).isEqualTo("Ready to restore");
-        assertThat(harmless.agreed(false).overwrite()).isEqualTo(Overwrite.NEVER);
+        assertThat(harmless.confirmedPlan(false).overwrite()).isEqualTo(Overwrite.NEVER);
         assertThat(tried(plan("beside", "/home"), 0, 499).title())
                 .isEqualTo("There may not be enough free space");
     }
@@ -157,7 +157,7 @@ class RestoreStepsTest {
         assertThat(listing("/home/a", 1, 0).isFile()).isFalse();
         assertThat(listing("/home/a", 100, 0).nextLink()).endsWith("&skip=50");
         assertThat(listing("/home/a", 100, 50).nextLink()).isEmpty();
-        assertThat(listing("/home/a", 100, 50).range()).isEqualTo("51 to 100 of 100 items");
+        assertThat(listing("/home/a", 100, 50).rangeLabel()).isEqualTo("51 to 100 of 100 items");
     }
 
     private static RestoreBrowsePage listing(String path, int entries, int skip) {

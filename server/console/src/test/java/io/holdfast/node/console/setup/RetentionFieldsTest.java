@@ -11,7 +11,7 @@ class RetentionFieldsTest {
     private static RetentionFields typed(String amount, String unit, String monthly) {
         Map<String, String> form =
                 Map.of("keep-amount", amount, "keep-unit", unit, "keep-monthly", monthly);
-        return RetentionFields.sent(key -> form.getOrDefault(key, "")).orElseThrow();
+        return RetentionFields.fromForm(key -> form.getOrDefault(key, "")).orElseThrow();
     }
 
     @Test
@@ -25,24 +25,25 @@ class RetentionFieldsTest {
                         "forever",
                         "last 1, daily 2, weekly 3, monthly 4, yearly 5")) {
             RetentionFields fields = RetentionFields.of(Retention.parse(text));
-            assertThat(fields.problem()).isEmpty();
-            assertThat(fields.units()).contains(fields.unit());
-            assertThat(fields.rule()).isEqualTo(Retention.parse(text));
+            assertThat(fields.validationError()).isEmpty();
+            assertThat(fields.unitChoices()).contains(fields.unit());
+            assertThat(fields.toRetention()).isEqualTo(Retention.parse(text));
         }
     }
 
     @Test
     void numbersMakeARule() {
-        assertThat(typed(" 2 ", "weeks", "12").rule()).hasToString("P14D, monthly 12");
-        assertThat(typed("0", "days", "12").rule()).hasToString("monthly 12");
+        assertThat(typed(" 2 ", "weeks", "12").toRetention()).hasToString("P14D, monthly 12");
+        assertThat(typed("0", "days", "12").toRetention()).hasToString("monthly 12");
     }
 
     @Test
     void emptyFieldsDoNotMeanForeverAndABadNumberIsNamed() {
-        assertThat(typed("", "days", "0").problem()).contains("at least one number");
-        assertThat(typed("1.5", "days", "").problem()).startsWith("The number of days must");
-        assertThat(typed("400", "years", "").problem()).endsWith("from 0 to 301.");
-        assertThat(typed("1", "days", "-1").problem()).startsWith("Monthly must");
-        assertThat(typed("1", "days", "9".repeat(30)).problem()).startsWith("Monthly must");
+        assertThat(typed("", "days", "0").validationError()).contains("at least one number");
+        assertThat(typed("1.5", "days", "").validationError())
+                .startsWith("The number of days must");
+        assertThat(typed("400", "years", "").validationError()).endsWith("from 0 to 301.");
+        assertThat(typed("1", "days", "-1").validationError()).startsWith("Monthly must");
+        assertThat(typed("1", "days", "9".repeat(30)).validationError()).startsWith("Monthly must");
     }
 }

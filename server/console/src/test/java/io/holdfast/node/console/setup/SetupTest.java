@@ -73,7 +73,7 @@ class SetupTest {
     private ResourceView add(EditableResourceType kind, String name, Map<String, String> words) {
         record.add(
                 ResourceView.of(
-                        kind.resource(
+                        kind.toResource(
                                 new UUID(1, record.size()), name, words, "", Optional.empty()),
                         1));
         return record.getLast();
@@ -88,8 +88,8 @@ class SetupTest {
         RetentionCalendar map =
                 RetentionCalendar.of(
                         Retention.parse("P35D"), Retention.parse("P30D, monthly 12"), TODAY);
-        assertThat(map.sentence()).endsWith("keeps 40, the oldest of 31 January 2026.");
-        assertThat(map.days()).filteredOn(day -> day.look().equals("f-bad")).hasSize(5);
+        assertThat(map.summary()).endsWith("keeps 40, the oldest of 31 January 2026.");
+        assertThat(map.days()).filteredOn(day -> day.cssClass().equals("f-bad")).hasSize(5);
     }
 
     @Test
@@ -116,8 +116,8 @@ class SetupTest {
                                     List.of(),
                                     List.of());
                         });
-        assertThat(draft.button()).isEqualTo("Save, and let 14 backups expire…");
-        assertThat(draft.command().shellCommand())
+        assertThat(draft.saveButtonLabel()).isEqualTo("Save, and let 14 backups expire…");
+        assertThat(draft.saveCommand().shellCommand())
                 .isEqualTo("holdfast policy set gold --retention 'last 3'");
     }
 
@@ -127,10 +127,12 @@ class SetupTest {
                 _ -> {
                     throw new ApiException(ApiException.Kind.UNAVAILABLE, "No leader.", "");
                 };
-        assertThat(PolicyDraft.of(gold, 1, Map.of("retention", "P1D"), TODAY, silent).says())
+        assertThat(
+                        PolicyDraft.of(gold, 1, Map.of("retention", "P1D"), TODAY, silent)
+                                .impactMessages())
                 .containsExactly("It is not known how many backups would expire. No leader.");
-        assertThat(PolicyDraft.of(gold, 1, Map.of(), TODAY, silent).expiring()).isZero();
-        assertThat(PolicyDraft.of(gold, 1, Map.of("retention", "P1"), TODAY, silent).wrong())
+        assertThat(PolicyDraft.of(gold, 1, Map.of(), TODAY, silent).expiringBackups()).isZero();
+        assertThat(PolicyDraft.of(gold, 1, Map.of("retention", "P1"), TODAY, silent).error())
                 .startsWith("Expected clauses");
     }
 
@@ -161,7 +163,12 @@ class SetupTest {
                                 1,
                                 new PolicySummaries.Verdict("good", "yes", "slowest: 12 min")));
         assertThat(policies(false).title()).isEqualTo("Policy gold is not met");
-        assertThat(PolicySummaries.of(this::ofType, List.of()).policies().getFirst().met().word())
+        assertThat(
+                        PolicySummaries.of(this::ofType, List.of())
+                                .policies()
+                                .getFirst()
+                                .compliance()
+                                .label())
                 .isEqualTo("not known");
     }
 
@@ -175,7 +182,7 @@ class SetupTest {
     })
     void aScheduleIsPutIntoWordsOnlyWhereTheyAreTrue(String cron, String words) {
         assertThat(
-                        PolicySummaries.when(
+                        PolicySummaries.describeSchedule(
                                 ScheduleResource.of(
                                         add(
                                                         EditableResourceType.SCHEDULE,
@@ -190,17 +197,18 @@ class SetupTest {
         ReplicationTable lacking = ReplicationTable.of(this::ofType, new ParsedClientCache());
         assertThat(lacking.title()).isEqualTo("No DR address for 10.0.0.2");
         assertThat(lacking.rows().getFirst().users()).containsExactly("device disk");
-        assertThat(lacking.attempt("").says()).startsWith("Refused").contains("10.0.0.2");
+        assertThat(lacking.tryResolve("").explanation()).startsWith("Refused").contains("10.0.0.2");
 
         add(EditableResourceType.REPLICATION, "10.0.0.2", Map.of("remote", "10.5.0.1"));
         add(EditableResourceType.REPLICATION, "10.0.0.3", Map.of("remote", "10.5.0.3"));
         ReplicationTable whole = ReplicationTable.of(this::ofType, new ParsedClientCache());
         assertThat(whole.gaps()).isEmpty();
         assertThat(whole.rows()).extracting(ReplicationTable.Row::clients).containsExactly(1, 1, 0);
-        assertThat(whole.attempt("").parts())
+        assertThat(whole.tryResolve("").parts())
                 .containsExactly("", "10.5.0.1:3456", "?WRITE:IP:", "10.5.0.1", ",dedupe?/b");
-        assertThat(whole.attempt("").says()).isEqualTo("2 addresses replaced, by row 1 and row 2.");
-        assertThat(whole.attempt("?").says()).startsWith("This is not an identifier");
+        assertThat(whole.tryResolve("").explanation())
+                .isEqualTo("2 addresses replaced, by row 1 and row 2.");
+        assertThat(whole.tryResolve("?").explanation()).startsWith("This is not an identifier");
     }
 
     private static String next(
@@ -238,13 +246,13 @@ class SetupTest {
         Resource keyed =
                 db1.toResource()
                         .withOptional(
-                                AgentPublicKey.field(Site.LOCAL),
+                                AgentPublicKey.fieldName(Site.LOCAL),
                                 new AgentPublicKey(
                                                 Instant.EPOCH,
                                                 CertificateAuthority.generateKeyPair(
                                                                 new SecureRandom())
                                                         .getPublic())
-                                        .print());
+                                        .toFieldValue());
         ClientOnboardingProgress.Line line =
                 new ClientOnboardingProgress.Line("client/db1/local", "echo", "");
         assertThat(
