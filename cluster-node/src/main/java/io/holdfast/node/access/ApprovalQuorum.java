@@ -13,7 +13,6 @@ import io.holdfast.transport.tls.RevocationLookup;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.time.Instant;
-import java.time.temporal.ChronoUnit;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
@@ -182,15 +181,11 @@ final class ApprovalQuorum {
                 reason.details(),
                 request.requester().name(),
                 reason.reason(),
-                moment(request.requestedAt()),
-                moment(request.requestedAt().plus(REQUEST_TTL)),
+                Moment.at(request.requestedAt()),
+                Moment.at(request.requestedAt().plus(REQUEST_TTL)),
                 (isPending(request) ? validSigners(request) : request.signers())
                         .stream().map(Approver::name).toList(),
                 lapse.orElse(request.outcome()),
                 hindrance);
-    }
-
-    private static Moment moment(Instant at) {
-        return Moment.of(ChronoUnit.MICROS.between(Instant.EPOCH, at));
     }
 }

@@ -24,6 +24,7 @@ import io.holdfast.replication.state.JobState;
 import io.holdfast.replication.state.VersionedResource;
 import io.holdfast.standard.Identifier;
 import io.holdfast.standard.JobKind;
+import io.holdfast.standard.Micros;
 import io.holdfast.standard.Resource;
 import java.time.Duration;
 import java.time.Instant;
@@ -316,7 +317,7 @@ final class OwnerAccessRules {
                     "A " + kind + " of " + client.name() + " is running",
                     "Wait until it has ended");
         }
-        long since = now.minus(Duration.ofDays(1)).toEpochMilli() * 1000;
+        long since = Micros.of(now.minus(Duration.ofDays(1)));
         List<JobRecord> today =
                 others.stream()
                         .filter(job ->

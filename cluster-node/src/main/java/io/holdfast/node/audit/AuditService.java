@@ -10,10 +10,9 @@ import io.holdfast.replication.state.AuditChain;
 import io.holdfast.standard.AuditEntry;
 import io.holdfast.standard.Deed;
 import io.holdfast.standard.Letters;
+import io.holdfast.standard.Micros;
 import io.holdfast.standard.NotedDeed;
 import java.io.IOException;
-import java.time.Instant;
-import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -68,9 +67,7 @@ final class AuditService implements AuditApi {
                             .filter(matcher)
                             .ifPresent(found::add);
                     if (filter.since() != null
-                            && Moment.isToCome(
-                                    filter.since(),
-                                    ChronoUnit.MICROS.between(Instant.EPOCH, entry.entered()))) {
+                            && Moment.isToCome(filter.since(), Micros.of(entry.entered()))) {
                         next = 1; // earlier entries are older still: events are appended after
                         // they occur
                     }

@@ -21,9 +21,9 @@ import io.holdfast.standard.ClientResource;
 import io.holdfast.standard.DomainKeyResource;
 import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.Job;
+import io.holdfast.standard.Micros;
 import io.holdfast.standard.Resource;
 import java.time.Instant;
-import java.time.temporal.ChronoUnit;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
@@ -45,7 +45,7 @@ final class StateRollForward {
     StateRollForward(
             LogTail copy, Instant now, Supplier<UUID> idGenerator, Consumer<String> problems) {
         this.copy = copy;
-        this.nowMicros = ChronoUnit.MICROS.between(Instant.EPOCH, now);
+        this.nowMicros = Micros.of(now);
         this.idGenerator = idGenerator;
         this.problems = problems;
         this.state = copy.materialize();

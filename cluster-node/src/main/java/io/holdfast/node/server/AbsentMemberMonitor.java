@@ -22,6 +22,7 @@ import io.holdfast.standard.CatalogRecord;
 import io.holdfast.standard.DeviceResource;
 import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.Identifier;
+import io.holdfast.standard.Micros;
 import io.holdfast.standard.PoolMap;
 import io.holdfast.standard.PoolResource;
 import io.holdfast.standard.Release;
@@ -30,9 +31,7 @@ import io.holdfast.storage.client.PoolResponses;
 import io.holdfast.storage.client.StoreStatus;
 import io.holdfast.transport.wire.RemoteException;
 import java.time.Duration;
-import java.time.Instant;
 import java.time.InstantSource;
-import java.time.temporal.ChronoUnit;
 import java.util.BitSet;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -249,7 +248,7 @@ final class AbsentMemberMonitor implements PoolReconciler.Absences {
         return new Unreplicated(
                 row.piece(),
                 ClientNames.currentName(state, row),
-                Instant.EPOCH.plus(job.openedMicros(), ChronoUnit.MICROS));
+                Micros.toInstant(job.openedMicros()));
     }
 
     private static OtherSite otherSite(ClusterState state, List<Response> stores) {

@@ -26,6 +26,7 @@ import io.holdfast.replication.raft.RaftHost;
 import io.holdfast.replication.site.HostHealthReport;
 import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.Epoch;
+import io.holdfast.standard.Micros;
 import io.holdfast.standard.Site;
 import io.holdfast.storage.service.ClientBudgets;
 import io.holdfast.storage.service.GcService;
@@ -74,7 +75,7 @@ final class ChunkStoreServer {
                 report.trouble()
                         .map(BucketSyncStatus.Trouble::since)
                         .or(report::waitingSince)
-                        .map(since -> since.toEpochMilli() * 1_000)
+                        .map(since -> Micros.of(since))
                         .orElse(0L),
                 report.waitingBytes());
     }

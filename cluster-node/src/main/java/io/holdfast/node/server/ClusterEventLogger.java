@@ -9,10 +9,9 @@ import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.JobRecord;
 import io.holdfast.replication.state.JobState;
 import io.holdfast.replication.state.StateChangeEvent;
+import io.holdfast.standard.Micros;
 import io.holdfast.standard.Resource;
-import java.time.Instant;
 import java.time.InstantSource;
-import java.time.temporal.ChronoUnit;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
@@ -29,7 +28,7 @@ public final class ClusterEventLogger implements RaftHostEventListener {
 
     /** Logs only new events, not those replayed from disk at startup. */
     public ClusterEventLogger(InstantSource clock) {
-        this.startMicros = ChronoUnit.MICROS.between(Instant.EPOCH, clock.instant());
+        this.startMicros = Micros.now(clock);
     }
 
     @Override

@@ -33,15 +33,14 @@ import io.holdfast.replication.state.ReplicationStatus;
 import io.holdfast.replication.state.StateCommand;
 import io.holdfast.standard.Epoch;
 import io.holdfast.standard.Mbr;
+import io.holdfast.standard.Micros;
 import io.holdfast.standard.NodeAddress;
 import io.holdfast.standard.Resource;
 import io.holdfast.standard.Site;
 import io.holdfast.transport.wire.RemoteException;
 import java.io.IOException;
 import java.time.Duration;
-import java.time.Instant;
 import java.time.InstantSource;
-import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -353,7 +352,7 @@ public final class LeaderBackgroundTasks
                         epoch,
                         mbr.get(),
                         initialResources,
-                        ChronoUnit.MICROS.between(Instant.EPOCH, clock.instant()));
+                        Micros.now(clock));
             } catch (SubmitException e) {
                 LOG.info("Still writing the initial state: {}", e.getMessage());
                 Thread.sleep(FAST_INTERVAL);
@@ -485,7 +484,7 @@ public final class LeaderBackgroundTasks
                 new StateCommand.ReplStateChange(
                         new ReplicationStatus(
                                 ReplicationStatus.Mode.valueOf(state.name()),
-                                ChronoUnit.MICROS.between(Instant.EPOCH, clock.instant()),
+                                Micros.now(clock),
                                 Math.max(0, stateStore.protectedIndex()))),
                 UUID.randomUUID());
     }

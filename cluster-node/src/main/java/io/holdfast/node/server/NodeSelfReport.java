@@ -6,11 +6,10 @@ import io.holdfast.node.service.status.AlertService;
 import io.holdfast.node.stores.DiskSpaceMonitor;
 import io.holdfast.replication.site.HostHealthReport;
 import io.holdfast.replication.site.NodeSiteStatus;
+import io.holdfast.standard.Micros;
 import io.holdfast.standard.Release;
 import io.holdfast.transport.tls.HandshakeLimiter;
 import java.nio.file.Path;
-import java.time.Instant;
-import java.time.temporal.ChronoUnit;
 import java.util.List;
 import java.util.Optional;
 
@@ -52,7 +51,7 @@ final class NodeSelfReport {
 
     HostHealthReport hostHealth() {
         return new HostHealthReport(
-                ChronoUnit.MICROS.between(Instant.EPOCH, core.clock.instant()),
+                Micros.of(core.clock.instant()),
                 disks.disks(),
                 certificates.expiringSoon(),
                 alerts.unsentAlerts(),

@@ -15,7 +15,6 @@ import java.nio.file.NoSuchFileException;
 import java.time.Instant;
 import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;
-import java.time.temporal.ChronoUnit;
 import java.util.Collections;
 import java.util.HashMap;
 import java.util.Iterator;
@@ -111,7 +110,7 @@ public final class BackupNamespace {
     }
 
     private static Instant time(PieceView backup) {
-        return Instant.EPOCH.plus(backup.backupTime().micros(), ChronoUnit.MICROS);
+        return backup.backupTime().toInstant();
     }
 
     /** @param path absolute, as the kernel gives it: without links, dots or a slash at its end */

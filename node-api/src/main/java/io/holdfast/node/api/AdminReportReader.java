@@ -72,12 +72,12 @@ public final class AdminReportReader {
                         .collect(Collectors.toSet());
         boolean rolling = scope.days() == 1;
         return new AdminReport(
-                moment(
+                Moment.at(
                         rolling
                                 ? now.minus(Duration.ofDays(1))
                                 : now.truncatedTo(ChronoUnit.DAYS)
                                         .minus(Duration.ofDays(scope.days() - 1L))),
-                moment(now),
+                Moment.at(now),
                 clients.stream()
                         .map(AdminReport.Client::outcomes)
                         .reduce(Outcomes.NONE, Outcomes::plus),
@@ -138,7 +138,7 @@ public final class AdminReportReader {
                 targets.put(client.id(), new Rpo(rpo.target(), newest != null && rpo.held()));
             } else if (target != null && !client.retired()) {
                 boolean met =
-                        newest != null && newest.micros() >= moment(now.minus(target)).micros();
+                        newest != null && newest.micros() >= Moment.at(now.minus(target)).micros();
                 targets.put(client.id(), new Rpo(TimeSpan.of(target), met));
             }
         }
@@ -214,9 +214,5 @@ public final class AdminReportReader {
                         : (double) backups / disk,
                 stores,
                 api.outlook().rehearsals());
-    }
-
-    private static Moment moment(Instant at) {
-        return Moment.of(ChronoUnit.MICROS.between(Instant.EPOCH, at));
     }
 }

@@ -1,6 +1,5 @@
 package io.holdfast.node.api;
 
-import java.time.Instant;
 import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;
 import java.util.ArrayList;
@@ -43,7 +42,7 @@ public final class AdminReportText {
     }
 
     private static String formatTime(Moment at) {
-        return TIME_FORMAT.format(Instant.ofEpochMilli(at.micros() / 1000));
+        return TIME_FORMAT.format(at.toInstant());
     }
 
     /** What is wrong with a client; empty when nothing is. */

@@ -2,8 +2,6 @@ package io.holdfast.node.api;
 
 import io.holdfast.standard.Deed;
 import io.holdfast.standard.NotedDeed;
-import java.time.Instant;
-import java.time.temporal.ChronoUnit;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -42,7 +40,7 @@ public record AuditView(
         Deed deed = noted.deed();
         return new AuditView(
                 number,
-                Moment.of(ChronoUnit.MICROS.between(Instant.EPOCH, noted.time())),
+                Moment.at(noted.time()),
                 deed.who(),
                 deed.action(),
                 deed.subject(),

@@ -1,6 +1,5 @@
 package io.holdfast.node.api;
 
-import java.time.Instant;
 import java.time.LocalDate;
 import java.time.ZoneId;
 import java.time.format.DateTimeFormatter;
@@ -48,6 +47,6 @@ public enum Dates {
 
     /** Formats a date and time. */
     public String time(Moment at, ZoneId zone) {
-        return dateTimeFormat.format(Instant.ofEpochMilli(at.micros() / 1000).atZone(zone));
+        return dateTimeFormat.format(at.toInstant().atZone(zone));
     }
 }

@@ -1,9 +1,9 @@
 package io.holdfast.node.api;
 
+import io.holdfast.standard.Micros;
 import java.time.Instant;
 import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;
-import java.time.temporal.ChronoUnit;
 import java.util.Locale;
 
 /**
@@ -21,11 +21,11 @@ public record Moment(String iso, long micros) {
     private static final long MAX_CLOCK_SKEW_MICROS = 5 * 60 * 1_000_000L;
 
     public static Moment of(long micros) {
-        return new Moment(ISO_FORMAT.format(Instant.EPOCH.plus(micros, ChronoUnit.MICROS)), micros);
+        return new Moment(ISO_FORMAT.format(Micros.toInstant(micros)), micros);
     }
 
     public static Moment at(Instant instant) {
-        return of(ChronoUnit.MICROS.between(Instant.EPOCH, instant));
+        return of(Micros.of(instant));
     }
 
     /**
@@ -39,5 +39,9 @@ public record Moment(String iso, long micros) {
     @Override
     public String toString() {
         return iso;
+    }
+
+    public Instant toInstant() {
+        return Micros.toInstant(micros);
     }
 }

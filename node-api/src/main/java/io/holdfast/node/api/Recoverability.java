@@ -1,6 +1,5 @@
 package io.holdfast.node.api;
 
-import java.time.Instant;
 import java.time.LocalDate;
 import java.time.ZonedDateTime;
 import java.time.format.DateTimeFormatter;
@@ -105,7 +104,7 @@ public record Recoverability(List<String> parts) {
     }
 
     private static ZonedDateTime zoned(Moment at, ZonedDateTime now) {
-        return Instant.ofEpochMilli(at.micros() / 1000).atZone(now.getZone());
+        return at.toInstant().atZone(now.getZone());
     }
 
     private static String formatDuration(double seconds) {

@@ -8,6 +8,7 @@ import io.holdfast.chunk.FrameRepairer;
 import io.holdfast.chunk.PieceHeader;
 import io.holdfast.standard.CatalogRecord;
 import io.holdfast.standard.FormatException;
+import io.holdfast.standard.Micros;
 import io.holdfast.standard.PolicyResource;
 import io.holdfast.standard.PoolResource;
 import java.io.IOException;
@@ -15,7 +16,6 @@ import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.time.Instant;
-import java.time.temporal.ChronoUnit;
 import java.util.HashSet;
 import java.util.Map;
 import java.util.Optional;
@@ -155,9 +155,7 @@ public interface StorageClusterStateView {
             } catch (FormatException e) {
                 lock = PolicyResource.MAX_LOCK;
             }
-            return !lock.isZero()
-                    && piece.backupTimeMicros()
-                            > ChronoUnit.MICROS.between(Instant.EPOCH, now.minus(lock));
+            return !lock.isZero() && piece.backupTimeMicros() > Micros.of(now.minus(lock));
         }
     }
 }

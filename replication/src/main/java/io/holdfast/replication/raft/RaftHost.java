@@ -11,13 +11,12 @@ import io.holdfast.replication.state.StateChangeEvent;
 import io.holdfast.replication.state.StateCommand;
 import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.Epoch;
+import io.holdfast.standard.Micros;
 import io.holdfast.transport.tls.TlsMaterial;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.time.Instant;
 import java.time.InstantSource;
-import java.time.temporal.ChronoUnit;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -591,7 +590,7 @@ public final class RaftHost implements AutoCloseable {
     }
 
     long nowMicros() {
-        return ChronoUnit.MICROS.between(Instant.EPOCH, clock.instant());
+        return Micros.now(clock);
     }
 
     /** Returns Ratis' division of a lineage. Visible for tests that append entries which cannot be proposed. */

@@ -23,12 +23,12 @@ import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.LogTail;
 import io.holdfast.standard.Epoch;
 import io.holdfast.standard.FormatException;
+import io.holdfast.standard.Micros;
 import io.holdfast.standard.Site;
 import io.holdfast.storage.service.ClientBudgets;
 import io.holdfast.transport.tls.HandshakeLimiter.Flood;
 import io.holdfast.transport.wire.WireCodec;
 import java.time.Instant;
-import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
@@ -212,13 +212,13 @@ final class SiteProtoCodec {
                 .setSubject(a.subject())
                 .setKind(a.kind())
                 .setCount(a.count())
-                .setLastMicros(ChronoUnit.MICROS.between(Instant.EPOCH, a.last()))
+                .setLastMicros(Micros.of(a.last()))
                 .setMessage(a.message())
                 .build();
     }
 
     private static Alarm fromProto(RaisedAlarm p) {
-        Instant last = Instant.EPOCH.plus(Math.max(0, p.getLastMicros()), ChronoUnit.MICROS);
+        Instant last = Micros.toInstant(Math.max(0, p.getLastMicros()));
         return new Alarm(p.getSubject(), p.getKind(), p.getCount(), last, p.getMessage());
     }
 

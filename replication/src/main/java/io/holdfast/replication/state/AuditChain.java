@@ -5,9 +5,8 @@ import io.holdfast.standard.AuditEntry;
 import io.holdfast.standard.Deed;
 import io.holdfast.standard.Epoch;
 import io.holdfast.standard.FormatException;
+import io.holdfast.standard.Micros;
 import io.holdfast.standard.NotedDeed;
-import java.time.Instant;
-import java.time.temporal.ChronoUnit;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
@@ -132,7 +131,7 @@ public final class AuditChain {
                         "",
                         epoch.toString(),
                         serials("/" + epoch).last() + 1,
-                        instant(timeMicros),
+                        Micros.toInstant(timeMicros),
                         "",
                         "",
                         1,
@@ -152,7 +151,7 @@ public final class AuditChain {
                 new AuditEntry(
                                 number,
                                 headHash(),
-                                instant(nowMicros),
+                                Micros.toInstant(nowMicros),
                                 epoch.toString(),
                                 carriedBy,
                                 event)
@@ -184,10 +183,6 @@ public final class AuditChain {
                                 .min(Comparator.comparingLong(e -> e.getValue().newest()))
                                 .orElseThrow()
                                 .getKey());
-    }
-
-    private static Instant instant(long micros) {
-        return Instant.EPOCH.plus(micros, ChronoUnit.MICROS);
     }
 
     void write(State.Builder state) {

@@ -12,9 +12,8 @@ import io.holdfast.replication.proto.cluster.v1.State;
 import io.holdfast.replication.state.CommandReply.Code;
 import io.holdfast.replication.state.CommandReply.Done;
 import io.holdfast.standard.Mbr;
+import io.holdfast.standard.Micros;
 import io.holdfast.standard.Site;
-import java.time.Instant;
-import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -190,8 +189,7 @@ final class RetentionSection extends ClusterStateSection {
                                         .get(hold.id())
                                         .map(e ->
                                                 "It is released, and ends at "
-                                                        + Instant.EPOCH.plus(
-                                                                e.dueMicros(), ChronoUnit.MICROS)
+                                                        + Micros.toInstant(e.dueMicros())
                                                         + ": try again then.")
                                         .orElse(
                                                 "Release it first: holdfast hold release "

@@ -13,6 +13,7 @@ import io.holdfast.node.cli.support.CommandOutput;
 import io.holdfast.node.cli.support.ExitCode;
 import io.holdfast.node.cli.support.TimeOptions;
 import io.holdfast.standard.AuditEntry;
+import io.holdfast.standard.Micros;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
@@ -23,7 +24,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.time.ZoneId;
-import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -132,8 +132,7 @@ public final class AuditCommand {
             Long from =
                     since == null
                             ? null
-                            : ChronoUnit.MICROS.between(
-                                    Instant.EPOCH,
+                            : Micros.of(
                                     TimeOptions.parseStart(
                                             since, Instant.now(), ZoneId.systemDefault()));
             AuditPage first =

@@ -20,11 +20,11 @@ import io.holdfast.node.cli.support.ExitCode;
 import io.holdfast.node.cli.support.PagedPieceFetcher;
 import io.holdfast.node.init.EscrowedClientSecrets;
 import io.holdfast.standard.CatalogRecord;
+import io.holdfast.standard.Micros;
 import io.holdfast.standard.Resource;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
-import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -99,11 +99,7 @@ final class BackupImporter {
         try {
             job =
                     new ImportJobDriver(cluster, output, backup)
-                            .run(
-                                    keysOf(client),
-                                    ChronoUnit.MICROS.between(
-                                            Instant.EPOCH, Instant.now().plus(keep)),
-                                    expiryMicros);
+                            .run(keysOf(client), Micros.of(Instant.now().plus(keep)), expiryMicros);
         } catch (ApiException e) {
             if (e.kind() != ApiException.Kind.USAGE) {
                 throw e;
@@ -174,7 +170,7 @@ final class BackupImporter {
 
     private Optional<UUID> recordResult(
             Resource client, ForeignBackup backup, State state, @Nullable UUID id, String message) {
-        Moment time = Moment.of(ChronoUnit.MICROS.between(Instant.EPOCH, backup.time()));
+        Moment time = Moment.at(backup.time());
         results.add(
                 new Imported(
                         backup.origin(),

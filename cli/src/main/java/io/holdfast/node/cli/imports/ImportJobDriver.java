@@ -16,6 +16,7 @@ import io.holdfast.node.api.JobView;
 import io.holdfast.node.cli.support.CliFormat;
 import io.holdfast.node.cli.support.ClusterClient;
 import io.holdfast.node.cli.support.CommandOutput;
+import io.holdfast.standard.Micros;
 import io.holdfast.transport.pki.EcKeys;
 import io.holdfast.transport.pki.MemberCredentials;
 import io.holdfast.transport.pki.Pem;
@@ -23,9 +24,7 @@ import io.holdfast.transport.tls.TlsMaterial;
 import io.holdfast.transport.wire.RemoteException;
 import java.security.KeyPair;
 import java.security.SecureRandom;
-import java.time.Instant;
 import java.time.InstantSource;
-import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
@@ -68,7 +67,7 @@ final class ImportJobDriver {
                 new ImportApi.ImportRequest(
                         keys.client().toString(),
                         backup.origin(),
-                        ChronoUnit.MICROS.between(Instant.EPOCH, backup.time()),
+                        Micros.of(backup.time()),
                         backup.sources(),
                         keepUntilMicros,
                         expiryMicros,

@@ -15,8 +15,6 @@ import io.holdfast.node.init.ReadGrantInputs;
 import io.holdfast.standard.DomainKeyResource;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.time.Instant;
-import java.time.temporal.ChronoUnit;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
@@ -252,9 +250,7 @@ final class PassphraseCommand {
                     .map(one ->
                             new Named(
                                     one.getKey(),
-                                    Moment.of(
-                                            ChronoUnit.MICROS.between(
-                                                    Instant.EPOCH, one.getValue().since())),
+                                    Moment.at(one.getValue().since()),
                                     one.getValue().by()))
                     .toList();
         }

@@ -16,6 +16,7 @@ import io.holdfast.node.cli.support.CommandOutput;
 import io.holdfast.node.cli.support.ExitCode;
 import io.holdfast.node.cli.support.ResourceLookup;
 import io.holdfast.standard.ClientResource;
+import io.holdfast.standard.Micros;
 import io.holdfast.standard.Release;
 import io.holdfast.standard.Resource;
 import io.holdfast.standard.Site;
@@ -369,7 +370,7 @@ public final class MethodCommand {
                                     Objects.requireNonNullElse(method, ""),
                                     null,
                                     "No node of that site answers",
-                                    Moment.of(InstantSource.system().millis() * 1000),
+                                    Moment.of(Micros.now(InstantSource.system())),
                                     List.of()));
         }
     }

@@ -6,10 +6,10 @@ import io.holdfast.node.cli.support.CliException;
 import io.holdfast.node.cli.support.CliFormat;
 import io.holdfast.node.cli.support.ClusterClient;
 import io.holdfast.node.cli.support.ExitCode;
+import io.holdfast.standard.Micros;
 import io.holdfast.standard.Source;
 import io.holdfast.standard.WalSource;
 import java.time.Instant;
-import java.time.temporal.ChronoUnit;
 import java.util.List;
 import java.util.Optional;
 
@@ -71,7 +71,7 @@ public final class PitrBackupSelector {
             return shipped.get();
         }
         Instant moment = until.get();
-        long micros = ChronoUnit.MICROS.between(Instant.EPOCH, moment);
+        long micros = Micros.of(moment);
         List<BackupSelection> all =
                 BackupSelection.eligibleBackups(
                         cluster, newest.piece().client(), source.toString());

@@ -5,7 +5,6 @@ import io.holdfast.node.api.Moment;
 import io.holdfast.node.api.RpoAtRisk;
 import io.holdfast.node.api.Sizes;
 import java.time.Duration;
-import java.time.Instant;
 import java.time.ZoneId;
 import java.time.format.DateTimeFormatter;
 import java.time.temporal.ChronoUnit;
@@ -58,10 +57,7 @@ public final class CliFormat {
     public static String time(@Nullable Moment moment) {
         return moment == null
                 ? "-"
-                : TIME_FORMAT.format(
-                        Instant.EPOCH
-                                .plus(moment.micros(), ChronoUnit.MICROS)
-                                .atZone(ZoneId.systemDefault()));
+                : TIME_FORMAT.format(moment.toInstant().atZone(ZoneId.systemDefault()));
     }
 
     /** Formats a suffix like {@code : RPO at risk since 2026-11-22T10:00:00Z, 12 changes, 3.4 MB}; empty for null. */
@@ -69,9 +65,7 @@ public final class CliFormat {
         return risk == null
                 ? ""
                 : ": RPO at risk since "
-                        + Instant.EPOCH
-                                .plus(risk.since().micros(), ChronoUnit.MICROS)
-                                .truncatedTo(ChronoUnit.SECONDS)
+                        + risk.since().toInstant().truncatedTo(ChronoUnit.SECONDS)
                         + ", "
                         + count(risk.changes())
                         + (risk.changes() == 1 ? " change, " : " changes, ")

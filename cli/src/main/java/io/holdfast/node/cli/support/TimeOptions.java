@@ -1,10 +1,10 @@
 package io.holdfast.node.cli.support;
 
 import io.holdfast.standard.FormatException;
+import io.holdfast.standard.Micros;
 import io.holdfast.standard.TimeParser;
 import java.time.Instant;
 import java.time.ZoneId;
-import java.time.temporal.ChronoUnit;
 import java.util.Arrays;
 import java.util.List;
 import java.util.stream.Stream;
@@ -16,12 +16,8 @@ public final class TimeOptions {
     /** {@link #latestBackupTime} in epoch microseconds, by this machine's clock and zone. */
     public static long latestBackupMicros(String text, long... backupMicros) {
         List<Instant> backups =
-                Arrays.stream(backupMicros)
-                        .mapToObj(micros -> Instant.EPOCH.plus(micros, ChronoUnit.MICROS))
-                        .toList();
-        return ChronoUnit.MICROS.between(
-                Instant.EPOCH,
-                latestBackupTime(text, Instant.now(), ZoneId.systemDefault(), backups));
+                Arrays.stream(backupMicros).mapToObj(micros -> Micros.toInstant(micros)).toList();
+        return Micros.of(latestBackupTime(text, Instant.now(), ZoneId.systemDefault(), backups));
     }
 
     /**

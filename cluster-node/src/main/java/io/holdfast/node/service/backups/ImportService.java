@@ -17,6 +17,7 @@ import io.holdfast.replication.state.JobRecord;
 import io.holdfast.replication.state.JobState;
 import io.holdfast.replication.state.StateCommand;
 import io.holdfast.standard.Job;
+import io.holdfast.standard.Micros;
 import io.holdfast.transport.pki.EcKeys;
 import io.holdfast.transport.wire.RemoteException;
 import java.time.Duration;
@@ -57,7 +58,7 @@ public final class ImportService implements ImportApi {
         StateQueries.Client client = queries.client(request.client());
         JobService.requireNotSuspended(queries, client);
         UUID id = jobService.newId();
-        Job job = ImportPlanner.createJob(queries, client, request, id, clock.millis() * 1000);
+        Job job = ImportPlanner.createJob(queries, client, request, id, Micros.now(clock));
         JobPlanner.requireRunnable(queries, client, job);
         jobService.requireProtectionPossible(queries, client);
         String chain =

@@ -12,6 +12,7 @@ import io.holdfast.node.state.StateQueries;
 import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.JobRecord;
 import io.holdfast.replication.state.JobState;
+import io.holdfast.standard.Micros;
 import java.time.InstantSource;
 import java.util.Map;
 import java.util.UUID;
@@ -49,7 +50,7 @@ public final class JobSearch implements JobSearchApi {
                         search,
                         client -> HistoryService.isVisible(state, client),
                         () -> progressByJob(null),
-                        clock.millis() * 1000);
+                        Micros.now(clock));
     }
 
     /** Returns the progress of the open jobs that have reported any. */

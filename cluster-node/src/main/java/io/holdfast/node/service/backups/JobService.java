@@ -27,15 +27,14 @@ import io.holdfast.standard.ClientResource;
 import io.holdfast.standard.FormatException;
 import io.holdfast.standard.Identifier;
 import io.holdfast.standard.Job;
+import io.holdfast.standard.Micros;
 import io.holdfast.standard.Overwrite;
 import io.holdfast.standard.PolicyResource;
 import io.holdfast.standard.Source;
 import io.holdfast.standard.Uuid7;
 import io.holdfast.transport.wire.RemoteException;
 import java.time.Duration;
-import java.time.Instant;
 import java.time.InstantSource;
-import java.time.temporal.ChronoUnit;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
@@ -161,7 +160,7 @@ public final class JobService {
         open(opened);
         boolean justAdded =
                 BackupFreshness.addedMicros(client.id())
-                        > clock.instant().minus(AGENT_SETUP_GRACE).toEpochMilli() * 1000;
+                        > Micros.of(clock.instant().minus(AGENT_SETUP_GRACE));
         if (!scheduled
                 && !justAdded
                 && queries.state().lastGoodBackupMicros(client.id()).isEmpty()) {
@@ -330,7 +329,7 @@ public final class JobService {
                         ackWaiter.isOtherSiteAway(),
                         recorded ? null : ackWaiter.atRisk()),
                 withLog,
-                ChronoUnit.MICROS.between(Instant.EPOCH, clock.instant()));
+                Micros.now(clock));
     }
 
     JobView job(UUID id) {

@@ -41,7 +41,6 @@ import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
-import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -523,7 +522,7 @@ public final class CertificateManager implements AutoCloseable {
                             "operator/" + operator.name(),
                             operator.name(),
                             "record",
-                            moment(until),
+                            Moment.at(until),
                             !revoked && clock.instant().plus(EXPIRY_WARNING_PERIOD).isAfter(until),
                             revoked ? "revoked" : null,
                             null));
@@ -567,7 +566,7 @@ public final class CertificateManager implements AutoCloseable {
                 subject,
                 name,
                 config.node(),
-                moment(validity.until()),
+                Moment.at(validity.until()),
                 // Renewal starts with a third left, so reaching a quarter means that it is failing.
                 updater.expiresWithin(0.25, validity.until()),
                 last.problem(),
@@ -584,7 +583,7 @@ public final class CertificateManager implements AutoCloseable {
                 subject,
                 name,
                 config.node(),
-                moment(until),
+                Moment.at(until),
                 clock.instant().plus(soon).isAfter(until),
                 null,
                 renewable ? Pem.text(chain) : null);
@@ -595,10 +594,6 @@ public final class CertificateManager implements AutoCloseable {
         String identity = PeerIdentity.NODE + "/" + node.id();
         return new CertificateView(
                 identity, identity, node.id(), null, false, "the node did not answer", null);
-    }
-
-    private static Moment moment(Instant at) {
-        return Moment.of(ChronoUnit.MICROS.between(Instant.EPOCH, at));
     }
 
     /** Returns the certificates that expire soon and need attention. Cached for a minute. */

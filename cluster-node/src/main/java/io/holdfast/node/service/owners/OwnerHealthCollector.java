@@ -9,6 +9,7 @@ import io.holdfast.node.state.StateQueries;
 import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.DerivedValueCache;
 import io.holdfast.replication.state.VersionedResource;
+import io.holdfast.standard.Micros;
 import io.holdfast.standard.Resource;
 import java.time.Duration;
 import java.time.Instant;
@@ -135,9 +136,7 @@ public final class OwnerHealthCollector {
                                 .filter(end -> end.isBefore(now.plus(EXPIRY_WARNING_PERIOD)))
                                 .<Fact>map(end ->
                                         new Fact.OfOwners(
-                                                Topic.PORTAL_ENDS,
-                                                portal.name(),
-                                                end.toEpochMilli() * 1000))
+                                                Topic.PORTAL_ENDS, portal.name(), Micros.of(end)))
                                 .stream());
     }
 

@@ -11,6 +11,7 @@ import io.holdfast.node.state.StateQueries;
 import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.JobRecord;
 import io.holdfast.replication.state.JobState;
+import io.holdfast.standard.Micros;
 import java.time.Instant;
 import java.time.ZoneOffset;
 import java.util.ArrayList;
@@ -149,7 +150,7 @@ final class OwnerNotifications {
         if (period == 0) {
             return Stream.empty();
         }
-        long settled = now.toEpochMilli() * 1000 - REMINDER_DELAY_MICROS;
+        long settled = Micros.of(now) - REMINDER_DELAY_MICROS;
         long due =
                 settled
                         - Math.floorMod(

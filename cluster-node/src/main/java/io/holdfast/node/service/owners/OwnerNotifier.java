@@ -13,6 +13,7 @@ import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.StateCommand;
 import io.holdfast.replication.state.VersionedResource;
 import io.holdfast.standard.AlertResource;
+import io.holdfast.standard.Micros;
 import io.holdfast.standard.Resource;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -145,8 +146,7 @@ public final class OwnerNotifier {
                         .orElse(
                                 new OwnerPortalData.NotifiedUpTo(
                                         preferences.savedMicros() == 0
-                                                ? now.toEpochMilli() * 1000
-                                                        - INITIAL_LOOKBACK_MICROS
+                                                ? Micros.of(now) - INITIAL_LOOKBACK_MICROS
                                                 : 0,
                                         ""));
         long after = Math.max(notified.untilMicros(), preferences.savedMicros() - 1);

@@ -34,6 +34,7 @@ import io.holdfast.replication.state.JobState;
 import io.holdfast.replication.state.StateCommand;
 import io.holdfast.replication.state.VersionedResource;
 import io.holdfast.standard.ClientResource;
+import io.holdfast.standard.Micros;
 import io.holdfast.standard.OwnerResource;
 import io.holdfast.standard.Resource;
 import io.holdfast.transport.tls.TlsMaterial;
@@ -156,7 +157,7 @@ public final class OwnerService implements OwnerApi {
                 plan.nextBackup(),
                 plan.idle(),
                 until.map(end ->
-                                end.micros() > clock.millis() * 1000
+                                end.micros() > Micros.now(clock)
                                         ? Certification.CERTIFIED
                                         : Certification.UNKNOWN)
                         .orElse(

@@ -15,6 +15,7 @@ import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.StateCommand;
 import io.holdfast.replication.state.VersionedResource;
 import io.holdfast.standard.AlertResource;
+import io.holdfast.standard.Micros;
 import io.holdfast.standard.Resource;
 import java.security.SecureRandom;
 import java.time.InstantSource;
@@ -64,7 +65,7 @@ final class OwnerSubmissionService {
                 && before.getLast().text().equals(text)) {
             return before.getLast(); // a form that was sent twice
         }
-        long now = clock.millis() * 1000;
+        long now = Micros.now(clock);
         long yesterday = now - TimeUnit.DAYS.toMicros(1);
         if (caller.rights().isOwner()
                 && before.stream().filter(m -> m.ofOwner() && m.at().micros() > yesterday).count()
@@ -183,9 +184,7 @@ final class OwnerSubmissionService {
         // Only a new address resets the time, which triggers a greeting. An unchanged address keeps
         // its unsent notifications.
         long saved =
-                to.equals(before) && old.savedMicros() != 0
-                        ? old.savedMicros()
-                        : clock.millis() * 1000;
+                to.equals(before) && old.savedMicros() != 0 ? old.savedMicros() : Micros.now(clock);
         save(
                 OwnerPortalData.toNote(
                         account.id(),

@@ -14,6 +14,7 @@ import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.VersionedResource;
 import io.holdfast.standard.ClientResource;
 import io.holdfast.standard.FormatException;
+import io.holdfast.standard.Micros;
 import io.holdfast.standard.Resource;
 import io.holdfast.transport.pki.MemberCredentials;
 import io.holdfast.transport.pki.Pem;
@@ -136,7 +137,7 @@ public final class RestoreTestVerdicts {
 
     private static boolean expiresSoon(Resource verdict, ClientResource client, Instant now) {
         return expiresAt(beganMicros(verdict), client).micros()
-                < now.plus(REMINDER_LEAD_TIME).toEpochMilli() * 1000;
+                < Micros.of(now.plus(REMINDER_LEAD_TIME));
     }
 
     /**

@@ -15,11 +15,11 @@ import io.holdfast.replication.state.LogEntryResult;
 import io.holdfast.replication.state.StateCommand;
 import io.holdfast.standard.ClientResource;
 import io.holdfast.standard.Identifier;
+import io.holdfast.standard.Micros;
 import io.holdfast.standard.PolicyResource;
 import io.holdfast.standard.Resource;
 import io.holdfast.standard.Site;
 import java.time.Instant;
-import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -44,7 +44,7 @@ final class ChangeImpactAnalyzer {
 
         DryRun(ClusterState state, Instant now) {
             this.state = state;
-            this.nowMicros = ChronoUnit.MICROS.between(Instant.EPOCH, now);
+            this.nowMicros = Micros.of(now);
             this.index = Long.MAX_VALUE / 2;
         }
 

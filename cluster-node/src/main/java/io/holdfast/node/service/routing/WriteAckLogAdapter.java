@@ -6,10 +6,9 @@ import io.holdfast.node.site.SiteStateMachineDriver;
 import io.holdfast.node.state.RaftClusterStateStore;
 import io.holdfast.node.state.WriteAckWaiter;
 import io.holdfast.replication.state.ClusterState;
+import io.holdfast.standard.Micros;
 import java.time.Duration;
-import java.time.Instant;
 import java.time.InstantSource;
-import java.time.temporal.ChronoUnit;
 import java.util.UUID;
 
 /** Adapts this node's log and site state machine to {@link WriteAckWaiter}. */
@@ -49,7 +48,7 @@ public record WriteAckLogAdapter(
 
     @Override
     public long nowMicros() {
-        return ChronoUnit.MICROS.between(Instant.EPOCH, clock.instant());
+        return Micros.now(clock);
     }
 
     @Override

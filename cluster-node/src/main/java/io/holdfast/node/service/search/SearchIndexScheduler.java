@@ -4,10 +4,10 @@ import io.holdfast.node.jobs.AgentReportTruncator;
 import io.holdfast.node.state.StateQueries;
 import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.JobRecord;
+import io.holdfast.standard.Micros;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
-import java.time.temporal.ChronoUnit;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.UUID;
@@ -46,9 +46,7 @@ public final class SearchIndexScheduler implements Runnable {
         this.indexer = indexer;
         this.clock = clock;
         this.lastScan = clock.instant();
-        this.cutoffMicros =
-                ChronoUnit.MICROS.between(
-                        Instant.EPOCH, lastScan.minus(QUIET_PERIOD.multipliedBy(2)));
+        this.cutoffMicros = Micros.of(lastScan.minus(QUIET_PERIOD.multipliedBy(2)));
     }
 
     @Override
@@ -78,7 +76,7 @@ public final class SearchIndexScheduler implements Runnable {
 
     /** Only backups of the current epoch count, because right after a failover the storage is needed for restores. */
     private Map<UUID, Long> dueClients(ClusterState now) {
-        long quietSince = ChronoUnit.MICROS.between(Instant.EPOCH, lastScan.minus(QUIET_PERIOD));
+        long quietSince = Micros.of(lastScan.minus(QUIET_PERIOD));
         Map<UUID, Long> due = new HashMap<>();
         for (JobRecord job : now.jobs()) {
             if (job.row().isPresent()

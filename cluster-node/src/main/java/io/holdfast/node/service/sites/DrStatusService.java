@@ -17,9 +17,7 @@ import io.holdfast.standard.Epoch;
 import io.holdfast.standard.Mbr;
 import io.holdfast.standard.NodeAddress;
 import io.holdfast.standard.Site;
-import java.time.Instant;
 import java.time.InstantSource;
-import java.time.temporal.ChronoUnit;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Supplier;
@@ -74,7 +72,7 @@ public final class DrStatusService implements DisasterApi {
                 mbr.get().name(),
                 nodeId,
                 site.word(),
-                Moment.of(ChronoUnit.MICROS.between(Instant.EPOCH, clock.instant())),
+                Moment.at(clock.instant()),
                 epoch.toString(),
                 state.isSeeded(),
                 siteView(state, active),

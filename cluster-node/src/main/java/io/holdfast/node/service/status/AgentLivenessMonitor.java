@@ -10,6 +10,7 @@ import io.holdfast.node.state.Timing;
 import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.VersionedResource;
 import io.holdfast.standard.Endpoint;
+import io.holdfast.standard.Micros;
 import io.holdfast.standard.Resource;
 import io.holdfast.standard.Site;
 import java.time.Duration;
@@ -132,7 +133,7 @@ public final class AgentLivenessMonitor implements AutoCloseable {
     void probeNewAgents() {
         ClusterState state = clusterState.get();
         if (state.isSeeded() && state.epoch().site() == site) {
-            long since = clock.instant().minus(NEW_AGENT_MAX_AGE).toEpochMilli() * 1000;
+            long since = Micros.of(clock.instant().minus(NEW_AGENT_MAX_AGE));
             probeAll(
                     state.resources(Resource.Type.CLIENT).stream()
                             .map(client -> client.resource().id())
@@ -162,7 +163,7 @@ public final class AgentLivenessMonitor implements AutoCloseable {
     }
 
     private void probe(UUID client, Endpoint address) {
-        long now = clock.millis() * 1000;
+        long now = Micros.now(clock);
         if (isListening.test(address)) {
             reachedNewClients.add(client);
             silentClients.remove(client);

@@ -31,12 +31,11 @@ import io.holdfast.replication.state.FailedOverStorage;
 import io.holdfast.replication.state.ReplicationStatus;
 import io.holdfast.standard.ClientResource;
 import io.holdfast.standard.Mbr;
+import io.holdfast.standard.Micros;
 import io.holdfast.standard.NodeAddress;
 import io.holdfast.standard.Site;
 import io.holdfast.transport.tls.HandshakeLimiter.Flood;
-import java.time.Instant;
 import java.time.InstantSource;
-import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -115,7 +114,7 @@ public final class HealthCollector {
 
     private List<Need> needs(List<SecurityAlarmLog.Alarm> raised) {
         ClusterState state = stateStore.state();
-        long now = micros(clock.instant());
+        long now = Micros.now(clock);
         if (controller.state().config().isOwnSiteLeaving()) {
             return HealthChecks.evaluate(List.of(new Fact.Leaving(site, true)), now);
         }
@@ -145,7 +144,7 @@ public final class HealthCollector {
                                 devices.get().contains(a.subject()),
                                 a.kind(),
                                 a.count(),
-                                micros(a.last()),
+                                Micros.of(a.last()),
                                 queries.withDisplayNames(a.message()))));
         return HealthChecks.evaluate(facts, now).stream().sorted(NeedSeverity.WORST_FIRST).toList();
     }
@@ -164,10 +163,6 @@ public final class HealthCollector {
                 && peerMonitor.all().stream()
                         .noneMatch(s ->
                                 !s.reachable() && s.node().host().equals(silent.endpoint().host()));
-    }
-
-    private static long micros(Instant at) {
-        return ChronoUnit.MICROS.between(Instant.EPOCH, at);
     }
 
     private void addSiteFacts(List<Fact> facts, ClusterState state) {

@@ -22,11 +22,10 @@ import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.GcRun;
 import io.holdfast.replication.state.JobRecord;
 import io.holdfast.replication.state.ReplicationStatus;
+import io.holdfast.standard.Micros;
 import io.holdfast.standard.Site;
 import io.holdfast.storage.service.ClientBudgets;
-import java.time.Instant;
 import java.time.InstantSource;
-import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
@@ -94,10 +93,7 @@ public final class NodeMetrics {
         addSiteMetrics(samples, state, isLeader);
         addRaftMetrics(samples, isLeader);
         if (isLeader) {
-            addRpoMetrics(
-                    samples,
-                    ackWaiter.atRisk(),
-                    ChronoUnit.MICROS.between(Instant.EPOCH, clock.instant()));
+            addRpoMetrics(samples, ackWaiter.atRisk(), Micros.now(clock));
         }
         addBackupMetrics(samples, state);
         for (WriteAckWaiter.Outcome outcome : WriteAckWaiter.Outcome.values()) {

@@ -33,15 +33,14 @@ import io.holdfast.standard.DeviceResource;
 import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.Epoch;
 import io.holdfast.standard.Mbr;
+import io.holdfast.standard.Micros;
 import io.holdfast.standard.NodeAddress;
 import io.holdfast.standard.Release;
 import io.holdfast.standard.Site;
 import io.holdfast.storage.client.StoreStatus;
 import io.holdfast.transport.wire.RemoteException;
 import java.time.Duration;
-import java.time.Instant;
 import java.time.InstantSource;
-import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -183,7 +182,7 @@ public final class StatusService {
                 alarm.subject(),
                 alarm.kind(),
                 alarm.count(),
-                Moment.of(ChronoUnit.MICROS.between(Instant.EPOCH, alarm.last())),
+                Moment.at(alarm.last()),
                 alarm.message());
     }
 
@@ -205,7 +204,7 @@ public final class StatusService {
     }
 
     private double rpoSeconds(ClusterState state, List<JobRecord> unprotected) {
-        long now = ChronoUnit.MICROS.between(Instant.EPOCH, clock.instant());
+        long now = Micros.now(clock);
         long oldest = unprotected.stream().mapToLong(JobRecord::endedMicros).min().orElse(now);
         boolean behind =
                 stateStore.isLeader() && stateStore.protectedIndex() < stateStore.appliedIndex();
@@ -262,7 +261,7 @@ public final class StatusService {
     }
 
     private Moment nowMoment() {
-        return Moment.of(ChronoUnit.MICROS.between(Instant.EPOCH, clock.instant()));
+        return Moment.at(clock.instant());
     }
 
     private static StatusView.Member member(

@@ -8,6 +8,7 @@ import io.holdfast.chunk.ChunkId;
 import io.holdfast.chunk.Reference;
 import io.holdfast.chunk.WrongKey;
 import io.holdfast.standard.FormatException;
+import io.holdfast.standard.Micros;
 import io.holdfast.standard.TagRule;
 import io.holdfast.transport.auth.SignedBytes;
 import io.holdfast.transport.pki.DerValidator;
@@ -24,7 +25,6 @@ import java.security.PublicKey;
 import java.security.SecureRandom;
 import java.time.Duration;
 import java.time.Instant;
-import java.time.temporal.ChronoUnit;
 import java.util.List;
 import java.util.UUID;
 import java.util.function.Function;
@@ -111,8 +111,7 @@ public final class GroupRestoreOrderCrypto {
             GroupOrderBody.Builder body =
                     GroupOrderBody.newBuilder()
                             .setJob(WireCodec.bytes(job))
-                            .setEndMicros(
-                                    ChronoUnit.MICROS.between(Instant.EPOCH, now.plus(ORDER_TTL)))
+                            .setEndMicros(Micros.of(now.plus(ORDER_TTL)))
                             .setEphemeral(ByteString.copyFrom(ephemeral.getEncoded()));
             try {
                 for (Reference root : roots) {
@@ -234,7 +233,7 @@ public final class GroupRestoreOrderCrypto {
             }
             return new Terms(
                     WireCodec.uuid(body.getJob(), "job id"),
-                    Instant.EPOCH.plus(body.getEndMicros(), ChronoUnit.MICROS),
+                    Micros.toInstant(body.getEndMicros()),
                     DerValidator.publicKey("EC", body.getEphemeral().toByteArray()),
                     body.getReferencesList(),
                     rules);

@@ -21,6 +21,7 @@ import io.holdfast.chunk.gc.GcStepResult;
 import io.holdfast.chunk.gc.PartPieceRetention;
 import io.holdfast.standard.Epoch;
 import io.holdfast.standard.FormatException;
+import io.holdfast.standard.Micros;
 import io.holdfast.standard.PolicyResource;
 import io.holdfast.standard.Site;
 import java.io.IOException;
@@ -145,7 +146,7 @@ final class FolderGcExecutor {
         Duration lock = lockDuration(piece);
         return !piece.part()
                 && !lock.isZero()
-                && storeMicros - lock.toMillis() * 1_000 < backend.writtenMicros(pack);
+                && storeMicros - Micros.of(lock) < backend.writtenMicros(pack);
     }
 
     /**

@@ -3,6 +3,7 @@ package io.holdfast.chunk.gc;
 import io.holdfast.chunk.gc.GcState.Run;
 import io.holdfast.chunk.gc.GcState.Walk;
 import io.holdfast.standard.Epoch;
+import io.holdfast.standard.Micros;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -151,7 +152,7 @@ public final class GcStateMachine {
     }
 
     private static long graceLeftMicros(GcState state, Run run, GcEvent.Order order) {
-        return state.config().grace().toMillis() * 1000 - (order.leaderMicros() - run.atMicros());
+        return Micros.of(state.config().grace()) - (order.leaderMicros() - run.atMicros());
     }
 
     private static GcStepResult onWalked(GcState state, GcEvent.Walked walked, Rules rules) {

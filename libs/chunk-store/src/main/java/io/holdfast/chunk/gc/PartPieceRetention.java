@@ -2,6 +2,7 @@ package io.holdfast.chunk.gc;
 
 import io.holdfast.chunk.PieceHeader;
 import io.holdfast.standard.CatalogRecord;
+import io.holdfast.standard.Micros;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -16,10 +17,10 @@ import java.util.UUID;
  * cannot come from a node, so they neither expire nor keep anything. About 100 bytes per piece. Pure; not thread-safe.
  */
 public final class PartPieceRetention {
-    private static final long MAX_AGE_MICROS = Duration.ofDays(30).toMillis() * 1000;
+    private static final long MAX_AGE_MICROS = Micros.of(Duration.ofDays(30));
 
     /** A generous bound on the clock skew between two leaders. */
-    private static final long MAX_SKEW_MICROS = Duration.ofHours(1).toMillis() * 1000;
+    private static final long MAX_SKEW_MICROS = Micros.of(Duration.ofHours(1));
 
     private record Source(UUID client, String dataPiece) {
         static Source of(CatalogRecord record) {

@@ -1,8 +1,8 @@
 package io.holdfast.chunk.gc;
 
+import io.holdfast.standard.Micros;
 import io.holdfast.standard.Retention;
 import java.time.Duration;
-import java.time.Instant;
 import java.time.LocalDate;
 import java.time.ZoneId;
 import java.time.ZoneOffset;
@@ -193,7 +193,7 @@ public record RetentionPlan(List<Verdict> verdicts) {
         }
         if (retention.keepFor().isPresent()) {
             String kept = "kept for " + Retention.of(retention.keepFor().get());
-            long until = piece.timeMicros() + micros(retention.keepFor().get());
+            long until = piece.timeMicros() + Micros.of(retention.keepFor().get());
             if (nowMicros < until) {
                 return keep(piece, kept + ", until " + formatTime(until), kept);
             }
@@ -296,28 +296,20 @@ public record RetentionPlan(List<Verdict> verdicts) {
         for (Piece piece : newestFirst.reversed()) {
             Optional<ZoneId> zone = piece.counting().zone();
             LocalDate day =
-                    LocalDate.ofInstant(instant(piece.timeMicros()), zone.orElse(ZoneOffset.UTC));
+                    LocalDate.ofInstant(
+                            Micros.toInstant(piece.timeMicros()), zone.orElse(ZoneOffset.UTC));
             boolean nextNight =
                     zone.isEmpty()
                             && !days.isEmpty()
                             && day.equals(days.getLast())
-                            && piece.timeMicros() - before >= micros(SHORTEST_DAY);
+                            && piece.timeMicros() - before >= Micros.of(SHORTEST_DAY);
             days.add(nextNight ? day.plusDays(1) : day);
             before = piece.timeMicros();
         }
         return days.reversed();
     }
 
-    private static Instant instant(long micros) {
-        return Instant.ofEpochSecond(
-                Math.floorDiv(micros, 1_000_000L), Math.floorMod(micros, 1_000_000L) * 1000);
-    }
-
     private static String formatTime(long micros) {
-        return instant(micros).toString();
-    }
-
-    private static long micros(Duration duration) {
-        return duration.toMillis() * 1000;
+        return Micros.toInstant(micros).toString();
     }
 }

@@ -9,6 +9,7 @@ import io.holdfast.standard.ClientResource;
 import io.holdfast.standard.FormatException;
 import io.holdfast.standard.GroupResource;
 import io.holdfast.standard.Json;
+import io.holdfast.standard.Micros;
 import io.holdfast.standard.PolicyResource;
 import io.holdfast.standard.Resource;
 import io.holdfast.standard.ResourceFormat;
@@ -18,8 +19,6 @@ import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Instant;
-import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;
@@ -257,7 +256,7 @@ public final class Format1Cluster implements Closeable {
                         "holdfast-1/" + piece.id(),
                         piece.id().toString(),
                         piece.clientName(),
-                        Instant.EPOCH.plus(piece.timeMicros(), ChronoUnit.MICROS),
+                        Micros.toInstant(piece.timeMicros()),
                         List.of(source),
                         sink ->
                                 new Format1Manifest(packs, keys::decode, sink)

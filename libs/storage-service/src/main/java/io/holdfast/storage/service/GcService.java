@@ -43,6 +43,7 @@ import io.holdfast.chunk.gc.StoreVerifier;
 import io.holdfast.common.ErrorText;
 import io.holdfast.common.SecurityAlarmSink;
 import io.holdfast.standard.Epoch;
+import io.holdfast.standard.Micros;
 import io.holdfast.storage.grid.ComputeGrid;
 import io.holdfast.storage.grid.TaskKind;
 import io.holdfast.transport.auth.RequestContextCheck;
@@ -52,9 +53,7 @@ import io.holdfast.transport.wire.RpcErrors;
 import io.holdfast.transport.wire.WireCodec;
 import java.io.IOException;
 import java.time.Duration;
-import java.time.Instant;
 import java.time.InstantSource;
-import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.HashMap;
@@ -155,10 +154,6 @@ public final class GcService extends CollectorGrpc.CollectorImplBase implements 
         this.clock = clock;
     }
 
-    private long nowMicros() {
-        return ChronoUnit.MICROS.between(Instant.EPOCH, clock.instant());
-    }
-
     // ---- Status
 
     @Override
@@ -185,7 +180,7 @@ public final class GcService extends CollectorGrpc.CollectorImplBase implements 
         CollectorStatusReply.Builder reply =
                 CollectorStatusReply.newBuilder()
                         .setStoreIncarnation(WireCodec.bytes(store.incarnation()))
-                        .setStoreMicros(nowMicros())
+                        .setStoreMicros(Micros.now(clock))
                         .setGraceMillis(state.config().grace().toMillis())
                         .setSessions(state.sessions().size())
                         .setHeld(WireCodec.bytes(held, ids.size()))
@@ -366,7 +361,7 @@ public final class GcService extends CollectorGrpc.CollectorImplBase implements 
 
     private GcEvent.Order order(Epoch epoch, GcOrder order) {
         return new GcEvent.Order(
-                epoch, order.getLeaderMicros(), nowMicros(), order.getPeersSkewMillis());
+                epoch, order.getLeaderMicros(), Micros.now(clock), order.getPeersSkewMillis());
     }
 
     private GcEvent.Standing combinedStanding(Epoch epoch, GcStanding given) {

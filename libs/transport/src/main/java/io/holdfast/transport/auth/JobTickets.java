@@ -10,6 +10,7 @@ import io.holdfast.agent.proto.v1.TicketBody;
 import io.holdfast.common.SecurityAlarmSink;
 import io.holdfast.standard.Epoch;
 import io.holdfast.standard.FormatException;
+import io.holdfast.standard.Micros;
 import io.holdfast.standard.PoolMap;
 import io.holdfast.transport.tls.PeerIdentity;
 import io.holdfast.transport.tls.TlsMaterial;
@@ -20,7 +21,6 @@ import java.security.cert.CertificateException;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
-import java.time.temporal.ChronoUnit;
 import java.util.UUID;
 
 /**
@@ -79,7 +79,7 @@ public final class JobTickets {
 
     /** Returns the expiry of a ticket issued now. */
     public static long expiryMicros(InstantSource clock) {
-        return ChronoUnit.MICROS.between(Instant.EPOCH, clock.instant().plus(TICKET_TTL));
+        return Micros.of(clock.instant().plus(TICKET_TTL));
     }
 
     /**
@@ -160,7 +160,7 @@ public final class JobTickets {
                     "The active site has changed; run the job again",
                     contextCheck.maxEpoch());
         }
-        Instant end = Instant.EPOCH.plus(body.getEndMicros(), ChronoUnit.MICROS);
+        Instant end = Micros.toInstant(body.getEndMicros());
         if (clock.instant().isAfter(end)) {
             throw RpcErrors.refused(
                     "The ticket of job " + job + " expired at " + end, "Run the job again");

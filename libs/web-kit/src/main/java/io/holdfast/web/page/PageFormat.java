@@ -5,7 +5,6 @@ import java.time.Duration;
 import java.time.Instant;
 import java.time.ZoneId;
 import java.time.format.DateTimeFormatter;
-import java.time.temporal.ChronoUnit;
 import java.util.Locale;
 
 /** Formats numbers and times for pages. Times are in the node's zone. */
@@ -78,6 +77,6 @@ public final class PageFormat {
     }
 
     public static Instant toInstant(Moment at) {
-        return Instant.EPOCH.plus(at.micros(), ChronoUnit.MICROS);
+        return at.toInstant();
     }
 }

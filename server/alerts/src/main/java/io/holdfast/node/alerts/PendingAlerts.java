@@ -14,6 +14,7 @@ import io.holdfast.standard.AlertTimes;
 import io.holdfast.standard.ClientResource;
 import io.holdfast.standard.Epoch;
 import io.holdfast.standard.Mbr;
+import io.holdfast.standard.Micros;
 import io.holdfast.standard.Site;
 import java.time.Duration;
 import java.time.Instant;
@@ -60,7 +61,7 @@ final class PendingAlerts {
         this.snapshot = snapshot;
         this.state = snapshot.state();
         this.leaderStableFor = leaderStableFor;
-        this.nowMicros = ChronoUnit.MICROS.between(Instant.EPOCH, now);
+        this.nowMicros = Micros.of(now);
         this.clientsWithOpenJobs =
                 state.openJobs().stream()
                         .filter(job -> !job.isLogShipping())
@@ -114,7 +115,7 @@ final class PendingAlerts {
     }
 
     Instant now() {
-        return Instant.EPOCH.plus(nowMicros, ChronoUnit.MICROS);
+        return Micros.toInstant(nowMicros);
     }
 
     String cluster() {

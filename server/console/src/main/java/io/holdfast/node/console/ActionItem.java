@@ -112,7 +112,7 @@ public record ActionItem(String text, String button, String page) {
 
     private static String formatDate(String time) {
         try {
-            return PageFormat.date(Moment.of(Instant.parse(time).toEpochMilli() * 1000));
+            return PageFormat.date(Moment.at(Instant.parse(time)));
         } catch (DateTimeParseException e) {
             return time;
         }

@@ -5,6 +5,7 @@ import io.holdfast.chunk.gc.SiteRetentionPlan;
 import io.holdfast.node.api.Moment;
 import io.holdfast.node.state.BackupMarks;
 import io.holdfast.standard.CatalogRecord;
+import io.holdfast.standard.Micros;
 import java.time.Duration;
 
 /** Postpones an expiry under a lock, during a ransomware alert, after an import, or after a recent change of the policy. Pure. */
@@ -20,8 +21,7 @@ final class ExpiryPostponement {
             Duration delay,
             long nowMicros) {
         long locked = RetentionService.lockedUntilMicros(record);
-        long settled =
-                policyChangedMicros == 0 ? 0 : policyChangedMicros + delay.toMillis() * 1_000;
+        long settled = policyChangedMicros == 0 ? 0 : policyChangedMicros + Micros.of(delay);
         if (nowMicros < locked) {
             String lock = "locked until " + Moment.of(locked);
             return verdict.withRemark(lock).deferExpiry(lock, "locked");

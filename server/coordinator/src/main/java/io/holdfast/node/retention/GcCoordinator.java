@@ -26,6 +26,7 @@ import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.Epoch;
 import io.holdfast.standard.FormatException;
 import io.holdfast.standard.Identifier;
+import io.holdfast.standard.Micros;
 import io.holdfast.standard.Resource;
 import io.holdfast.standard.Site;
 import io.holdfast.storage.service.GcService;
@@ -137,10 +138,10 @@ public final class GcCoordinator {
         facts.addAll(failures(stateStore.state().gcRuns(), stateStore.state().epoch()));
         Duration pause = clockJumpDetector.remainingPause();
         if (!pause.isZero()) {
-            facts.add(new Fact.ClockJumped(nodeId, micros(pause)));
+            facts.add(new Fact.ClockJumped(nodeId, Micros.of(pause)));
         }
         Waits now = blockedDeletions;
-        if (gcClients.nowMicros() - now.atMicros() < micros(OBSERVATION_TTL)) {
+        if (gcClients.nowMicros() - now.atMicros() < Micros.of(OBSERVATION_TTL)) {
             facts.addAll(now.facts());
         }
         return facts;
@@ -312,7 +313,7 @@ public final class GcCoordinator {
                         stateStore.state().forcedFailoverMicros());
         boolean trusted = isClockTrusted(responses);
         boolean isNews = trusted && !triggers.equals(lastRetentionTriggers);
-        if (!force && !isNews && Math.abs(time - lastRetentionMicros) < micros(interval)) {
+        if (!force && !isNews && Math.abs(time - lastRetentionMicros) < Micros.of(interval)) {
             return;
         }
         lastRetentionMicros = time;
@@ -498,10 +499,6 @@ public final class GcCoordinator {
         }
     }
 
-    private static long micros(Duration duration) {
-        return duration.toMillis() * 1_000;
-    }
-
     // Operator commands
 
     /** Queries the stores and returns the status of garbage collection. */
@@ -537,7 +534,7 @@ public final class GcCoordinator {
         try {
             return retention.view(
                     StateQueries.of(state),
-                    gcClients.nowMicros() + micros(ahead),
+                    gcClients.nowMicros() + Micros.of(ahead),
                     isClockTrusted(queryStores(List.of())),
                     this::piecesStoredAt);
         } catch (InterruptedException e) {

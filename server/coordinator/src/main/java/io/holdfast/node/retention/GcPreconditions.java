@@ -13,6 +13,7 @@ import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.DivergenceReport;
 import io.holdfast.replication.state.FailedOverStorage;
 import io.holdfast.replication.state.ReplicationStatus;
+import io.holdfast.standard.Micros;
 import io.holdfast.standard.Site;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -89,8 +90,7 @@ final class GcPreconditions {
     /** Returns the abandoned site once the delay is over. Until then the site may reappear, which cancels the declaration. */
     Optional<AbandonedSite> abandonedSite(ClusterState state) {
         return state.abandonedSite()
-                .filter(a ->
-                        gcClients.nowMicros() - a.timeMicros() >= abandonDelay.toMillis() * 1_000);
+                .filter(a -> gcClients.nowMicros() - a.timeMicros() >= Micros.of(abandonDelay));
     }
 
     boolean hasNoOtherSite(ClusterState state) {

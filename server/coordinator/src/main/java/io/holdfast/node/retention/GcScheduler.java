@@ -1,6 +1,7 @@
 package io.holdfast.node.retention;
 
 import io.holdfast.chunk.gc.GcState;
+import io.holdfast.standard.Micros;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -57,18 +58,18 @@ final class GcScheduler {
         if (working) {
             return Step.NOTHING;
         }
-        boolean triedSweep = lastSweep.filter(at -> nowMicros - at < micros(period)).isPresent();
+        boolean triedSweep = lastSweep.filter(at -> nowMicros - at < Micros.of(period)).isPresent();
         if (!frozen && !triedSweep && marks.stream().anyMatch(Fossils::confirmed)) {
             return Step.SWEEP;
         }
         for (Fossils mark : marks) {
-            long due = mark.madeMicros() + micros(grace);
+            long due = mark.madeMicros() + Micros.of(grace);
             boolean tried = lastMark.filter(at -> at >= due).isPresent();
             if (!mark.confirmed() && mark.sessions() == 0 && nowMicros >= due && !tried) {
                 return Step.MARK;
             }
         }
-        boolean triedMark = lastMark.filter(at -> nowMicros - at < micros(period)).isPresent();
+        boolean triedMark = lastMark.filter(at -> nowMicros - at < Micros.of(period)).isPresent();
         return triedMark ? Step.NOTHING : Step.MARK;
     }
 
@@ -78,9 +79,5 @@ final class GcScheduler {
      */
     static boolean canMarkAgain(int markCount) {
         return markCount < GcState.MAX_RUNS - 1;
-    }
-
-    private static long micros(Duration duration) {
-        return duration.toMillis() * 1_000;
     }
 }

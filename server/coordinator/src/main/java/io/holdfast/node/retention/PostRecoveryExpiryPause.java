@@ -8,6 +8,7 @@ import io.holdfast.replication.state.DerivedValueCache;
 import io.holdfast.replication.state.DivergenceReport;
 import io.holdfast.replication.state.ReferentialIntegrity;
 import io.holdfast.replication.state.ReplicationStatus;
+import io.holdfast.standard.Micros;
 import java.time.Duration;
 import java.util.Optional;
 
@@ -30,9 +31,7 @@ final class PostRecoveryExpiryPause {
     }
 
     private static long endAfterRecoveryMicros(ClusterState state, Duration delay) {
-        return state.recoveredMicros() == 0
-                ? 0
-                : state.recoveredMicros() + delay.toMillis() * 1_000;
+        return state.recoveredMicros() == 0 ? 0 : state.recoveredMicros() + Micros.of(delay);
     }
 
     /** A replaced site has no report to hand over, and goes straight to CATCHUP. */
@@ -46,7 +45,7 @@ final class PostRecoveryExpiryPause {
             return 0;
         }
         return state.abandonedSite()
-                .map(site -> site.timeMicros() + delay.toMillis() * 1_000)
+                .map(site -> site.timeMicros() + Micros.of(delay))
                 .orElse(Long.MAX_VALUE);
     }
 

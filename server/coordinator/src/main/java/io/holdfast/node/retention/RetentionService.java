@@ -23,13 +23,12 @@ import io.holdfast.replication.state.LegalHold;
 import io.holdfast.replication.state.PendingExpiry;
 import io.holdfast.replication.state.StateCommand;
 import io.holdfast.standard.CatalogRecord;
+import io.holdfast.standard.Micros;
 import io.holdfast.standard.PolicyResource;
 import io.holdfast.standard.Resource;
 import io.holdfast.standard.Site;
 import java.time.Duration;
-import java.time.Instant;
 import java.time.InstantSource;
-import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.EnumMap;
@@ -221,15 +220,7 @@ public final class RetentionService {
     /** Returns when a backup's lock ends by the leader's clock; 0 without a lock. Each store also enforces the lock itself. */
     static long lockedUntilMicros(CatalogRecord record) {
         Duration lock = PolicyResource.lock(record.optional());
-        return lock.isZero() ? 0 : record.backupTimeMicros() + micros(lock);
-    }
-
-    private long nowMicros() {
-        return ChronoUnit.MICROS.between(Instant.EPOCH, clock.instant());
-    }
-
-    private static long micros(Duration duration) {
-        return duration.toMillis() * 1_000;
+        return lock.isZero() ? 0 : record.backupTimeMicros() + Micros.of(lock);
     }
 
     /** Finds which of the given pieces a site's stores hold completely. */
@@ -483,7 +474,7 @@ public final class RetentionService {
         String why = "expired manually" + (reason.isEmpty() ? "" : ": " + reason);
         for (UUID piece : request.pieces()) {
             CatalogRow row = findRow(queries, piece);
-            if (nowMicros() < lockedUntilMicros(row.record())) {
+            if (Micros.now(clock) < lockedUntilMicros(row.record())) {
                 throw new ApiException(
                         ApiException.Kind.REFUSED,
                         "Refused to expire backup "
@@ -501,10 +492,10 @@ public final class RetentionService {
             ClusterState state = stateStore.state();
             Stream.concat(
                             OrphanPieceFinder.expirableOrphans(
-                                    found.unlisted(), state, nowMicros(), "unlisted, " + why)
+                                    found.unlisted(), state, Micros.now(clock), "unlisted, " + why)
                                     .stream(),
                             OrphanPieceFinder.expirablePassiveRows(
-                                            found.passiveOnly(), state, nowMicros())
+                                            found.passiveOnly(), state, Micros.now(clock))
                                     .stream()
                                     .filter(row -> !request.pieces().contains(row.piece()))
                                     .map(row ->
@@ -527,7 +518,7 @@ public final class RetentionService {
                         : new StateCommand.EndLater(
                                 pieces,
                                 Optional.empty(),
-                                nowMicros() + micros(undeleteDelay),
+                                Micros.now(clock) + Micros.of(undeleteDelay),
                                 operator,
                                 why));
         ClusterState now = stateStore.state();
@@ -687,7 +678,7 @@ public final class RetentionService {
                         : new StateCommand.EndLater(
                                 List.of(),
                                 Optional.of(request.hold()),
-                                nowMicros() + micros(undeleteDelay),
+                                Micros.now(clock) + Micros.of(undeleteDelay),
                                 operator,
                                 reason));
         return findHold(StateQueries.of(stateStore.state()), request.hold())

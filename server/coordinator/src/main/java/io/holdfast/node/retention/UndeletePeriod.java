@@ -5,6 +5,7 @@ import io.holdfast.node.state.RaftClusterStateStore;
 import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.PendingExpiry;
 import io.holdfast.replication.state.StateCommand;
+import io.holdfast.standard.Micros;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -57,11 +58,7 @@ final class UndeletePeriod {
                 Lists.partition(fresh, StateCommand.MAX_EXPIRING_PIECES)) {
             stateStore.submit(
                     new StateCommand.EndLater(
-                            some,
-                            Optional.empty(),
-                            nowMicros + period.toMillis() * 1_000,
-                            ACTOR,
-                            REASON));
+                            some, Optional.empty(), nowMicros + Micros.of(period), ACTOR, REASON));
         }
         return due;
     }

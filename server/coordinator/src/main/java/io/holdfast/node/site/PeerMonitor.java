@@ -5,15 +5,14 @@ import io.holdfast.replication.site.NodeDescription;
 import io.holdfast.replication.site.SiteRpcClient;
 import io.holdfast.standard.Epoch;
 import io.holdfast.standard.Mbr;
+import io.holdfast.standard.Micros;
 import io.holdfast.standard.NodeAddress;
 import io.holdfast.standard.Site;
 import io.holdfast.transport.tls.ChannelCache;
 import io.holdfast.transport.tls.PeerIdentity;
 import io.holdfast.transport.wire.RemoteException;
 import java.time.Duration;
-import java.time.Instant;
 import java.time.InstantSource;
-import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -84,7 +83,7 @@ public final class PeerMonitor implements SiteDependencies.PeerReports {
         this.channels = channels;
         this.alarms = alarms;
         this.clock = clock;
-        this.startMicros = nowMicros();
+        this.startMicros = Micros.now(clock);
     }
 
     /** Returns a client for commands to a node, with a longer timeout than polls have. */
@@ -118,12 +117,12 @@ public final class PeerMonitor implements SiteDependencies.PeerReports {
 
     private PeerStatus poll(NodeAddress node) {
         try {
-            long asked = nowMicros();
+            long asked = Micros.now(clock);
             NodeDescription description =
                     new SiteRpcClient(channel(node), POLL_TIMEOUT)
                             .describe(Optional.of(epoch.get()));
             requirePlausible(node, description);
-            long answered = nowMicros();
+            long answered = Micros.now(clock);
             long reported = description.machine().clockMicros();
             return new PeerStatus(
                     node,
@@ -167,10 +166,6 @@ public final class PeerMonitor implements SiteDependencies.PeerReports {
                         .orElseGet(() -> "Node " + node.id() + " calls itself " + reported.node());
         alarms.raise("node " + node.id(), kind, message);
         throw new RemoteException.Unavailable(message, null);
-    }
-
-    private long nowMicros() {
-        return ChronoUnit.MICROS.between(Instant.EPOCH, clock.instant());
     }
 
     /** Returns the last known status of every other node. */

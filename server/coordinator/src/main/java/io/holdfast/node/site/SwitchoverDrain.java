@@ -12,10 +12,10 @@ import io.holdfast.replication.state.PendingSwitchover;
 import io.holdfast.replication.state.ReplicationWaitRules;
 import io.holdfast.replication.state.StateCommand;
 import io.holdfast.standard.Epoch;
+import io.holdfast.standard.Micros;
 import io.holdfast.transport.wire.RemoteException;
 import java.time.Duration;
 import java.time.Instant;
-import java.time.temporal.ChronoUnit;
 import java.util.Comparator;
 import java.util.List;
 import java.util.LongSummaryStatistics;
@@ -218,7 +218,7 @@ public final class SwitchoverDrain {
 
     /** Whether a pending switchover has outlived its timeout, so that no node drives it. It blocks new jobs until rolled back. */
     public static boolean isStale(PendingSwitchover drain, Instant now) {
-        Instant since = Instant.EPOCH.plus(drain.sinceMicros(), ChronoUnit.MICROS);
+        Instant since = Micros.toInstant(drain.sinceMicros());
         Duration timeout =
                 drain.limitMillis() == 0
                         ? SwitchoverTimeouts.DEFAULT.total()

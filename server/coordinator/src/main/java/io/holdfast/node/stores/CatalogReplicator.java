@@ -19,6 +19,7 @@ import io.holdfast.replication.state.JobRecord;
 import io.holdfast.replication.state.ReplicationWaitRules;
 import io.holdfast.standard.CatalogResource;
 import io.holdfast.standard.Endpoint;
+import io.holdfast.standard.Micros;
 import io.holdfast.standard.Site;
 import io.holdfast.transport.wire.RemoteException;
 import java.time.Duration;
@@ -148,7 +149,7 @@ public final class CatalogReplicator {
             inSync = false;
             here.ifPresent(end -> seedFromClusterState(queries, end));
         }
-        outages.update(silent, timing.clock().millis() * 1_000);
+        outages.update(silent, Micros.now(timing.clock()));
         if (inSync && isDue(pruner, timing.durationOf(Timing.Wait.CATALOG_SWEEP))) {
             try {
                 pruner.run(queries);

@@ -1,14 +1,13 @@
 package io.holdfast.node.stores;
 
 import io.holdfast.replication.site.HostHealthReport.Disk;
+import io.holdfast.standard.Micros;
 import java.io.IOException;
 import java.nio.file.FileStore;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.time.Instant;
 import java.time.InstantSource;
-import java.time.temporal.ChronoUnit;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
@@ -50,8 +49,8 @@ public final class DiskSpaceMonitor {
     }
 
     public synchronized List<Disk> disks() {
-        long now = ChronoUnit.MICROS.between(Instant.EPOCH, clock.instant());
-        if (Math.abs(now - lastCheckMicros) < CACHE_TTL.toMillis() * 1000) {
+        long now = Micros.now(clock);
+        if (Math.abs(now - lastCheckMicros) < Micros.of(CACHE_TTL)) {
             return cachedDisks;
         }
         List<Disk> disks = new ArrayList<>();
@@ -66,7 +65,7 @@ public final class DiskSpaceMonitor {
                     Sample sample = new Sample(now, free);
                     Sample last = samples.peekLast();
                     if (last == null
-                            || Math.abs(now - last.micros()) >= SAMPLE_INTERVAL.toMillis() * 1000) {
+                            || Math.abs(now - last.micros()) >= Micros.of(SAMPLE_INTERVAL)) {
                         samples.add(sample);
                         if (samples.size() > MAX_SAMPLES) {
                             samples.remove();
@@ -97,7 +96,7 @@ public final class DiskSpaceMonitor {
     static long forecastFullMicros(Sample first, Sample newest) {
         long elapsed = newest.micros() - first.micros();
         long used = first.freeBytes() - newest.freeBytes();
-        if (elapsed < MIN_FORECAST_SPAN.toMillis() * 1000 || used <= 0) {
+        if (elapsed < Micros.of(MIN_FORECAST_SPAN) || used <= 0) {
             return 0;
         }
         double left = (double) newest.freeBytes() / used * elapsed;

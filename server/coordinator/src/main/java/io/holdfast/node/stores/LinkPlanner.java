@@ -10,7 +10,6 @@ import io.holdfast.standard.Resource;
 import io.holdfast.standard.Site;
 import java.time.Duration;
 import java.time.Instant;
-import java.time.temporal.ChronoUnit;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -71,9 +70,7 @@ final class LinkPlanner {
                 limit,
                 office,
                 backlogBytes,
-                estimate instanceof At(Instant time)
-                        ? Moment.of(ChronoUnit.MICROS.between(Instant.EPOCH, time))
-                        : null,
+                estimate instanceof At(Instant time) ? Moment.at(time) : null,
                 estimate instanceof Unknown(String why) ? why : null);
     }
 

@@ -23,6 +23,7 @@ import io.holdfast.replication.state.ExpiredPiece;
 import io.holdfast.standard.DeviceResource;
 import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.Epoch;
+import io.holdfast.standard.Micros;
 import io.holdfast.standard.PoolMap;
 import io.holdfast.standard.PoolResource;
 import io.holdfast.standard.Site;
@@ -37,9 +38,7 @@ import io.holdfast.transport.tls.TlsMaterial;
 import io.holdfast.transport.wire.WireCodec;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.time.Instant;
 import java.time.InstantSource;
-import java.time.temporal.ChronoUnit;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -201,7 +200,7 @@ public final class PoolMemberRunner
     @SuppressWarnings("ReferenceEquality") // a cheap check for an unchanged state
     public Ended endedPieces() {
         ClusterState state = clusterState.get();
-        long now = ChronoUnit.MICROS.between(Instant.EPOCH, clock.instant());
+        long now = Micros.now(clock);
         long minute = TimeUnit.MICROSECONDS.toMinutes(now);
         Over known = cachedEnded;
         if (known.minute() != minute

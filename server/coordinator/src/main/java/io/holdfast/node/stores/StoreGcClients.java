@@ -23,6 +23,7 @@ import io.holdfast.replication.state.ReplicationWaitRules;
 import io.holdfast.replication.state.StateCommand;
 import io.holdfast.standard.DeviceResource;
 import io.holdfast.standard.Endpoint;
+import io.holdfast.standard.Micros;
 import io.holdfast.standard.Site;
 import io.holdfast.storage.service.GcClient;
 import io.holdfast.storage.service.GcService;
@@ -30,9 +31,7 @@ import io.holdfast.storage.service.PoolTaskClient;
 import io.holdfast.transport.wire.RemoteException;
 import io.holdfast.transport.wire.WireCodec;
 import java.time.Duration;
-import java.time.Instant;
 import java.time.InstantSource;
-import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.Collection;
@@ -143,7 +142,7 @@ public final class StoreGcClients {
     }
 
     public long nowMicros() {
-        return ChronoUnit.MICROS.between(Instant.EPOCH, clock.instant());
+        return Micros.now(clock);
     }
 
     /** Returns the distinct stores of all devices at both sites. */
@@ -240,8 +239,7 @@ public final class StoreGcClients {
     }
 
     private static boolean hasEndedFor(JobRecord job, long nowMicros, Duration grace) {
-        return job.state() != JobState.OPEN
-                && nowMicros - job.endedMicros() > grace.toMillis() * 1_000;
+        return job.state() != JobState.OPEN && nowMicros - job.endedMicros() > Micros.of(grace);
     }
 
     /**
@@ -268,7 +266,7 @@ public final class StoreGcClients {
                                                             - firstSeenMicros.computeIfAbsent(
                                                                     new At(store, id),
                                                                     _ -> nowMicros)
-                                                    > SESSION_GRACE.toMillis() * 1_000))
+                                                    > Micros.of(SESSION_GRACE)))
                     .toList();
         }
     }

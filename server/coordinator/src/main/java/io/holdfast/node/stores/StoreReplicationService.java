@@ -34,6 +34,7 @@ import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.Epoch;
 import io.holdfast.standard.Identifier;
 import io.holdfast.standard.Mbr;
+import io.holdfast.standard.Micros;
 import io.holdfast.standard.PoolMap;
 import io.holdfast.standard.Site;
 import io.holdfast.storage.client.PoolClient;
@@ -48,7 +49,6 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
-import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -436,8 +436,7 @@ public final class StoreReplicationService implements AutoCloseable {
 
     /** Returns the flows of this site's other stores. Includes recently unreachable ones, which may still be sending. */
     private List<ShipFlow> otherFlows(List<PeerMonitor.PeerStatus> peers) {
-        long since =
-                ChronoUnit.MICROS.between(Instant.EPOCH, clock.instant().minus(IDLE_POLL_INTERVAL));
+        long since = Micros.of(clock.instant().minus(IDLE_POLL_INTERVAL));
         return peers.stream()
                 .filter(seen ->
                         seen.lastSeenMicros() > since

@@ -3,6 +3,7 @@ package io.holdfast.node.health;
 import io.holdfast.common.SecurityAlarmSink;
 import io.holdfast.node.api.Counts;
 import io.holdfast.node.api.StatusView.Need;
+import io.holdfast.standard.Micros;
 import java.time.Duration;
 import java.util.Optional;
 
@@ -16,7 +17,7 @@ final class AlarmHealthChecks {
     private AlarmHealthChecks() {}
 
     static Optional<Need> check(HealthChecks.Fact.Alarm f, long nowMicros) {
-        if (nowMicros - f.lastMicros() > HealthChecks.micros(MAX_ALARM_AGE)) {
+        if (nowMicros - f.lastMicros() > Micros.of(MAX_ALARM_AGE)) {
             return Optional.empty();
         }
         String what =

@@ -23,12 +23,12 @@ import io.holdfast.replication.state.JobState;
 import io.holdfast.replication.state.ReplicationStatus;
 import io.holdfast.replication.state.ReplicationWaitRules;
 import io.holdfast.standard.FormatException;
+import io.holdfast.standard.Micros;
 import io.holdfast.standard.Resource;
 import io.holdfast.standard.Site;
 import io.holdfast.standard.TimeSpan;
 import io.holdfast.standard.Uuid7;
 import java.time.Instant;
-import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -70,12 +70,12 @@ public final class BackupFreshness {
             Optional<Instant> started =
                     startTimes
                             .latestExpectedStart(client, HealthChecks.BACKUP_START_GRACE)
-                            .filter(due -> micros(due) >= scheduledSinceMicros(queries, client));
+                            .filter(due -> Micros.of(due) >= scheduledSinceMicros(queries, client));
             long goodMicros = newestGoodMicros(state, client.id(), now).orElse(0L);
             JobRecord last = newestFinishedBackup(state, client, now).orElse(null);
             if (client.view().roaming()) {
                 long since = Math.max(goodMicros, addedMicros(client.id()));
-                if (micros(now) - since > client.view().awayLimit().toMillis() * 1000) {
+                if (Micros.of(now) - since > Micros.of(client.view().awayLimit())) {
                     facts.add(
                             new Fact.Stated(
                                     ClientHealthChecks.roamingTooLong(
@@ -85,9 +85,9 @@ public final class BackupFreshness {
                 }
                 started = Optional.empty();
             }
-            if (suspended && started.filter(due -> micros(due) > goodMicros).isPresent()) {
+            if (suspended && started.filter(due -> Micros.of(due) > goodMicros).isPresent()) {
                 facts.add(new Fact.Suspended(client.view().name(), goodMicros, active));
-            } else if (started.filter(due -> micros(due) > goodMicros).isPresent()) {
+            } else if (started.filter(due -> Micros.of(due) > goodMicros).isPresent()) {
                 facts.add(scheduledBackupFact(state, client, goodMicros, started.get(), open));
             } else if (last != null && !last.isGoodBackup() && last.openedMicros() > goodMicros) {
                 facts.add(
@@ -117,24 +117,24 @@ public final class BackupFreshness {
         }
         for (Client client : queries.clients()) {
             state.lastGoodBackupMicros(client.id())
-                    .filter(at -> Moment.isToCome(at, micros(now)))
+                    .filter(at -> Moment.isToCome(at, Micros.of(now)))
                     .ifPresent(at -> facts.add(new Fact.OfFuture(client.view().name(), at)));
         }
-        Map<UUID, RpoCompliance> rpoByClient = RpoCompliance.byClient(queries, micros(now));
+        Map<UUID, RpoCompliance> rpoByClient = RpoCompliance.byClient(queries, Micros.of(now));
         for (Client client : queries.clients()) {
             RpoCompliance rpo = rpoByClient.get(client.id());
             // An outage of the other site is reported once, not for each client.
             boolean away = state.replicationStatus().mode() != ReplicationStatus.Mode.SYNC;
             if (rpo != null
                     && !client.view().roaming()
-                    && ((away ? rpo.isLate(micros(now)) : rpo.isMissed(micros(now)))
+                    && ((away ? rpo.isLate(Micros.of(now)) : rpo.isMissed(Micros.of(now)))
                             || rpo.isTooSlow())) {
                 facts.add(
                         new Fact.Rpo(
                                 client.view().name(),
                                 client.view().group(),
                                 rpo.target(),
-                                micros(now) - rpo.lastGreenMicros(),
+                                Micros.of(now) - rpo.lastGreenMicros(),
                                 rpo.backupDuration(),
                                 rpo.isTooSlow()));
             }
@@ -214,12 +214,12 @@ public final class BackupFreshness {
     /** Returns when a client's newest good backup began, ignoring backups dated in the future. */
     private static Optional<Long> newestGoodMicros(ClusterState state, UUID client, Instant now) {
         Optional<Long> newest = state.lastGoodBackupMicros(client);
-        return newest.filter(at -> Moment.isToCome(at, micros(now))).isEmpty()
+        return newest.filter(at -> Moment.isToCome(at, Micros.of(now))).isEmpty()
                 ? newest
                 : state.jobsOf(client).stream()
                         .filter(JobRecord::isGoodBackup)
                         .map(JobRecord::openedMicros)
-                        .filter(at -> !Moment.isToCome(at, micros(now)))
+                        .filter(at -> !Moment.isToCome(at, Micros.of(now)))
                         .findFirst();
     }
 
@@ -228,7 +228,7 @@ public final class BackupFreshness {
             ClusterState state, Client client, Instant now) {
         for (JobRecord job : state.jobsOf(client.id())) {
             if (job.isLiveBackup()
-                    && !Moment.isToCome(job.openedMicros(), micros(now))
+                    && !Moment.isToCome(job.openedMicros(), Micros.of(now))
                     && (job.state().isComplete() || job.state() == JobState.FAILED)
                     && !(JobMachine.isOnOtherMachine(job)
                             && MachineHealthChecks.unconfirmedSources(state, client).isEmpty())
@@ -270,7 +270,7 @@ public final class BackupFreshness {
         return new Fact.Backup(
                 client.view().name(),
                 goodMicros,
-                micros(due),
+                Micros.of(due),
                 state.job(JobScheduler.jobId(client.id(), due.toEpochMilli()))
                         .map(BackupFreshness::toRun),
                 Optional.ofNullable(open.get(client.id())));
@@ -284,7 +284,7 @@ public final class BackupFreshness {
             if (!client.view().retired()) {
                 long since =
                         restorable.apply(client.id()).orElseGet(() -> addedMicros(client.id()));
-                ages.put(client.view().name(), Math.max(0, (micros(now) - since) / 1e6));
+                ages.put(client.view().name(), Math.max(0, (Micros.of(now) - since) / 1e6));
             }
         }
         return ages;
@@ -302,7 +302,7 @@ public final class BackupFreshness {
 
     /** When each client was backed up last, and will be next; by name. */
     public static List<ClientView> clients(StateQueries queries, Instant now) {
-        Map<UUID, RpoCompliance> rpoByClient = RpoCompliance.byClient(queries, micros(now));
+        Map<UUID, RpoCompliance> rpoByClient = RpoCompliance.byClient(queries, Micros.of(now));
         Map<UUID, RtoCompliance> rtoByClient = RtoCompliance.byClient(queries);
         Function<UUID, Optional<Long>> restorable = newestRestorableMicros(queries.state(), now);
         BackupStartTimes startTimes = new BackupStartTimes(queries, now);
@@ -312,7 +312,7 @@ public final class BackupFreshness {
                         client(
                                 queries,
                                 c,
-                                startTimes.nextDueTime(c).map(BackupFreshness::micros),
+                                startTimes.nextDueTime(c).map(Micros::of),
                                 restorable.apply(c.id()),
                                 Optional.ofNullable(rpoByClient.get(c.id())),
                                 Optional.ofNullable(rtoByClient.get(c.id())),
@@ -344,8 +344,8 @@ public final class BackupFreshness {
         double takes = rpo.backupDuration().toMillis() / 1e3;
         return new ClientView.Rpo(
                 TimeSpan.of(rpo.target()),
-                (micros(now) - rpo.lastGreenMicros()) / 1e6,
-                !rpo.isMissed(micros(now)),
+                (Micros.of(now) - rpo.lastGreenMicros()) / 1e6,
+                !rpo.isMissed(Micros.of(now)),
                 takes,
                 rpo.isTooSlow() ? "its backups take longer than that" : null);
     }
@@ -373,7 +373,7 @@ public final class BackupFreshness {
                 nextStart
                         .filter(_ -> unbacked.isEmpty())
                         .map(at ->
-                                rpo.map(p -> Math.min(at, Math.max(micros(now), p.dueMicros())))
+                                rpo.map(p -> Math.min(at, Math.max(Micros.of(now), p.dueMicros())))
                                         .orElse(at))
                         .map(Moment::of);
         String idle = unbacked.orElse("its group has no backup schedule");
@@ -392,7 +392,7 @@ public final class BackupFreshness {
     private static Optional<ClientView.Quota> quota(
             StateQueries queries, Client client, Instant now) {
         try {
-            return ClientUploadQuota.of(queries, client, micros(now))
+            return ClientUploadQuota.of(queries, client, Micros.of(now))
                     .map(q ->
                             new ClientView.Quota(q.limit(), q.sent(), Moment.of(q.sinceMicros())));
         } catch (ApiException e) {
@@ -403,10 +403,6 @@ public final class BackupFreshness {
     /** Returns when a client was added, from the timestamp in its id; 0 if the id has none. */
     public static long addedMicros(UUID client) {
         return client.version() == 7 ? Uuid7.epochMillis(client) * 1000 : 0;
-    }
-
-    private static long micros(Instant at) {
-        return ChronoUnit.MICROS.between(Instant.EPOCH, at);
     }
 
     /** Since when a client has had its present schedule, in epoch microseconds. No earlier start of that schedule was due. */

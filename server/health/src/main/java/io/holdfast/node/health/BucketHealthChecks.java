@@ -5,6 +5,7 @@ import io.holdfast.node.api.StatusView.Need;
 import io.holdfast.node.health.HealthChecks.Fact;
 import io.holdfast.replication.site.HostHealthReport;
 import io.holdfast.standard.DeviceResource;
+import io.holdfast.standard.Micros;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -21,13 +22,11 @@ public final class BucketHealthChecks {
         f.bucket()
                 .filter(bucket -> !bucket.trouble().isEmpty())
                 .filter(bucket ->
-                        nowMicros - bucket.sinceMicros()
-                                >= HealthChecks.micros(HealthChecks.OUTAGE_GRACE))
+                        nowMicros - bucket.sinceMicros() >= Micros.of(HealthChecks.OUTAGE_GRACE))
                 .ifPresent(bucket -> needs.add(uploadsFailing(f.node(), bucket)));
         f.bucket()
                 .filter(bucket -> bucket.trouble().isEmpty() && bucket.sinceMicros() > 0)
-                .filter(bucket ->
-                        nowMicros - bucket.sinceMicros() >= HealthChecks.micros(MAX_UPLOAD_LAG))
+                .filter(bucket -> nowMicros - bucket.sinceMicros() >= Micros.of(MAX_UPLOAD_LAG))
                 .ifPresent(bucket -> needs.add(uploadsLagging(f, bucket)));
         String location = f.bucket().map(HostHealthReport.BucketState::location).orElse("");
         for (DeviceResource device : f.devices()) {

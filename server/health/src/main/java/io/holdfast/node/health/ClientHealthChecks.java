@@ -2,12 +2,12 @@ package io.holdfast.node.health;
 
 import static io.holdfast.node.health.HealthChecks.formatDuration;
 import static io.holdfast.node.health.HealthChecks.formatTime;
-import static io.holdfast.node.health.HealthChecks.micros;
 
 import io.holdfast.node.api.StatusView.Need;
 import io.holdfast.node.health.HealthChecks.Fact;
 import io.holdfast.node.health.HealthChecks.Run;
 import io.holdfast.standard.ClientResource;
+import io.holdfast.standard.Micros;
 import io.holdfast.standard.TimeSpan;
 import java.time.Duration;
 import java.util.Optional;
@@ -32,7 +32,7 @@ final class ClientHealthChecks {
                                     + " has not answered yet. Install and start it, or correct the address",
                             "holdfast client show " + f.client()));
         }
-        if (nowMicros - f.sinceMicros() < micros(AGENT_UNREACHABLE_GRACE)) {
+        if (nowMicros - f.sinceMicros() < Micros.of(AGENT_UNREACHABLE_GRACE)) {
             return Optional.empty();
         }
         return Optional.of(
@@ -170,7 +170,7 @@ final class ClientHealthChecks {
                         + TimeSpan.of(f.target())
                         + (f.tooSlow()
                                 ? ". Its backups take "
-                                        + formatDuration(micros(f.backupDuration()))
+                                        + formatDuration(Micros.of(f.backupDuration()))
                                         + ", so the RPO cannot be met: raise it, or back up less"
                                 : ""),
                 "holdfast jobs --client " + f.client());
@@ -183,7 +183,7 @@ final class ClientHealthChecks {
                 "A restore of client "
                         + f.client()
                         + " would take "
-                        + formatDuration(micros(f.restoreDuration()))
+                        + formatDuration(Micros.of(f.restoreDuration()))
                         + ", based on the restore of "
                         + formatTime(f.atMicros())
                         + "; the policy of group "

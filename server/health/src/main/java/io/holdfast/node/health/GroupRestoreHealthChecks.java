@@ -5,6 +5,7 @@ import io.holdfast.node.api.GroupRestoreApi.GroupState;
 import io.holdfast.node.api.StatusView.Need;
 import io.holdfast.node.grouprestore.GroupRestoreRecord;
 import io.holdfast.replication.state.ClusterState;
+import io.holdfast.standard.Micros;
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.List;
@@ -29,8 +30,7 @@ public final class GroupRestoreHealthChecks {
         return last.values().stream()
                 .filter(job -> job.state() == GroupState.INCOMPLETE)
                 .filter(job ->
-                        nowMicros - job.progress().endedMicros()
-                                <= HealthChecks.micros(MAX_REPORTED_AGE))
+                        nowMicros - job.progress().endedMicros() <= Micros.of(MAX_REPORTED_AGE))
                 .<HealthChecks.Fact>map(job ->
                         new HealthChecks.Fact.GroupIncomplete(
                                 job.toView(state, false), job.progress().endedMicros()))

@@ -16,10 +16,10 @@ import io.holdfast.standard.AbsentMember;
 import io.holdfast.standard.DeviceResource;
 import io.holdfast.standard.EndReason;
 import io.holdfast.standard.Endpoint;
+import io.holdfast.standard.Micros;
 import io.holdfast.standard.Site;
 import io.holdfast.transport.tls.HandshakeLimiter.Flood;
 import java.time.Duration;
-import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -27,7 +27,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
-import java.util.concurrent.TimeUnit;
 
 /**
  * Derives the problems that need attention from known facts. Pure. Each kind of {@link Fact} has its rule here, and nowhere else:
@@ -477,7 +476,7 @@ public final class HealthChecks {
     }
 
     private static Optional<Need> activeSiteUnreachable(Fact.ActiveSilent f, long nowMicros) {
-        if (nowMicros - f.sinceMicros() < micros(LINK_OUTAGE_GRACE)) {
+        if (nowMicros - f.sinceMicros() < Micros.of(LINK_OUTAGE_GRACE)) {
             return Optional.empty();
         }
         String site = f.active().word();
@@ -539,7 +538,7 @@ public final class HealthChecks {
     }
 
     private static Optional<Need> nodeUnreachable(Fact.UnreachableNode f, long nowMicros) {
-        if (nowMicros - f.lastSeenMicros() < micros(OUTAGE_GRACE)) {
+        if (nowMicros - f.lastSeenMicros() < Micros.of(OUTAGE_GRACE)) {
             return Optional.empty();
         }
         return Optional.of(
@@ -559,7 +558,7 @@ public final class HealthChecks {
     }
 
     private static Optional<Need> serviceUnreachable(Fact.Unanswered f, long nowMicros) {
-        if (nowMicros - f.sinceMicros() < micros(LINK_OUTAGE_GRACE)) {
+        if (nowMicros - f.sinceMicros() < Micros.of(LINK_OUTAGE_GRACE)) {
             return Optional.empty();
         }
         String subject = f.type() + " " + f.endpoint();
@@ -581,7 +580,7 @@ public final class HealthChecks {
     }
 
     private static Optional<Need> notReplicated(Fact.NotShipped f, long nowMicros) {
-        if (nowMicros - f.endedMicros() < micros(MAX_REPLICATION_LAG)) {
+        if (nowMicros - f.endedMicros() < Micros.of(MAX_REPLICATION_LAG)) {
             return Optional.empty();
         }
         return Optional.of(
@@ -659,7 +658,7 @@ public final class HealthChecks {
     }
 
     private static Optional<Need> deletionBlocked(Fact.Undeletable f, long nowMicros) {
-        if (nowMicros - f.sinceMicros() < micros(MAX_DELETION_DELAY)) {
+        if (nowMicros - f.sinceMicros() < Micros.of(MAX_DELETION_DELAY)) {
             return Optional.empty();
         }
         return Optional.of(
@@ -680,16 +679,9 @@ public final class HealthChecks {
                         "holdfast jobs"));
     }
 
-    static long micros(Duration duration) {
-        return TimeUnit.MICROSECONDS.convert(duration);
-    }
-
     /** Formats a time in UTC, to the second. */
     static String formatTime(long micros) {
-        return Instant.EPOCH
-                .plus(micros, ChronoUnit.MICROS)
-                .truncatedTo(ChronoUnit.SECONDS)
-                .toString();
+        return Micros.toInstant(micros).truncatedTo(ChronoUnit.SECONDS).toString();
     }
 
     static String formatDuration(long micros) {

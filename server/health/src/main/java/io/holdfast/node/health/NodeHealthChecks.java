@@ -2,10 +2,10 @@ package io.holdfast.node.health;
 
 import static io.holdfast.node.health.HealthChecks.MAX_CLOCK_SKEW;
 import static io.holdfast.node.health.HealthChecks.formatDuration;
-import static io.holdfast.node.health.HealthChecks.micros;
 
 import io.holdfast.node.api.StatusView.Need;
 import io.holdfast.node.health.HealthChecks.Fact;
+import io.holdfast.standard.Micros;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
@@ -57,7 +57,8 @@ final class NodeHealthChecks {
         }
         Map.Entry<String, Long> median = sorted.get((sorted.size() - 1) / 2);
         return sorted.stream()
-                .filter(e -> Math.abs(e.getValue() - median.getValue()) >= micros(MAX_CLOCK_SKEW))
+                .filter(e ->
+                        Math.abs(e.getValue() - median.getValue()) >= Micros.of(MAX_CLOCK_SKEW))
                 .sorted(Map.Entry.comparingByKey(Comparator.naturalOrder()))
                 .map(e -> clockSkew(e, median, sorted.size()))
                 .toList();

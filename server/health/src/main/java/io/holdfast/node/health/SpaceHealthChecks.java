@@ -6,6 +6,7 @@ import io.holdfast.node.health.HealthChecks.Fact;
 import io.holdfast.node.view.ApiViewFactory;
 import io.holdfast.replication.site.HostHealthReport;
 import io.holdfast.replication.state.ClusterState;
+import io.holdfast.standard.Micros;
 import io.holdfast.storage.service.ClientBudgets;
 import io.holdfast.storage.service.ClientBudgets.Sender;
 import java.util.Collection;
@@ -116,7 +117,7 @@ public final class SpaceHealthChecks {
         boolean fills =
                 disk.fullMicros() != 0
                         && disk.fullMicros() - nowMicros
-                                < HealthChecks.micros(HealthChecks.DISK_FULL_HORIZON);
+                                < Micros.of(HealthChecks.DISK_FULL_HORIZON);
         if (!isLow && !fills && !f.refuses()) {
             return Optional.empty();
         }

@@ -6,6 +6,7 @@ import io.holdfast.node.api.Moment;
 import io.holdfast.node.api.Sizes;
 import io.holdfast.node.api.StatusView;
 import io.holdfast.node.api.StoreForecast;
+import io.holdfast.standard.Micros;
 import java.time.Instant;
 import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;
@@ -27,7 +28,7 @@ final class CapacityForecaster {
 
     /** Returns the first epoch day that the forecast uses. */
     static long firstDay(Instant now) {
-        return BackupHistoryStore.epochDay(now.toEpochMilli() * 1000) - WINDOW_DAYS;
+        return BackupHistoryStore.epochDay(Micros.of(now)) - WINDOW_DAYS;
     }
 
     /** @param fills the daily usage of all stores since {@link #firstDay}, oldest first */
@@ -59,11 +60,7 @@ final class CapacityForecaster {
             return of(store, perDay, null, "Not full within ten years" + pace);
         }
         Instant full = now.plusSeconds(Math.round(left * 86_400));
-        return of(
-                store,
-                perDay,
-                Moment.of(full.toEpochMilli() * 1000),
-                "Full about " + DATE_FORMAT.format(full) + pace);
+        return of(store, perDay, Moment.at(full), "Full about " + DATE_FORMAT.format(full) + pace);
     }
 
     static StoreForecast unknown(StatusView.Store store, String why) {

@@ -19,6 +19,7 @@ import io.holdfast.node.state.StateQueries;
 import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.JobRecord;
 import io.holdfast.standard.Endpoint;
+import io.holdfast.standard.Micros;
 import io.holdfast.standard.Permission;
 import io.holdfast.standard.Site;
 import io.holdfast.transport.wire.RemoteException;
@@ -237,7 +238,7 @@ public final class HistoryService implements HistoryApi {
     private DailyOutcomeTotals sumOutcomes(
             BackupHistoryStore database, List<StateQueries.Client> clients, int days, Instant now)
             throws RemoteException {
-        long micros = now.toEpochMilli() * 1000;
+        long micros = Micros.of(now);
         long today = BackupHistoryStore.epochDay(micros);
         DailyOutcomeTotals tally = new DailyOutcomeTotals(clients, today, days);
         if (clients.isEmpty()) {

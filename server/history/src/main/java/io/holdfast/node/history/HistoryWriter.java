@@ -11,6 +11,7 @@ import io.holdfast.node.state.StateQueries;
 import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.JobRecord;
 import io.holdfast.standard.Endpoint;
+import io.holdfast.standard.Micros;
 import io.holdfast.standard.Site;
 import io.holdfast.transport.wire.RemoteException;
 import java.time.Duration;
@@ -184,7 +185,7 @@ public final class HistoryWriter {
     }
 
     private void writeStoreUsage(Instant now) {
-        long micros = now.toEpochMilli() * 1000;
+        long micros = Micros.of(now);
         long today = BackupHistoryStore.epochDay(micros);
         for (StatusView.Store store : stores.get()) {
             if (store.reachable()

@@ -14,6 +14,7 @@ import io.holdfast.node.state.StateQueries;
 import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.VersionedResource;
 import io.holdfast.standard.Endpoint;
+import io.holdfast.standard.Micros;
 import io.holdfast.standard.OwnerResource;
 import io.holdfast.standard.Resource;
 import io.holdfast.transport.wire.RemoteException;
@@ -214,9 +215,7 @@ public final class PortalJobFeed implements FeedApi {
         long day = BackupHistoryStore.epochDay(run.getMicros());
         return Optional.ofNullable(systems.byClient().get(run.getClient()))
                 .filter(system ->
-                        day
-                                >= BackupHistoryStore.epochDay(clock.millis() * 1000)
-                                        - system.keepDays())
+                        day >= BackupHistoryStore.epochDay(Micros.now(clock)) - system.keepDays())
                 .map(system ->
                         new Run(
                                 system.system(),

@@ -15,6 +15,7 @@ import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.ExpiredPiece;
 import io.holdfast.replication.state.JobRecord;
 import io.holdfast.standard.ClientResource;
+import io.holdfast.standard.Micros;
 import io.holdfast.standard.Site;
 import java.time.Instant;
 import java.util.Comparator;
@@ -92,7 +93,7 @@ final class RestorePointFinder {
                                 BackupFreshnessCache.facts(queries, now).stream(),
                                 MachineHealthChecks.facts(queries).stream())
                         .toList()) {
-            HealthChecks.evaluate(List.of(fact), now.toEpochMilli() * 1000)
+            HealthChecks.evaluate(List.of(fact), Micros.of(now))
                     .forEach(need -> problemsBySubject.putIfAbsent(need.subject(), need.what()));
         }
     }

@@ -19,12 +19,12 @@ import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.StateCommand;
 import io.holdfast.standard.CatalogRecord;
 import io.holdfast.standard.ClientResource;
+import io.holdfast.standard.Micros;
 import io.holdfast.standard.TagRule;
 import io.holdfast.standard.TimeSpan;
 import io.holdfast.transport.tls.PeerIdentity;
 import io.holdfast.transport.wire.WireCodec;
 import java.time.Instant;
-import java.time.temporal.ChronoUnit;
 import java.util.Base64;
 import java.util.Collections;
 import java.util.HashMap;
@@ -129,8 +129,8 @@ public final class GroupRestorePlanner {
                                 plan.retrySeconds(),
                                 order == null ? "" : order,
                                 devices.size(),
-                                ChronoUnit.MICROS.between(Instant.EPOCH, now),
-                                ChronoUnit.MICROS.between(Instant.EPOCH, expiry)),
+                                Micros.of(now),
+                                Micros.of(expiry)),
                         new GroupRestoreRecord.Progress(GroupState.PREPARED, 0, 0));
         return Stream.concat(
                         Stream.of(job.updateCommand(GroupState.PREPARED)),

@@ -19,12 +19,12 @@ import io.holdfast.node.state.StateQueries;
 import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.StateCommand;
 import io.holdfast.standard.Deed;
+import io.holdfast.standard.Micros;
 import io.holdfast.standard.Resource;
 import io.holdfast.transport.wire.RemoteException;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
-import java.time.temporal.ChronoUnit;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.BitSet;
@@ -169,7 +169,7 @@ public final class GroupRestorer implements Runnable {
     }
 
     private void advance(GroupRestoreRecord job) throws InterruptedException {
-        boolean expired = nowMicros() > job.terms().lapsesMicros();
+        boolean expired = Micros.now(clock) > job.terms().lapsesMicros();
         Optional<String> revoked = job.revokedAttester(site.state());
         if (revoked.isPresent()) {
             end(job, revoked.get() + " was revoked, and that has ended the job");
@@ -355,7 +355,7 @@ public final class GroupRestorer implements Runnable {
         site.write(
                 job.updateCommand(
                         new GroupRestoreRecord.Progress(
-                                state, job.progress().leaders(), nowMicros())));
+                                state, job.progress().leaders(), Micros.now(clock))));
         retrySchedules.remove(job.id());
         auditOutcome(reload(job).toView(site.state(), false));
         GroupRestoreRecord.all(site.state()).stream()
@@ -399,9 +399,5 @@ public final class GroupRestorer implements Runnable {
                         job.to(),
                         job.state() == GroupState.COMPLETE ? Deed.Result.DONE : Deed.Result.FAILED,
                         detail));
-    }
-
-    private long nowMicros() {
-        return ChronoUnit.MICROS.between(Instant.EPOCH, clock.instant());
     }
 }

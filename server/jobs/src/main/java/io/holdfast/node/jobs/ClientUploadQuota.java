@@ -5,6 +5,7 @@ import io.holdfast.node.api.Sizes;
 import io.holdfast.node.state.StateQueries;
 import io.holdfast.node.state.StateQueries.Client;
 import io.holdfast.replication.state.JobRecord;
+import io.holdfast.standard.Micros;
 import io.holdfast.standard.PolicyResource;
 import java.time.Duration;
 import java.util.Optional;
@@ -34,7 +35,7 @@ public record ClientUploadQuota(long limit, long sent, long sinceMicros) {
     /** Returns a client's quota and usage at the given time; empty if it has no quota. */
     public static Optional<ClientUploadQuota> of(
             StateQueries queries, Client client, long nowMicros) {
-        long since = nowMicros - PERIOD.toMillis() * 1000;
+        long since = nowMicros - Micros.of(PERIOD);
         return limit(queries, client)
                 .map(limit ->
                         new ClientUploadQuota(

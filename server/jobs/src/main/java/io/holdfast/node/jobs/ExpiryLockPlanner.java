@@ -11,6 +11,7 @@ import io.holdfast.replication.state.JobRecord;
 import io.holdfast.standard.CatalogRecord;
 import io.holdfast.standard.Identifier;
 import io.holdfast.standard.Job;
+import io.holdfast.standard.Micros;
 import io.holdfast.standard.PolicyResource;
 import io.holdfast.standard.Retention;
 import io.holdfast.standard.ScheduleResource;
@@ -147,7 +148,7 @@ public final class ExpiryLockPlanner {
                 CatalogFilter.all()
                         .withClient(client.id())
                         .withDataPiece(Source.place(input))
-                        .between(ChronoUnit.MICROS.between(Instant.EPOCH, since), Long.MAX_VALUE);
+                        .between(Micros.of(since), Long.MAX_VALUE);
         Map<UUID, CatalogRecord> rows = new HashMap<>();
         state.jobsOf(client.id()).stream()
                 .flatMap(job -> job.row().stream())
@@ -174,7 +175,7 @@ public final class ExpiryLockPlanner {
                                 .isEmpty())
                 .map(row ->
                         new Earlier(
-                                Instant.EPOCH.plus(row.backupTimeMicros(), ChronoUnit.MICROS),
+                                Micros.toInstant(row.backupTimeMicros()),
                                 PolicyResource.lock(row.optional()),
                                 JobRecord.hasAllSources(row)
                                         && !row.optional().containsKey(JobRecord.LEFT_OUT_KEY)

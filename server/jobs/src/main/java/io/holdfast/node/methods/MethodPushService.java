@@ -30,6 +30,7 @@ import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.Identifier;
 import io.holdfast.standard.Job;
 import io.holdfast.standard.Mbr;
+import io.holdfast.standard.Micros;
 import io.holdfast.standard.Site;
 import io.holdfast.standard.Source;
 import io.holdfast.transport.wire.RemoteException;
@@ -256,7 +257,7 @@ public final class MethodPushService implements MethodApi, JobRunner.Preparation
                 method,
                 result.version().orElse(null),
                 result.problem().orElse(null),
-                Moment.of(clock.millis() * 1000),
+                Moment.of(Micros.now(clock)),
                 steps);
     }
 

@@ -5,6 +5,7 @@ import io.holdfast.node.state.StateQueries;
 import io.holdfast.node.state.StateQueries.Client;
 import io.holdfast.replication.state.JobRecord;
 import io.holdfast.replication.state.JobState;
+import io.holdfast.standard.Micros;
 import io.holdfast.standard.ScheduleResource;
 import io.holdfast.standard.Uuid7;
 import java.nio.charset.StandardCharsets;
@@ -92,7 +93,7 @@ public final class BackupStartTimes {
         return queries.state().job(job).isPresent()
                 || (oldestRetainedJob.filter(first -> job.compareTo(first) < 0).isPresent()
                         && queries.state().lastGoodBackupMicros(client.id()).orElse(0L)
-                                >= start.toEpochMilli() * 1000);
+                                >= Micros.of(start));
     }
 
     /** Returns the earliest time at which a client's backup may begin for one start of its schedule. */
@@ -141,7 +142,7 @@ public final class BackupStartTimes {
         boolean mayWait =
                 plan.schedule().window().isPresent()
                         ? plan.windowStart().equals(Optional.of(start))
-                        : lastActiveMicros() > now.minus(grace).toEpochMilli() * 1000
+                        : lastActiveMicros() > Micros.of(now.minus(grace))
                                 && queries.state().jobsOf(client.id()).stream()
                                         .limit(1)
                                         .noneMatch(job -> job.state() == JobState.OPEN);

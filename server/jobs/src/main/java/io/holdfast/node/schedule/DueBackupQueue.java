@@ -9,6 +9,7 @@ import io.holdfast.replication.state.JobRecord;
 import io.holdfast.replication.state.JobState;
 import io.holdfast.standard.ClientResource;
 import io.holdfast.standard.Endpoint;
+import io.holdfast.standard.Micros;
 import io.holdfast.standard.ScheduleResource;
 import io.holdfast.standard.ScheduleResource.AtOnce;
 import io.holdfast.standard.Site;
@@ -132,7 +133,7 @@ final class DueBackupQueue {
                                 JobScheduler.isScheduledJob(job.id(), job.client())
                                         || job.continues().isPresent())
                         .toList();
-        long graceStartMicros = now.minus(STARTUP_GRACE).toEpochMilli() * 1000;
+        long graceStartMicros = Micros.of(now.minus(STARTUP_GRACE));
         List<JobRecord> activeJobs =
                 scheduledJobs.stream()
                         .filter(job ->
@@ -242,7 +243,7 @@ final class DueBackupQueue {
 
     /** Whether a client's backups have run for its {@link #DAILY_TIME_SHARE} within the last day. */
     private static boolean isOverdue(StateQueries queries, Client client, Instant now) {
-        long until = now.toEpochMilli() * 1000;
+        long until = Micros.of(now);
         long since = until - TimeUnit.DAYS.toMicros(1);
         long open = 0;
         for (JobRecord job : queries.state().jobsOf(client.id())) {
@@ -257,7 +258,7 @@ final class DueBackupQueue {
                         .map(window -> window.length().dividedBy(4))
                         .filter(quarter -> quarter.compareTo(DAILY_TIME_SHARE) < 0)
                         .orElse(DAILY_TIME_SHARE);
-        return open >= share.toMillis() * 1000;
+        return open >= Micros.of(share);
     }
 
     /** Drops queued backups whose window has closed, or whose client is no longer backed up. */

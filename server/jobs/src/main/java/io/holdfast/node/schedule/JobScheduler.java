@@ -13,6 +13,7 @@ import io.holdfast.replication.state.JobState;
 import io.holdfast.replication.state.VersionedResource;
 import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.Epoch;
+import io.holdfast.standard.Micros;
 import io.holdfast.standard.Resource;
 import io.holdfast.standard.ScheduleResource;
 import io.holdfast.standard.Site;
@@ -21,7 +22,6 @@ import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.time.ZonedDateTime;
-import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -292,12 +292,12 @@ public final class JobScheduler {
     /** Returns the backups that are needed now to meet an RPO. They ignore backup windows. */
     private static List<DueBackup> dueForRpo(StateQueries queries, Instant now) {
         Map<UUID, RpoCompliance> complianceByClient =
-                RpoCompliance.byClient(queries, ChronoUnit.MICROS.between(Instant.EPOCH, now));
+                RpoCompliance.byClient(queries, Micros.of(now));
         List<DueBackup> backups = new ArrayList<>();
         for (Client client : queries.clients()) {
             RpoCompliance compliance = complianceByClient.get(client.id());
             if (compliance != null && !compliance.running()) {
-                Instant due = Instant.EPOCH.plus(compliance.dueMicros(), ChronoUnit.MICROS);
+                Instant due = Micros.toInstant(compliance.dueMicros());
                 // Prefer a scheduled backup that is due soon: it may be a full one, and also meets
                 // the RPO.
                 Instant soon =

@@ -7,6 +7,7 @@ import io.holdfast.node.state.StateQueries.Client;
 import io.holdfast.replication.state.JobRecord;
 import io.holdfast.replication.state.JobState;
 import io.holdfast.standard.EndReason;
+import io.holdfast.standard.Micros;
 import io.holdfast.standard.ScheduleResource;
 import java.time.Duration;
 import java.time.Instant;
@@ -39,7 +40,7 @@ final class RoamingBackups {
                         .or(() -> queries.state().lastGoodBackupMicros(client.id()))
                         .map(micros -> Instant.ofEpochMilli(micros / 1000))
                         .orElseGet(() -> BackupStartTimes.addedAt(client));
-        long dayAgo = now.minus(Duration.ofDays(1)).toEpochMilli() * 1000;
+        long dayAgo = Micros.of(now.minus(Duration.ofDays(1)));
         long recent =
                 backups.stream()
                         .takeWhile(j -> isInterrupted(j) && j.openedMicros() > dayAgo)

@@ -21,6 +21,7 @@ import io.holdfast.node.state.PoolQueries;
 import io.holdfast.node.state.RaftClusterStateStore;
 import io.holdfast.replication.raft.RaftHost;
 import io.holdfast.replication.raft.RaftSettings;
+import io.holdfast.standard.Micros;
 import io.holdfast.standard.RehearsalResource;
 import io.holdfast.transport.epoch.EpochGuard;
 import io.holdfast.transport.tls.PeerIdentity;
@@ -29,9 +30,7 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Instant;
 import java.time.InstantSource;
-import java.time.temporal.ChronoUnit;
 import java.util.Arrays;
 import java.util.Map;
 import java.util.Optional;
@@ -207,11 +206,7 @@ public final class RehearsalRunner implements AutoCloseable {
         tls.setAgentProxy(agentProxy);
         RehearsalRun run =
                 new RehearsalRun(
-                        id,
-                        config.node(),
-                        machineConfig,
-                        request.pieces(),
-                        ChronoUnit.MICROS.between(Instant.EPOCH, clock.instant()));
+                        id, config.node(), machineConfig, request.pieces(), Micros.now(clock));
         Map<String, String> before = fingerprint();
         LOG.info("Rehearsal {} begins", id);
         try {

@@ -3,11 +3,11 @@ package io.holdfast.node.console.admin;
 import io.holdfast.node.api.AuditApi;
 import io.holdfast.node.api.AuditView;
 import io.holdfast.standard.Deed;
+import io.holdfast.standard.Micros;
 import io.holdfast.web.page.PageFormat;
 import io.holdfast.web.page.PageLinks;
 import java.time.Duration;
 import java.time.Instant;
-import java.time.temporal.ChronoUnit;
 import java.util.List;
 import java.util.stream.Stream;
 
@@ -33,9 +33,7 @@ public record AuditLogPage(Filters filters, AuditApi.AuditPage results) {
                     result.isEmpty() ? null : result,
                     days.isEmpty()
                             ? null
-                            : ChronoUnit.MICROS.between(
-                                    Instant.EPOCH,
-                                    now.minus(Duration.ofDays(Long.parseLong(days)))),
+                            : Micros.of(now.minus(Duration.ofDays(Long.parseLong(days)))),
                     before.isEmpty() ? null : Long.valueOf(before),
                     ListSlice.PAGE_SIZE);
         }

@@ -9,7 +9,6 @@ import io.holdfast.standard.Resource;
 import io.holdfast.standard.RevocationResource;
 import io.holdfast.web.page.PageFormat;
 import java.time.Instant;
-import java.time.temporal.ChronoUnit;
 import java.util.Comparator;
 import java.util.List;
 import java.util.SortedMap;
@@ -82,7 +81,7 @@ public record KeysPage(
     }
 
     public static Moment expiry(Invitation invitation) {
-        return Moment.of(ChronoUnit.MICROS.between(Instant.EPOCH, invitation.until()));
+        return Moment.at(invitation.until());
     }
 
     public static String stateLabel(Invitation invitation, Instant now) {

@@ -4,6 +4,7 @@ import io.holdfast.node.api.HistoryApi;
 import io.holdfast.node.api.JobSearchApi;
 import io.holdfast.node.api.Moment;
 import io.holdfast.node.console.ConsoleRequest;
+import io.holdfast.standard.Micros;
 import io.holdfast.web.page.PageFormat;
 import java.time.Duration;
 
@@ -24,7 +25,7 @@ public record JobsPage(ListFilters filters, JobSearchApi.Found results) {
                         filters.textOrNull("outcome"),
                         hour > 0
                                 ? hour
-                                : request.now().toEpochMilli() * 1000
+                                : Micros.of(request.now())
                                         - requestedDays(filters) * 24 * HOUR_MICROS,
                         hour > 0 ? Long.valueOf(hour + HOUR_MICROS) : null,
                         filters.offset());

@@ -41,7 +41,7 @@ public final class BackgroundTask<T> {
             return latestRun.id();
         }
         UUID id = Uuid7.of(now.toEpochMilli(), RANDOM);
-        latestRun = new Run<>(id, Moment.of(now.toEpochMilli() * 1000), true, null, null);
+        latestRun = new Run<>(id, Moment.at(now), true, null, null);
         Thread.ofVirtual()
                 .name("errand")
                 .start(() -> {

@@ -9,15 +9,14 @@ import io.holdfast.node.api.PieceView;
 import io.holdfast.node.api.Requests;
 import io.holdfast.node.console.ConsoleRequest;
 import io.holdfast.standard.ClientResource;
+import io.holdfast.standard.Micros;
 import io.holdfast.standard.TimeParser;
 import io.holdfast.web.model.RestoreJobPageModel;
 import io.holdfast.web.model.RestorePointChoices;
 import io.holdfast.web.model.RestoreSelection;
 import io.holdfast.web.page.DownloadResponse;
 import java.io.IOException;
-import java.time.Instant;
 import java.time.ZoneId;
-import java.time.temporal.ChronoUnit;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -76,8 +75,7 @@ record BackupBrowser(ConsoleRequest request, RestorableClients clients, ReadGran
     }
 
     private long endOfDayMicros(String day) {
-        return ChronoUnit.MICROS.between(
-                Instant.EPOCH, TimeParser.parse(day, request.now(), ZoneId.systemDefault()).last());
+        return Micros.of(TimeParser.parse(day, request.now(), ZoneId.systemDefault()).last());
     }
 
     private BackupQuery query() {

@@ -20,7 +20,6 @@ import io.holdfast.web.page.PageLinks;
 import io.micronaut.http.HttpResponse;
 import java.time.Duration;
 import java.time.Instant;
-import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -53,7 +52,7 @@ public record ClientOnboardingProgress(
     /** A join command, as {@code client add --json} prints it. */
     public record Line(String invitation, String line, String until) {
         public Moment expiry() {
-            return Moment.of(ChronoUnit.MICROS.between(Instant.EPOCH, Instant.parse(until)));
+            return Moment.at(Instant.parse(until));
         }
     }
 
