@@ -7,10 +7,8 @@ import io.holdfast.chunk.ChunkId;
 import io.holdfast.standard.CatalogRecord;
 import io.holdfast.standard.Epoch;
 import io.holdfast.standard.FormatException;
+import io.holdfast.standard.Sha256;
 import java.nio.ByteBuffer;
-import java.nio.charset.StandardCharsets;
-import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
@@ -215,12 +213,7 @@ final class CatalogCodec {
 
     /** Returns the SHA-256 of the UTF-8 bytes. Sources are looked up by it, because they are too long to index. */
     static byte[] hash(String dataPiece) {
-        try {
-            return MessageDigest.getInstance("SHA-256")
-                    .digest(dataPiece.getBytes(StandardCharsets.UTF_8));
-        } catch (NoSuchAlgorithmException e) {
-            throw new IllegalStateException("This Java has no SHA-256", e);
-        }
+        return Sha256.of(dataPiece);
     }
 
     static ByteString bytes(UUID id) {

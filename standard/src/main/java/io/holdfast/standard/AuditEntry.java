@@ -1,10 +1,6 @@
 package io.holdfast.standard;
 
-import java.nio.charset.StandardCharsets;
-import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.time.Instant;
-import java.util.HexFormat;
 import java.util.Optional;
 
 /**
@@ -50,7 +46,7 @@ public record AuditEntry(
                         .put("carriedBy", carriedBy)
                         .build()
                         .print();
-        return body.substring(0, body.length() - 1) + end(sha256(body));
+        return body.substring(0, body.length() - 1) + end(Sha256.hex(body));
     }
 
     /** Returns the JSON suffix of a line that has this hash. */
@@ -69,7 +65,10 @@ public record AuditEntry(
     public static Optional<AuditEntry> read(String line) {
         if (line.length() <= HASH_SUFFIX_LENGTH
                 || !line.endsWith(
-                        end(sha256(line.substring(0, line.length() - HASH_SUFFIX_LENGTH) + "}")))) {
+                        end(
+                                Sha256.hex(
+                                        line.substring(0, line.length() - HASH_SUFFIX_LENGTH)
+                                                + "}")))) {
             return Optional.empty();
         }
         try {
@@ -103,16 +102,5 @@ public record AuditEntry(
                         "entry "
                                 + number
                                 + " does not follow the one before it: one of the two was replaced");
-    }
-
-    private static String sha256(String text) {
-        try {
-            return HexFormat.of()
-                    .formatHex(
-                            MessageDigest.getInstance("SHA-256")
-                                    .digest(text.getBytes(StandardCharsets.UTF_8)));
-        } catch (NoSuchAlgorithmException e) {
-            throw new IllegalStateException("this JDK has no SHA-256", e);
-        }
     }
 }

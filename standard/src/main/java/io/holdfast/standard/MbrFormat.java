@@ -2,14 +2,12 @@ package io.holdfast.standard;
 
 import java.nio.charset.StandardCharsets;
 import java.security.GeneralSecurityException;
-import java.security.MessageDigest;
 import java.security.PrivateKey;
 import java.security.PublicKey;
 import java.security.Signature;
 import java.util.ArrayList;
 import java.util.Base64;
 import java.util.EnumMap;
-import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -84,7 +82,7 @@ public final class MbrFormat {
             return body
                     + "\n"
                     + CHECKSUM_PREFIX
-                    + sha256(body)
+                    + Sha256.hex(body)
                     + "\n"
                     + SIGNATURE_PREFIX
                     + algorithm
@@ -119,7 +117,7 @@ public final class MbrFormat {
 
     /** Returns the optional last line of the file, which holds the encrypted recovery keys. */
     public static String keysLine(Json keys) {
-        return KEYS_LINE_PREFIX + sha256(keys.print()) + " " + keys.print() + "\n";
+        return KEYS_LINE_PREFIX + Sha256.hex(keys.print()) + " " + keys.print() + "\n";
     }
 
     /** The keys in a file; empty when it has none. @throws FormatException when their line is damaged */
@@ -160,7 +158,7 @@ public final class MbrFormat {
         }
         String body = text.substring(0, bodyTo);
         requireSupportedVersion(text, body);
-        if (!text.substring(bodyTo + 1, sumTo).equals(CHECKSUM_PREFIX + sha256(body))) {
+        if (!text.substring(bodyTo + 1, sumTo).equals(CHECKSUM_PREFIX + Sha256.hex(body))) {
             throw new FormatException(
                     ERROR_SUBJECT, text, bodyTo + 1, "a sha256 line that fits the line above");
         }
@@ -232,17 +230,6 @@ public final class MbrFormat {
                     throw new IllegalArgumentException(
                             "an MBR is signed by an Ed25519 or EC key, not " + keyAlgorithm);
         };
-    }
-
-    private static String sha256(String body) {
-        try {
-            return HexFormat.of()
-                    .formatHex(
-                            MessageDigest.getInstance("SHA-256")
-                                    .digest(body.getBytes(StandardCharsets.UTF_8)));
-        } catch (GeneralSecurityException e) {
-            throw new IllegalStateException("every JDK has SHA-256", e);
-        }
     }
 
     public static Json toJson(Mbr mbr) {

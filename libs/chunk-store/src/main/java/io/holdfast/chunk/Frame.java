@@ -1,8 +1,8 @@
 package io.holdfast.chunk;
 
+import io.holdfast.standard.Sha256;
 import java.nio.ByteBuffer;
 import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
@@ -49,7 +49,7 @@ public final class Frame {
 
     public static final int MAX_BYTES = FIXED_BYTES + ChunkId.BYTES * MAX_CHILDREN + MAX_BODY_BYTES;
 
-    private static final MessageDigest SHA256 = newSha256();
+    private static final MessageDigest SHA256 = Sha256.newDigest();
 
     private Frame() {}
 
@@ -69,15 +69,7 @@ public final class Frame {
         try {
             return (MessageDigest) SHA256.clone();
         } catch (CloneNotSupportedException e) {
-            return newSha256();
-        }
-    }
-
-    private static MessageDigest newSha256() {
-        try {
-            return MessageDigest.getInstance("SHA-256");
-        } catch (NoSuchAlgorithmException e) {
-            throw new IllegalStateException("This JDK lacks SHA-256", e);
+            return Sha256.newDigest();
         }
     }
 

@@ -2,11 +2,10 @@ package io.holdfast.node.client;
 
 import io.holdfast.node.api.Caller;
 import io.holdfast.standard.FormatException;
+import io.holdfast.standard.Sha256;
 import java.io.ByteArrayInputStream;
 import java.nio.charset.StandardCharsets;
 import java.security.GeneralSecurityException;
-import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.security.Signature;
 import java.security.cert.CertificateEncodingException;
 import java.security.cert.CertificateException;
@@ -16,7 +15,6 @@ import java.time.DateTimeException;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Base64;
-import java.util.HexFormat;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -186,19 +184,11 @@ public final class SignedRequest implements Caller.Signed {
                         "holdfast request 1",
                         cluster.toString(),
                         method + " " + path,
-                        sha256(body),
+                        Sha256.hex(body),
                         time.toString(),
                         operation.toString(),
                         "")
                 .getBytes(StandardCharsets.UTF_8);
-    }
-
-    private static String sha256(byte[] bytes) {
-        try {
-            return HexFormat.of().formatHex(MessageDigest.getInstance("SHA-256").digest(bytes));
-        } catch (NoSuchAlgorithmException e) {
-            throw new IllegalStateException("this JDK has no SHA-256", e);
-        }
     }
 
     /** Whether the key of the first certificate has signed this request for a cluster. */
@@ -221,7 +211,7 @@ public final class SignedRequest implements Caller.Signed {
 
     /** Returns the method, path and body hash, which stay the same when a request is retried. */
     public String content() {
-        return method + " " + path + " " + sha256(body);
+        return method + " " + path + " " + Sha256.hex(body);
     }
 
     /** Returns the HTTP headers for the time, operation id, signature and certificates. */

@@ -4,12 +4,12 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
 import io.holdfast.common.DurableFile;
 import io.holdfast.replication.state.ClusterState;
+import io.holdfast.standard.Sha256;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.util.Arrays;
 
 /**
@@ -46,7 +46,7 @@ final class SnapshotFile {
                 .putLong(content.index())
                 .putInt(state.size());
         state.copyTo(out);
-        out.put(sha256(out.array(), out.position()));
+        out.put(Sha256.ofPrefix(out.array(), out.position()));
         DurableFile.write(file, out.array());
     }
 
@@ -75,7 +75,7 @@ final class SnapshotFile {
             throw damagedError(file, "its length does not match");
         }
         byte[] expected = Arrays.copyOfRange(bytes, HEADER_BYTES + length, bytes.length);
-        if (!MessageDigest.isEqual(expected, sha256(bytes, HEADER_BYTES + length))) {
+        if (!MessageDigest.isEqual(expected, Sha256.ofPrefix(bytes, HEADER_BYTES + length))) {
             throw damagedError(file, "its checksum does not match");
         }
         ByteString state = UnsafeByteOperations.unsafeWrap(bytes, HEADER_BYTES, length);
@@ -89,15 +89,5 @@ final class SnapshotFile {
                         + " is damaged: "
                         + detail
                         + ". Start this node with an empty Raft folder, as a new member.");
-    }
-
-    private static byte[] sha256(byte[] bytes, int length) {
-        try {
-            MessageDigest digest = MessageDigest.getInstance("SHA-256");
-            digest.update(bytes, 0, length);
-            return digest.digest();
-        } catch (NoSuchAlgorithmException e) {
-            throw new IllegalStateException("this JDK has no SHA-256", e);
-        }
     }
 }

@@ -23,11 +23,10 @@ import io.holdfast.replication.state.JobRecord;
 import io.holdfast.replication.state.LogTail;
 import io.holdfast.replication.state.StateCommand;
 import io.holdfast.standard.Epoch;
+import io.holdfast.standard.Sha256;
 import io.holdfast.transport.wire.RemoteException;
 import io.holdfast.transport.wire.RpcErrors;
 import io.holdfast.transport.wire.WireCodec;
-import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -209,12 +208,7 @@ public final class SiteRpcClient {
     }
 
     private static ByteString sha256(ByteString bytes) {
-        try {
-            return ByteString.copyFrom(
-                    MessageDigest.getInstance("SHA-256").digest(bytes.toByteArray()));
-        } catch (NoSuchAlgorithmException e) {
-            throw new IllegalStateException("every JDK has SHA-256", e);
-        }
+        return ByteString.copyFrom(Sha256.of(bytes.toByteArray()));
     }
 
     /** An open stream of acknowledgements. Not thread-safe. */

@@ -10,9 +10,9 @@ import io.holdfast.replication.state.CommandReply.Refused;
 import io.holdfast.standard.Epoch;
 import io.holdfast.standard.Mbr;
 import io.holdfast.standard.Resource;
+import io.holdfast.standard.Sha256;
 import io.holdfast.standard.Site;
 import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
@@ -450,15 +450,11 @@ public final class ClusterState {
     }
 
     static ByteString sha256(ByteString bytes) {
-        try {
-            MessageDigest digest = MessageDigest.getInstance("SHA-256");
-            for (java.nio.ByteBuffer part : bytes.asReadOnlyByteBufferList()) {
-                digest.update(part);
-            }
-            return ByteString.copyFrom(digest.digest());
-        } catch (NoSuchAlgorithmException e) {
-            throw new IllegalStateException("this JDK has no SHA-256", e);
+        MessageDigest digest = Sha256.newDigest();
+        for (java.nio.ByteBuffer part : bytes.asReadOnlyByteBufferList()) {
+            digest.update(part);
         }
+        return ByteString.copyFrom(digest.digest());
     }
 
     // Applying entries

@@ -6,6 +6,7 @@ import io.holdfast.standard.Json;
 import io.holdfast.standard.JsonView;
 import io.holdfast.standard.Release;
 import io.holdfast.standard.Resource;
+import io.holdfast.standard.Sha256;
 import java.nio.ByteBuffer;
 import java.time.Instant;
 import java.util.Collection;
@@ -76,7 +77,7 @@ public record MethodRollout(
 
     /** Returns a client's position in staged rollouts, which is the same for every version of the method. */
     private long rank(String client) {
-        byte[] digest = PackageFile.sha256().digest((name + " " + client).getBytes(UTF_8));
+        byte[] digest = Sha256.newDigest().digest((name + " " + client).getBytes(UTF_8));
         return ByteBuffer.wrap(digest).getLong() >>> (Long.SIZE - RANK_BITS);
     }
 

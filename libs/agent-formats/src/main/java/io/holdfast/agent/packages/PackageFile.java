@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.holdfast.common.DurableFile;
 import io.holdfast.common.ErrorText;
 import io.holdfast.common.LogSanitizer;
+import io.holdfast.standard.Sha256;
 import io.holdfast.transport.join.JoinToken;
 import io.holdfast.transport.pki.Pem;
 import java.io.ByteArrayOutputStream;
@@ -19,7 +20,6 @@ import java.nio.file.Path;
 import java.nio.file.attribute.FileTime;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.security.PrivateKey;
 import java.security.PublicKey;
 import java.util.HexFormat;
@@ -208,7 +208,7 @@ public final class PackageFile implements AutoCloseable {
     }
 
     private long copyVerified(String path, OutputStream out, long maxBytes) throws IOException {
-        MessageDigest digest = sha256();
+        MessageDigest digest = Sha256.newDigest();
         long bytes = 0;
         try (InputStream in = zip.getInputStream(entry(path))) {
             byte[] buffer = new byte[1 << 16];
@@ -227,14 +227,6 @@ public final class PackageFile implements AutoCloseable {
             throw invalid("its file " + path + " is not what the vendor has signed");
         }
         return bytes;
-    }
-
-    static MessageDigest sha256() {
-        try {
-            return MessageDigest.getInstance("SHA-256");
-        } catch (NoSuchAlgorithmException e) {
-            throw new IllegalStateException("This JDK lacks SHA-256", e);
-        }
     }
 
     /**

@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
 import io.holdfast.chunk.StoreException;
 import io.holdfast.chunk.bucket.Bucket;
+import io.holdfast.standard.Sha256;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
@@ -91,7 +92,7 @@ record BucketPrefixClaim(String owner, long round, int highestSent, String repla
     }
 
     private static String digest(byte[] bytes) {
-        return HexFormat.of().formatHex(PackFormat.sha256().digest(bytes));
+        return HexFormat.of().formatHex(Sha256.newDigest().digest(bytes));
     }
 
     void save(DiskIo disk, Path folder) throws IOException {

@@ -4,6 +4,7 @@ import io.holdfast.chunk.ChunkId;
 import io.holdfast.chunk.FrameKind;
 import io.holdfast.chunk.StoreException;
 import io.holdfast.chunk.folder.PackBackend.ByteRange;
+import io.holdfast.standard.Sha256;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -68,7 +69,7 @@ final class PackIndexFile {
             out.put((byte) (entry.damaged ? DAMAGED_FLAG : 0)).putShort((short) 0);
         }
         byte[] checked = Arrays.copyOf(bytes, out.position());
-        out.put(PackFormat.sha256().digest(checked));
+        out.put(Sha256.newDigest().digest(checked));
         return bytes;
     }
 
@@ -82,7 +83,7 @@ final class PackIndexFile {
         if (checkedBytes < HEADER_BYTES || (checkedBytes - HEADER_BYTES) % ENTRY_BYTES != 0) {
             return Optional.empty();
         }
-        byte[] digest = PackFormat.sha256().digest(Arrays.copyOf(bytes, checkedBytes));
+        byte[] digest = Sha256.newDigest().digest(Arrays.copyOf(bytes, checkedBytes));
         ByteBuffer in = ByteBuffer.wrap(bytes);
         if (!Arrays.equals(digest, Arrays.copyOfRange(bytes, checkedBytes, bytes.length))
                 || in.getInt() != MAGIC) {

@@ -1,6 +1,7 @@
 package io.holdfast.chunk.folder;
 
 import io.holdfast.chunk.bucket.Bucket;
+import io.holdfast.standard.Sha256;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.DataInputStream;
@@ -151,7 +152,7 @@ final class PackLocationMap {
         }
         out.writeInt(index.length);
         out.write(index);
-        out.write(PackFormat.sha256().digest(bytes.toByteArray()));
+        out.write(Sha256.newDigest().digest(bytes.toByteArray()));
         return bytes.toByteArray();
     }
 
@@ -159,7 +160,7 @@ final class PackLocationMap {
     static Parsed parse(byte[] bytes, int pack) throws IOException {
         byte[] checked = Arrays.copyOf(bytes, Math.max(0, bytes.length - PackFormat.DIGEST_BYTES));
         byte[] digest = Arrays.copyOfRange(bytes, checked.length, bytes.length);
-        if (!Arrays.equals(PackFormat.sha256().digest(checked), digest)) {
+        if (!Arrays.equals(Sha256.newDigest().digest(checked), digest)) {
             throw new IOException("its checksum is wrong");
         }
         DataInputStream in = new DataInputStream(new ByteArrayInputStream(checked));

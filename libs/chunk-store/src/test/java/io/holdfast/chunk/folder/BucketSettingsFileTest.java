@@ -22,6 +22,7 @@ import io.holdfast.common.Waits;
 import io.holdfast.standard.CatalogRecord;
 import io.holdfast.standard.Epoch;
 import io.holdfast.standard.PolicyResource;
+import io.holdfast.standard.Sha256;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
@@ -783,7 +784,7 @@ class BucketSettingsFileTest {
         for (int i = 0; i < 20_000; i++) {
             byte[] body = Arrays.copyOf(real, real.length - 32 - random.nextInt(100) / 97);
             body[random.nextInt(body.length)] = (byte) random.nextInt();
-            byte[] digest = PackFormat.sha256().digest(body);
+            byte[] digest = Sha256.newDigest().digest(body);
             try {
                 PackLocationMap map =
                         PackLocationMap.parse(

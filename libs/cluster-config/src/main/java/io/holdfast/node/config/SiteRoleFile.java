@@ -3,13 +3,11 @@ package io.holdfast.node.config;
 import io.holdfast.common.DurableFile;
 import io.holdfast.standard.Epoch;
 import io.holdfast.standard.FormatException;
+import io.holdfast.standard.Sha256;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
-import java.util.HexFormat;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.regex.Matcher;
@@ -93,13 +91,6 @@ public record SiteRoleFile(String role, Epoch epoch, UUID lineage) {
     }
 
     private static String withChecksum(String line) {
-        try {
-            byte[] digest =
-                    MessageDigest.getInstance("SHA-256")
-                            .digest(line.getBytes(StandardCharsets.UTF_8));
-            return line + "\nsha256:" + HexFormat.of().formatHex(digest) + "\n";
-        } catch (NoSuchAlgorithmException e) {
-            throw new IllegalStateException("every JDK has SHA-256", e);
-        }
+        return line + "\nsha256:" + Sha256.hex(line) + "\n";
     }
 }

@@ -5,12 +5,11 @@ import io.holdfast.chunk.WrongKey;
 import io.holdfast.standard.AlertResource;
 import io.holdfast.standard.FormatException;
 import io.holdfast.standard.Resource;
+import io.holdfast.standard.Sha256;
 import java.net.URI;
 import java.net.URISyntaxException;
 import java.net.URLDecoder;
 import java.nio.charset.StandardCharsets;
-import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.security.PrivateKey;
 import java.security.PublicKey;
 import java.security.SecureRandom;
@@ -194,11 +193,6 @@ public final class AlertSecretCipher {
                                                                 + o.clientId())
                                                 .orElse(""))
                         .orElse("webhook");
-        try {
-            return MessageDigest.getInstance("SHA-256")
-                    .digest((alert.id() + " " + destination).getBytes(StandardCharsets.UTF_8));
-        } catch (NoSuchAlgorithmException e) {
-            throw new IllegalStateException("this JDK has no SHA-256", e);
-        }
+        return Sha256.of(alert.id() + " " + destination);
     }
 }

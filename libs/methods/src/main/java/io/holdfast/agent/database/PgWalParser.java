@@ -1,11 +1,11 @@
 package io.holdfast.agent.database;
 
+import io.holdfast.standard.Sha256;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.util.Arrays;
 import java.util.HexFormat;
 import java.util.zip.CRC32C;
@@ -60,11 +60,7 @@ final class PgWalParser extends OutputStream {
 
     PgWalParser(Listener listener) {
         this.listener = listener;
-        try {
-            headerDigest = MessageDigest.getInstance("SHA-256");
-        } catch (NoSuchAlgorithmException e) {
-            throw new IllegalStateException(e);
-        }
+        headerDigest = Sha256.newDigest();
     }
 
     private static ByteBuffer littleEndian(byte[] bytes) {

@@ -10,6 +10,7 @@ import io.holdfast.chunk.ClientKeys;
 import io.holdfast.common.TempFileFolder;
 import io.holdfast.standard.CatalogRecord;
 import io.holdfast.standard.Chunking;
+import io.holdfast.standard.Sha256;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
@@ -18,7 +19,6 @@ import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.HashSet;
@@ -273,18 +273,14 @@ public final class BackupJob {
 
     /** Names one cache file per source and dedup domain. */
     private static String cacheName(FileCache.Key key) {
-        try {
-            MessageDigest digest = MessageDigest.getInstance("SHA-256");
-            digest.update(
-                    ByteBuffer.allocate(16)
-                            .putLong(key.domain().getMostSignificantBits())
-                            .putLong(key.domain().getLeastSignificantBits())
-                            .array());
-            digest.update(key.source());
-            return HexFormat.of().formatHex(digest.digest(), 0, 16) + ".files";
-        } catch (NoSuchAlgorithmException e) {
-            throw new IllegalStateException(e);
-        }
+        MessageDigest digest = Sha256.newDigest();
+        digest.update(
+                ByteBuffer.allocate(16)
+                        .putLong(key.domain().getMostSignificantBits())
+                        .putLong(key.domain().getLeastSignificantBits())
+                        .array());
+        digest.update(key.source());
+        return HexFormat.of().formatHex(digest.digest(), 0, 16) + ".files";
     }
 
     /** Returns the source's real path. */

@@ -4,6 +4,7 @@ import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.FormatException;
 import io.holdfast.standard.Json;
 import io.holdfast.standard.JsonView;
+import io.holdfast.standard.Sha256;
 import io.holdfast.standard.TextFiles;
 import io.holdfast.transport.pki.Pem;
 import java.io.ByteArrayOutputStream;
@@ -16,7 +17,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.DigestInputStream;
 import java.security.GeneralSecurityException;
-import java.security.MessageDigest;
 import java.security.SecureRandom;
 import java.security.cert.X509Certificate;
 import java.util.Arrays;
@@ -218,12 +218,14 @@ public final class JoinToken {
 
     /** SHA-256 of a text in UTF-8, as {@code sha256sum} prints it. */
     public static String digest(String text) {
-        return HexFormat.of().formatHex(sha256().digest(text.getBytes(StandardCharsets.UTF_8)));
+        return HexFormat.of()
+                .formatHex(Sha256.newDigest().digest(text.getBytes(StandardCharsets.UTF_8)));
     }
 
     /** Returns the SHA-256 of a file, in hex. */
     public static String digest(Path file) throws IOException {
-        try (DigestInputStream in = new DigestInputStream(Files.newInputStream(file), sha256())) {
+        try (DigestInputStream in =
+                new DigestInputStream(Files.newInputStream(file), Sha256.newDigest())) {
             in.transferTo(OutputStream.nullOutputStream());
             return HexFormat.of().formatHex(in.getMessageDigest().digest());
         }
@@ -231,16 +233,9 @@ public final class JoinToken {
 
     private static byte[] fingerprint(X509Certificate root) {
         return Arrays.copyOf(
-                sha256().digest(Pem.text(List.of(root)).getBytes(StandardCharsets.US_ASCII)),
+                Sha256.newDigest()
+                        .digest(Pem.text(List.of(root)).getBytes(StandardCharsets.US_ASCII)),
                 FIELD_BYTES);
-    }
-
-    private static MessageDigest sha256() {
-        try {
-            return MessageDigest.getInstance("SHA-256");
-        } catch (GeneralSecurityException e) {
-            throw new IllegalStateException("This JDK lacks SHA-256", e);
-        }
     }
 
     /** Omits the secret. */

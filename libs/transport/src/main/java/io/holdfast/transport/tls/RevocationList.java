@@ -2,17 +2,15 @@ package io.holdfast.transport.tls;
 
 import io.holdfast.common.DurableFile;
 import io.holdfast.standard.FormatException;
+import io.holdfast.standard.Sha256;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.security.cert.CertificateException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Collection;
-import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -137,17 +135,8 @@ public final class RevocationList implements RevocationLookup {
 
     /** Returns a digest that is equal for lists with the same effective revocations. */
     public String digest() {
-        try {
-            return HexFormat.of()
-                    .formatHex(
-                            MessageDigest.getInstance("SHA-256")
-                                    .digest(
-                                            new TreeMap<>(snapshot.until())
-                                                    .toString()
-                                                    .getBytes(StandardCharsets.US_ASCII)));
-        } catch (NoSuchAlgorithmException e) {
-            throw new IllegalStateException("This JDK has no SHA-256", e);
-        }
+        return Sha256.hex(
+                new TreeMap<>(snapshot.until()).toString().getBytes(StandardCharsets.US_ASCII));
     }
 
     @Override

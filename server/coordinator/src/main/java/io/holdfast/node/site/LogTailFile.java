@@ -3,6 +3,7 @@ package io.holdfast.node.site;
 import com.google.protobuf.ByteString;
 import io.holdfast.common.DurableFile;
 import io.holdfast.replication.state.LogTail;
+import io.holdfast.standard.Sha256;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.DataInputStream;
@@ -10,8 +11,6 @@ import java.io.DataOutputStream;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -48,7 +47,7 @@ public final class LogTailFile {
             out.writeLong(entry.index());
             writePart(out, entry.data());
         }
-        out.write(sha256(bytes.toByteArray(), bytes.size()));
+        out.write(Sha256.ofPrefix(bytes.toByteArray(), bytes.size()));
         DurableFile.write(file, bytes.toByteArray());
     }
 
@@ -62,7 +61,8 @@ public final class LogTailFile {
         int body = bytes.length - 32;
         if (body < 0
                 || !Arrays.equals(
-                        sha256(bytes, body), Arrays.copyOfRange(bytes, body, bytes.length))) {
+                        Sha256.ofPrefix(bytes, body),
+                        Arrays.copyOfRange(bytes, body, bytes.length))) {
             throw new IOException(
                     "The archived log tail " + file + " is damaged; restore it from the archive");
         }
@@ -90,15 +90,5 @@ public final class LogTailFile {
             throw new IOException("a part of " + size + " bytes does not fit");
         }
         return ByteString.copyFrom(in.readNBytes(size));
-    }
-
-    private static byte[] sha256(byte[] bytes, int length) {
-        try {
-            MessageDigest digest = MessageDigest.getInstance("SHA-256");
-            digest.update(bytes, 0, length);
-            return digest.digest();
-        } catch (NoSuchAlgorithmException e) {
-            throw new IllegalStateException("every JDK has SHA-256", e);
-        }
     }
 }
