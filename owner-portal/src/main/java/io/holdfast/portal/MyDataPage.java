@@ -1,5 +1,6 @@
 package io.holdfast.portal;
 
+import io.holdfast.node.api.Counts;
 import io.holdfast.node.api.HistoryApi;
 import io.holdfast.node.api.HistoryView;
 import io.holdfast.node.api.JobSearchApi.Row;
@@ -121,11 +122,6 @@ public record MyDataPage(List<Card> cards, Map<UUID, Row> jobs, int offset) {
                 + " of "
                 + PageFormat.count(cards.size(), "system")
                 + " can be restored."
-                + (open == 0
-                        ? ""
-                        : " "
-                                + PageFormat.count(open)
-                                + (open == 1 ? " is" : " are")
-                                + " not certified yet.");
+                + (open == 0 ? "" : " " + Counts.of(open, "is", "are") + " not certified yet.");
     }
 }

@@ -8,6 +8,11 @@ public final class Counts {
 
     /** Formats a count with its noun, as in {@code 1 client} or {@code 5,000 clients}. */
     public static String of(long number, String noun) {
-        return String.format(Locale.ROOT, "%,d %s%s", number, noun, number == 1 ? "" : "s");
+        return of(number, noun, noun + "s");
+    }
+
+    /** Formats a count with an irregular plural, or with its verb: {@code 1 entry}, {@code 2 backups are}. */
+    public static String of(long number, String singular, String plural) {
+        return String.format(Locale.ROOT, "%,d %s", number, number == 1 ? singular : plural);
     }
 }

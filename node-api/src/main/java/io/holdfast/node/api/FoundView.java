@@ -1,7 +1,6 @@
 package io.holdfast.node.api;
 
 import java.util.List;
-import java.util.Locale;
 import java.util.UUID;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -95,13 +94,7 @@ public record FoundView(List<Hit> hits, long paths, int clients, int pieces, Lis
 
     /** Describes what was searched, such as {@code 12 backups of 1 client}. */
     public String searched() {
-        return String.format(
-                Locale.ROOT,
-                "%,d backup%s of %,d client%s",
-                pieces,
-                pieces == 1 ? "" : "s",
-                clients,
-                clients == 1 ? "" : "s");
+        return Counts.of(pieces, "backup") + " of " + Counts.of(clients, "client");
     }
 
     public List<Gap> gapsOf(Cause cause) {

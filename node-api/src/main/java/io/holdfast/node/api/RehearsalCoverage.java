@@ -51,8 +51,7 @@ public record RehearsalCoverage(int clients, int backedUp, int restored, int sur
                         : survivors
                                 + " more as long as "
                                 + (survivors == 1 ? "it survives, " : "they survive, "))
-                + restored
-                + (restored == 1 ? " was" : " were")
+                + Counts.of(restored, "was", "were")
                 + " restored";
     }
 }

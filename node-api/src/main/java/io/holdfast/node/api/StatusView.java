@@ -202,7 +202,7 @@ public record StatusView(
     public record Waiting(String kind, String what, int jobs) {
         /** Formats the job count and the cause as a sentence, without a full stop. */
         public String line() {
-            return jobs + (jobs == 1 ? " job waits for " : " jobs wait for ") + what;
+            return Counts.of(jobs, "job waits for ", "jobs wait for ") + what;
         }
     }
 

@@ -2,6 +2,7 @@ package io.holdfast.node.cli.access;
 
 import io.holdfast.agent.orders.OwnerPermitCrypto;
 import io.holdfast.common.LogSanitizer;
+import io.holdfast.node.api.Counts;
 import io.holdfast.node.api.OwnerApi;
 import io.holdfast.node.api.ResourceView;
 import io.holdfast.node.api.Saved;
@@ -283,9 +284,7 @@ public final class OwnerCommand {
             }
             output.printSaved(
                     Objects.requireNonNull(saved).with(done),
-                    (revoke ? "Revoked: " : "Signed: ")
-                            + done.size()
-                            + (done.size() == 1 ? " permit." : " permits."));
+                    (revoke ? "Revoked: " : "Signed: ") + Counts.of(done.size(), "permit") + ".");
             return ExitCode.DONE;
         }
 

@@ -166,10 +166,10 @@ final class ClientImport {
                         + (result.existing().isEmpty()
                                 ? ". "
                                 : ", and "
-                                        + CliFormat.count(result.existing().size())
-                                        + (result.existing().size() == 1
-                                                ? " that already existed is unchanged. "
-                                                : " that already existed are unchanged. "))
+                                        + Counts.of(
+                                                result.existing().size(),
+                                                "that already existed is unchanged. ",
+                                                "that already existed are unchanged. "))
                         + (invites
                                 ? "Each join command is a secret, and works once, until "
                                         + result.join().getFirst().until()

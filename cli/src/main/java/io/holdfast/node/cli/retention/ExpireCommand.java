@@ -1,6 +1,7 @@
 package io.holdfast.node.cli.retention;
 
 import io.holdfast.node.api.ApiException;
+import io.holdfast.node.api.Counts;
 import io.holdfast.node.api.ExpiryView;
 import io.holdfast.node.api.PieceView;
 import io.holdfast.node.api.Requests;
@@ -59,7 +60,7 @@ public final class ExpireCommand extends ApiCommand {
         if (client != null) {
             requireOwnedBy(client, pieces, cluster);
         }
-        String named = pieces.size() + (pieces.size() == 1 ? " backup" : " backups");
+        String named = Counts.of(pieces.size(), "backup");
         String what =
                 client == null
                         ? named + (pieces.size() == 1 ? " is" : " are")

@@ -1,5 +1,6 @@
 package io.holdfast.node.cli.support;
 
+import io.holdfast.node.api.Counts;
 import io.holdfast.node.api.ForecastView;
 import io.holdfast.node.api.Requests;
 import java.util.ArrayList;
@@ -20,8 +21,7 @@ public record ChangeImpactPrinter(ForecastView forecast) {
         forecast.ending()
                 .forEach(e ->
                         lines.add(
-                                CliFormat.count(e.pieces())
-                                        + (e.pieces() == 1 ? " backup" : " backups")
+                                Counts.of(e.pieces(), "backup")
                                         + " of client "
                                         + e.client()
                                         + " would expire within two weeks, the oldest from "

@@ -1,6 +1,7 @@
 package io.holdfast.node.cli.support;
 
 import io.holdfast.common.TerminalEscaper;
+import io.holdfast.node.api.Counts;
 import io.holdfast.node.api.Moment;
 import io.holdfast.node.api.RpoAtRisk;
 import io.holdfast.node.api.Sizes;
@@ -67,8 +68,8 @@ public final class CliFormat {
                 : ": RPO at risk since "
                         + risk.since().toInstant().truncatedTo(ChronoUnit.SECONDS)
                         + ", "
-                        + count(risk.changes())
-                        + (risk.changes() == 1 ? " change, " : " changes, ")
+                        + Counts.of(risk.changes(), "change")
+                        + ", "
                         + bytes(risk.bytes());
     }
 

@@ -1,5 +1,6 @@
 package io.holdfast.node.init;
 
+import io.holdfast.node.api.Counts;
 import io.holdfast.node.config.NodeConfig;
 import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.FormatException;
@@ -101,7 +102,7 @@ public record ClusterPlan(
                     "--" + site,
                     String.join(",", hosts),
                     0,
-                    nodes + (nodes == 1 ? " host" : " hosts") + " for profile " + profile);
+                    Counts.of(nodes, "host") + " for profile " + profile);
         }
     }
 

@@ -1,5 +1,6 @@
 package io.holdfast.web.page;
 
+import io.holdfast.node.api.Counts;
 import io.holdfast.node.api.Moment;
 import java.time.Duration;
 import java.time.Instant;
@@ -30,7 +31,7 @@ public final class PageFormat {
 
     /** Formats a count with its noun, as in {@code 1 client} or {@code 2 clients}. */
     public static String count(long number, String noun) {
-        return count(number) + " " + noun + (number == 1 ? "" : "s");
+        return Counts.of(number, noun);
     }
 
     /** Formats a duration as in {@code 2.9 s}, {@code 6 h 22 min} or {@code 19 days}. */

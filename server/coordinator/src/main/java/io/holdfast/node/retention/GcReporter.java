@@ -10,6 +10,7 @@ import io.holdfast.agent.proto.v1.FossilRun;
 import io.holdfast.chunk.ChunkId;
 import io.holdfast.chunk.EndedJobPieces;
 import io.holdfast.chunk.gc.RetentionPlan;
+import io.holdfast.node.api.Counts;
 import io.holdfast.node.api.GcPlanView;
 import io.holdfast.node.api.GcView;
 import io.holdfast.node.api.Moment;
@@ -89,8 +90,7 @@ final class GcReporter {
         int nowhere = proof.countMissingEverywhere();
         if (nowhere > 0) {
             waits.add(
-                    nowhere
-                            + (nowhere == 1 ? " backup is" : " backups are")
+                    Counts.of(nowhere, "backup is", "backups are")
                             + " to be kept by one site alone, and no store has"
                             + (nowhere == 1 ? " it" : " them")
                             + ": look for a storage that lost its disk (holdfast storage list)");

@@ -1,5 +1,6 @@
 package io.holdfast.node.site;
 
+import io.holdfast.node.api.Counts;
 import io.holdfast.node.api.Sizes;
 import io.holdfast.node.jobs.JobDrainPlanner;
 import io.holdfast.node.jobs.SwitchoverTimeouts;
@@ -142,8 +143,7 @@ public final class SwitchoverDrain {
             return;
         }
         int count = recordCheckpointed(command, stops);
-        stepListener.accept(
-                "checkpoint", count + (count == 1 ? " backup" : " backups") + " will continue");
+        stepListener.accept("checkpoint", Counts.of(count, "backup") + " will continue");
     }
 
     /** Records and counts the backups that were checkpointed. Others may have ended by themselves. */

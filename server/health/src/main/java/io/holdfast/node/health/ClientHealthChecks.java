@@ -3,6 +3,7 @@ package io.holdfast.node.health;
 import static io.holdfast.node.health.HealthChecks.formatDuration;
 import static io.holdfast.node.health.HealthChecks.formatTime;
 
+import io.holdfast.node.api.Counts;
 import io.holdfast.node.api.StatusView.Need;
 import io.holdfast.node.health.HealthChecks.Fact;
 import io.holdfast.node.health.HealthChecks.Run;
@@ -142,8 +143,7 @@ final class ClientHealthChecks {
                         + " of "
                         + formatTime(f.beganMicros())
                         + " lacks "
-                        + f.count()
-                        + (f.count() == 1 ? " file or folder" : " files or folders")
+                        + Counts.of(f.count(), "file or folder", "files or folders")
                         + " that its agent could not read. Grant it access, or exclude them",
                 "holdfast jobs " + f.job());
     }

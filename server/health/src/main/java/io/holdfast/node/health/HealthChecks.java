@@ -1,6 +1,7 @@
 package io.holdfast.node.health;
 
 import io.holdfast.common.LogSanitizer;
+import io.holdfast.node.api.Counts;
 import io.holdfast.node.api.GroupRestoreApi.GroupRestore;
 import io.holdfast.node.api.MethodApi.Check;
 import io.holdfast.node.api.Sizes;
@@ -519,10 +520,10 @@ public final class HealthChecks {
                         + ": replication is "
                         + f.replication()
                         + ", "
-                        + f.changes()
-                        + (f.changes() == 1 ? " change and " : " changes and ")
-                        + f.pieces()
-                        + (f.pieces() == 1 ? " backup with " : " backups with ")
+                        + Counts.of(f.changes(), "change")
+                        + " and "
+                        + Counts.of(f.pieces(), "backup")
+                        + " with "
                         + Sizes.of(f.bytes())
                         + " are at one site only"
                         + (f.refusesWrites() ? "; ack policy protection: writes are refused" : "")
@@ -590,8 +591,7 @@ public final class HealthChecks {
                         "RPO AT RISK since "
                                 + formatTime(f.endedMicros())
                                 + ": "
-                                + f.pieces()
-                                + (f.pieces() == 1 ? " backup has" : " backups have")
+                                + Counts.of(f.pieces(), "backup has", "backups have")
                                 + " not reached the other site, though its nodes answer; the oldest is of client "
                                 + f.client()
                                 + (f.awaited()

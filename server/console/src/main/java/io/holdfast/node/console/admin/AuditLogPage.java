@@ -2,9 +2,9 @@ package io.holdfast.node.console.admin;
 
 import io.holdfast.node.api.AuditApi;
 import io.holdfast.node.api.AuditView;
+import io.holdfast.node.api.Counts;
 import io.holdfast.standard.Deed;
 import io.holdfast.standard.Micros;
-import io.holdfast.web.page.PageFormat;
 import io.holdfast.web.page.PageLinks;
 import java.time.Duration;
 import java.time.Instant;
@@ -68,15 +68,10 @@ public record AuditLogPage(Filters filters, AuditApi.AuditPage results) {
     public String title() {
         return (results.size() == 0
                         ? "The audit log is empty"
-                        : "The audit log has "
-                                + PageFormat.count(results.size())
-                                + (results.size() == 1 ? " entry" : " entries"))
+                        : "The audit log has " + Counts.of(results.size(), "entry", "entries"))
                 + (results.waiting() == 0
                         ? ""
-                        : "; "
-                                + PageFormat.count(results.waiting())
-                                + (results.waiting() == 1 ? " waits" : " wait")
-                                + " to be written");
+                        : "; " + Counts.of(results.waiting(), "waits", "wait") + " to be written");
     }
 
     /** Returns the entries that are waiting to be written, then the written ones; newest first. */

@@ -1,6 +1,7 @@
 package io.holdfast.node.console.approvals;
 
 import io.holdfast.node.api.ApprovalApi;
+import io.holdfast.node.api.Counts;
 import io.holdfast.standard.Permission;
 import io.holdfast.standard.Rights;
 import java.util.List;
@@ -28,7 +29,7 @@ public record ApprovalQueuePage(ApprovalApi.Approvals approvals, String name, Ri
     }
 
     private static String waitingLabel(long requests) {
-        return requests + (requests == 1 ? " request waits" : " requests wait");
+        return Counts.of(requests, "request waits", "requests wait");
     }
 
     /** Returns a warning if there are too few approvers; otherwise an empty string. */

@@ -4,6 +4,7 @@ import io.holdfast.modeswitch.AddressMap;
 import io.holdfast.modeswitch.AddressResolution;
 import io.holdfast.modeswitch.AddressResolver;
 import io.holdfast.modeswitch.EndpointSiteMap;
+import io.holdfast.node.api.Counts;
 import io.holdfast.node.api.ResourceView;
 import io.holdfast.node.api.StatusView;
 import io.holdfast.node.console.ParsedClientCache;
@@ -272,10 +273,6 @@ public record ReplicationTable(
                                         .map(r -> "row " + r.number())
                                         .orElse("the DR address of " + rule))
                         .collect(Collectors.joining(" and "));
-        return rewrites.size()
-                + (rewrites.size() == 1 ? " address" : " addresses")
-                + " replaced, by "
-                + by
-                + ".";
+        return Counts.of(rewrites.size(), "address", "addresses") + " replaced, by " + by + ".";
     }
 }
