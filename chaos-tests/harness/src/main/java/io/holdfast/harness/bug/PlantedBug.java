@@ -42,8 +42,8 @@ public enum PlantedBug {
                             new SourcePatch(
                                     "libs/storage-service",
                                     "storage/service/StorageService.java",
-                                    "check.accept(",
-                                    "check.acceptStale("));
+                                    "contextCheck.accept(",
+                                    "contextCheck.acceptStale("));
             // The promise is saved late, so DR reads its log first. The pause after that simulates
             // a large log.
             case ACK_WITHOUT_PROMISE ->
@@ -56,15 +56,15 @@ public enum PlantedBug {
                             new SourcePatch(
                                     "server/coordinator",
                                     "node/site/SiteStateMachineDriver.java",
-                                    "actions.readTails(epoch, members);",
-                                    "actions.readTails(epoch, members); Thread.sleep(1500);"),
+                                    "switchSteps.readTails(epoch, members);",
+                                    "switchSteps.readTails(epoch, members); Thread.sleep(1500);"),
                             new SourcePatch(
                                     "server/coordinator",
                                     "node/site/SiteStateMachineDriver.java",
-                                    "actions.persistPromise(epoch, candidate);",
+                                    "switchSteps.persistPromise(epoch, candidate);",
                                     """
-                                    if (state.role() != SiteRole.SEALING) actions.persistPromise(epoch, candidate);
-                                    else aside("promise", () -> { Thread.sleep(2000); actions.persistPromise(epoch, candidate); });
+                                    if (state.role() != SiteRole.SEALING) switchSteps.persistPromise(epoch, candidate);
+                                    else runForSwitch("promise", () -> { Thread.sleep(2000); switchSteps.persistPromise(epoch, candidate); });
                                     """));
             case SWEEP_AFTER_ONE_MARK ->
                     List.of(
@@ -84,16 +84,16 @@ public enum PlantedBug {
                             new SourcePatch(
                                     "catalog-replica",
                                     "catalog/CatalogChangeApplier.java",
-                                    "private long append(",
-                                    "long append("),
+                                    "private long appendToOutbox(",
+                                    "long appendToOutbox("),
                             new SourcePatch(
                                     "catalog-replica",
                                     "catalog/CatalogDatabase.java",
                                     "return write(epoch, tx -> tx.record(row));",
                                     """
-                                    if (!write(epoch, tx -> tx.place(row, false))) return write(epoch, tx -> tx.record(row));
+                                    if (!write(epoch, tx -> tx.putRow(row, false))) return write(epoch, tx -> tx.record(row));
                                     java.util.concurrent.locks.LockSupport.parkNanos(6_000_000_000L);
-                                    return write(epoch, tx -> tx.append(new CatalogChange.Recorded(row)));
+                                    return write(epoch, tx -> tx.appendToOutbox(new CatalogChange.Recorded(row)));
                                     """));
         };
     }
