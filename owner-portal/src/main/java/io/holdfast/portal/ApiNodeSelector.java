@@ -138,8 +138,7 @@ final class ApiNodeSelector {
 
     private static LargeResponseLimiter.Permit acquire(Semaphore permits) {
         if (!Uninterruptibles.tryAcquireUninterruptibly(permits, PERMIT_TIMEOUT)) {
-            throw new ApiException(
-                    ApiException.Kind.UNAVAILABLE, "The portal is busy.", "Try again in a minute.");
+            throw ApiException.unavailable("The portal is busy.", "Try again in a minute.");
         }
         return permits::release;
     }
@@ -162,8 +161,7 @@ final class ApiNodeSelector {
         }
         throw firstRefusal != null
                 ? firstRefusal
-                : new ApiException(
-                        ApiException.Kind.UNAVAILABLE,
+                : ApiException.unavailable(
                         "The portal cannot reach the backup cluster, or was denied access.",
                         "Your backups do not depend on this portal. Try again in a minute, or tell the backup team.");
     }

@@ -110,10 +110,6 @@ public class ConversationPageController {
     private static <E extends Enum<E>> E parseEnum(Class<E> type, String name) {
         return Enums.getIfPresent(type, name)
                 .toJavaUtil()
-                .orElseThrow(() ->
-                        new ApiException(
-                                ApiException.Kind.USAGE,
-                                "The form is invalid.",
-                                "Reload the page."));
+                .orElseThrow(() -> ApiException.usage("The form is invalid.", "Reload the page."));
     }
 }

@@ -28,10 +28,8 @@ public class MyDataPageController {
     HttpResponse<?> answerHandover(PortalRequest request) {
         String answer = request.field("answer");
         if (!answer.matches("yes|no") || request.fields("system").isEmpty()) {
-            throw new ApiException(
-                    ApiException.Kind.USAGE,
-                    "Choose an answer and at least one system.",
-                    "Go back, and choose.");
+            throw ApiException.usage(
+                    "Choose an answer and at least one system.", "Go back, and choose.");
         }
         List<UUID> ids =
                 request.fields("system").stream().map(id -> request.system(id).id()).toList();

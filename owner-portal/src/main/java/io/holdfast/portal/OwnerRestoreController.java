@@ -174,10 +174,8 @@ public class OwnerRestoreController {
 
     private static String newFolder(PortalRequest request, OwnerApi.Owned system, String prefix) {
         if (system.testFolder() == null) {
-            throw new ApiException(
-                    ApiException.Kind.REFUSED,
-                    system.name() + " has no folder for copies.",
-                    "Ask the backup team for one.");
+            throw ApiException.refused(
+                    system.name() + " has no folder for copies.", "Ask the backup team for one.");
         }
         return system.testFolder() + "/" + prefix + FOLDER_TIMESTAMP.format(request.zonedNow());
     }
@@ -220,8 +218,7 @@ public class OwnerRestoreController {
                                         .map(text -> request.api().piece(UUID.fromString(text)))
                                         .filter(piece -> piece.client().equals(id)))
                         .orElseThrow(() ->
-                                new ApiException(
-                                        ApiException.Kind.NOT_FOUND,
+                                ApiException.notFound(
                                         system.name()
                                                 + (!wanted.isEmpty()
                                                         ? " has no such backup."
@@ -321,8 +318,7 @@ public class OwnerRestoreController {
         Choice choice = readChoice(request, id);
         List<String> names = selectedPaths(request, choice);
         if (names.size() > 1) {
-            throw new ApiException(
-                    ApiException.Kind.USAGE,
+            throw ApiException.usage(
                     "A download is of one file or one folder.",
                     "Go back, and tick one, or none for the whole folder.");
         }
@@ -382,10 +378,8 @@ public class OwnerRestoreController {
         }
         String root = RestoreSelection.join(choice.backup().root(), "");
         if (!file.startsWith(root)) {
-            throw new ApiException(
-                    ApiException.Kind.USAGE,
-                    "That backup is of another folder.",
-                    "Go back, and choose another version.");
+            throw ApiException.usage(
+                    "That backup is of another folder.", "Go back, and choose another version.");
         }
         return List.of(file.substring(root.length()));
     }
@@ -418,8 +412,7 @@ public class OwnerRestoreController {
     private static Restore fetchRestore(PortalRequest request, JobView job) {
         UUID piece = job.piece();
         if (piece == null || job.jobKind() != JobKind.RESTORE) {
-            throw new ApiException(
-                    ApiException.Kind.USAGE, "That job is not a restore.", "Go back to your data.");
+            throw ApiException.usage("That job is not a restore.", "Go back to your data.");
         }
         RestoreJobPageModel jobModel =
                 new RestoreJobPageModel(
@@ -466,8 +459,7 @@ public class OwnerRestoreController {
         Restore tried = fetchRestore(request, request.api().job(id));
         if (!tried.canStart()
                 || (tried.jobModel().overwritesFiles() && request.field("overwrite").isEmpty())) {
-            throw new ApiException(
-                    ApiException.Kind.REFUSED,
+            throw ApiException.refused(
                     "The check has not passed, or you have not agreed that files are overwritten.",
                     "Go back, and look at it.");
         }
@@ -492,8 +484,7 @@ public class OwnerRestoreController {
     HttpResponse<?> submitVerdict(PortalRequest request, UUID id) {
         String answer = request.field("satisfied");
         if (!answer.matches("yes|no")) {
-            throw new ApiException(
-                    ApiException.Kind.USAGE, "No answer was selected.", "Go back, and choose one.");
+            throw ApiException.usage("No answer was selected.", "Go back, and choose one.");
         }
         Saved<OwnerApi.Verdict> saved =
                 request.api()

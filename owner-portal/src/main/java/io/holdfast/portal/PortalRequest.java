@@ -110,8 +110,7 @@ public final class PortalRequest extends WebExchange {
                 .filter(system -> system.id().toString().equals(id.toString()))
                 .findFirst()
                 .orElseThrow(() ->
-                        new ApiException(
-                                ApiException.Kind.NOT_FOUND,
+                        ApiException.notFound(
                                 "You have no such system",
                                 "If it should be yours, tell the backup team"));
     }

@@ -39,8 +39,7 @@ final class CompletionCommand implements Callable<Integer> {
     @Override
     public Integer call() {
         if (!SHELLS.contains(shell)) {
-            throw new CliException(
-                    ExitCode.USAGE,
+            throw CliException.usage(
                     "There is no completion for '" + shell + "'.",
                     "Shells: " + String.join(", ", SHELLS) + ".");
         }

@@ -74,8 +74,7 @@ final class ManCommand implements Callable<Integer> {
         String asked = name.startsWith("holdfast") ? name : "holdfast-" + name;
         CommandLine command = all.get(asked);
         if (command == null) {
-            throw new CliException(
-                    ExitCode.USAGE,
+            throw CliException.usage(
                     "There is no command " + String.join(" ", commandPath) + ".",
                     "See: holdfast --help.");
         }

@@ -115,8 +115,7 @@ public final class ApprovalGate implements ApprovalApi {
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }
-        throw new ApiException(
-                ApiException.Kind.UNAVAILABLE,
+        throw ApiException.unavailable(
                 "Nothing was done: another change is still being carried out",
                 "Try again in a moment");
     }
@@ -126,7 +125,7 @@ public final class ApprovalGate implements ApprovalApi {
     }
 
     private static ApiException refused(String reason, String hint) {
-        return new ApiException(ApiException.Kind.REFUSED, "Refused: " + reason, hint);
+        return ApiException.refused("Refused: " + reason, hint);
     }
 
     private Object invokeOrHold(Apis.Call call) {
@@ -313,10 +312,8 @@ public final class ApprovalGate implements ApprovalApi {
                         .filter(r -> r.id().equals(id) && isVisibleToCaller(r))
                         .findFirst()
                         .orElseThrow(() ->
-                                new ApiException(
-                                        ApiException.Kind.NOT_FOUND,
-                                        "There is no request " + id + " for you",
-                                        LIST_HINT));
+                                ApiException.notFound(
+                                        "There is no request " + id + " for you", LIST_HINT));
         if (!quorum.isPending(request)) {
             throw refused(
                     "request " + id + " has ended. " + quorum.view(request, caller()).outcome(),

@@ -158,8 +158,7 @@ record ApprovalReason(String action, List<String> harm, List<String> details, St
                         .filter(h -> h.id().equals(request.hold()))
                         .findFirst()
                         .orElseThrow(() ->
-                                new ApiException(
-                                        ApiException.Kind.NOT_FOUND,
+                                ApiException.notFound(
                                         "There is no hold " + request.hold(),
                                         "See: holdfast hold list"));
         String held =

@@ -357,13 +357,11 @@ final class OwnerAccessRules {
     }
 
     private static ApiException busy(String reason, String hint) {
-        return new ApiException(ApiException.Kind.REFUSED, reason, hint);
+        return ApiException.refused(reason, hint);
     }
 
     private static ApiException notFound(String what) {
-        return new ApiException(
-                ApiException.Kind.NOT_FOUND,
-                "You have no such " + what,
-                "If it should be yours, tell the backup team");
+        return ApiException.notFound(
+                "You have no such " + what, "If it should be yours, tell the backup team");
     }
 }

@@ -127,6 +127,6 @@ final class RecordGrowthLimit {
     }
 
     private static ApiException limitExceeded(String what, String hint) {
-        return new ApiException(ApiException.Kind.REFUSED, "Refused: " + what, hint);
+        return ApiException.refused("Refused: " + what, hint);
     }
 }

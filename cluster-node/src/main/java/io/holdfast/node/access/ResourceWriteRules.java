@@ -96,10 +96,8 @@ final class ResourceWriteRules {
         requireInScope(
                 ResourceEditDeriver.findResource(state, id)
                         .orElseThrow(() ->
-                                new ApiException(
-                                        ApiException.Kind.NOT_FOUND,
-                                        "There is no resource " + id,
-                                        "Check the id")));
+                                ApiException.notFound(
+                                        "There is no resource " + id, "Check the id")));
     }
 
     private void requireInScope(Resource resource) {

@@ -124,8 +124,7 @@ final class AuditService implements AuditApi {
     public List<String> auditPart(long part) {
         AuditChain chain = peers.state().auditChain();
         if (part < 0 || part > chain.newestPart()) {
-            throw new ApiException(
-                    ApiException.Kind.NOT_FOUND,
+            throw ApiException.notFound(
                     "The audit log has no part "
                             + part
                             + " at node "
@@ -160,8 +159,7 @@ final class AuditService implements AuditApi {
             flaw = ErrorText.of(e);
         }
         sync.scheduleRepair(part);
-        throw new ApiException(
-                ApiException.Kind.UNAVAILABLE,
+        throw ApiException.unavailable(
                 "In " + archive.file(part) + " of node " + peers.nodeId() + ", " + flaw,
                 "The node fetches that file again, if another one has it; see: holdfast audit verify");
     }
@@ -260,8 +258,7 @@ final class AuditService implements AuditApi {
                 Caller.current()
                         .filter(Caller::isNode)
                         .orElseThrow(() ->
-                                new ApiException(
-                                        ApiException.Kind.REFUSED,
+                                ApiException.refused(
                                         "Refused: only nodes write into the audit log",
                                         "See: holdfast audit --help"));
         try {
@@ -272,8 +269,7 @@ final class AuditService implements AuditApi {
                             .toList(),
                     deeds.carried());
         } catch (IOException e) {
-            throw new ApiException(
-                    ApiException.Kind.UNAVAILABLE,
+            throw ApiException.unavailable(
                     "Node "
                             + peers.nodeId()
                             + ", which leads, cannot write its copy of the audit log: "

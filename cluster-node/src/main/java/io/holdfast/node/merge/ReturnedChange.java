@@ -48,10 +48,8 @@ public final class ReturnedChange {
                 }
             }
         }
-        throw new ApiException(
-                ApiException.Kind.NOT_FOUND,
-                "No report of a return names resource " + id,
-                "See: holdfast reconcile");
+        throw ApiException.notFound(
+                "No report of a return names resource " + id, "See: holdfast reconcile");
     }
 
     /** Classifies the item. It is IDENTICAL once applying it would change nothing. */
@@ -180,9 +178,7 @@ public final class ReturnedChange {
 
     private ApiException refused(String reason, String hint) {
         Resource named = item.lastKnown().orElseThrow();
-        return new ApiException(
-                ApiException.Kind.REFUSED,
-                "Refused %s '%s': %s".formatted(named.type().word(), named.name(), reason),
-                hint);
+        return ApiException.refused(
+                "Refused %s '%s': %s".formatted(named.type().word(), named.name(), reason), hint);
     }
 }

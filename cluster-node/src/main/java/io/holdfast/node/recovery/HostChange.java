@@ -118,7 +118,6 @@ record HostChange(String node, String host, RecoveryReport findings) {
     }
 
     ApiException refused(String reason, String hint) {
-        return new ApiException(
-                ApiException.Kind.REFUSED, "Node " + node + " is not moved: " + reason + ".", hint);
+        return ApiException.refused("Node " + node + " is not moved: " + reason + ".", hint);
     }
 }

@@ -138,8 +138,7 @@ final class NodeRecovery {
                 StateBackupFile.read(store, keys.clusterKey().getPrivate(), unread::add);
         unread.forEach(report::addProblem);
         return stateBackup.orElseThrow(() ->
-                new ApiException(
-                        ApiException.Kind.FAILED,
+                ApiException.failed(
                         unread.isEmpty()
                                 ? "There is no copy of the cluster state in " + store + "."
                                 : String.join(". ", unread) + ".",
@@ -156,8 +155,7 @@ final class NodeRecovery {
                             ? Optional.of(all.getFirst())
                             : named.flatMap(mbr::node))
                     .orElseThrow(() ->
-                            new ApiException(
-                                    ApiException.Kind.USAGE,
+                            ApiException.usage(
                                     "The MBR lists " + MbrNodeBootstrap.describeNodes(all) + ".",
                                     "Say which of them moves to this machine: --node ID."))
                     .id();
@@ -173,14 +171,12 @@ final class NodeRecovery {
                         .map(NodeAddress::id)
                         .toList();
         if (here.size() > 1) {
-            throw new ApiException(
-                    ApiException.Kind.USAGE,
+            throw ApiException.usage(
                     "This machine has the addresses of nodes " + String.join(", ", here) + ".",
                     "Say which it is: --node ID.");
         }
         if (here.isEmpty()) {
-            throw new ApiException(
-                    ApiException.Kind.USAGE,
+            throw ApiException.usage(
                     "This machine has the address of no node"
                             + named.map(id -> " " + id).orElse("")
                             + "; the MBR lists "
@@ -336,8 +332,7 @@ final class NodeRecovery {
             }
             Thread.sleep(LEADER_POLL_INTERVAL);
         }
-        throw new ApiException(
-                ApiException.Kind.UNAVAILABLE,
+        throw ApiException.unavailable(
                 "Site "
                         + candidate.site().word()
                         + " has taken over, and no node of it leads; node "

@@ -45,14 +45,12 @@ final class OfflineCatalog implements AutoCloseable {
         this.catalog =
                 node.catalog()
                         .orElseThrow(() ->
-                                new ApiException(
-                                        ApiException.Kind.USAGE,
+                                ApiException.usage(
                                         "Node " + node.node() + " serves no catalog.",
                                         "See where each is served: holdfast catalog list"));
         String owner = Files.getOwner(node.data()).getName();
         if (System.getProperty("user.name", "").equals("root") && !owner.equals("root")) {
-            throw new ApiException(
-                    ApiException.Kind.USAGE,
+            throw ApiException.usage(
                     node.data()
                             + " belongs to "
                             + owner
@@ -67,8 +65,7 @@ final class OfflineCatalog implements AutoCloseable {
                             BindAddressChooser.bindHost(node.listen().host()), number));
         } catch (IOException e) {
             portLock.close();
-            throw new ApiException(
-                    ApiException.Kind.REFUSED,
+            throw ApiException.refused(
                     "Nothing was done: "
                             + node.listen().endpointAt(number)
                             + " is not free here ("
@@ -80,8 +77,7 @@ final class OfflineCatalog implements AutoCloseable {
 
     void rebuild(Path store, boolean fromScratch) throws IOException {
         if (fromScratch && catalog.mariaDb().isPresent()) {
-            throw new ApiException(
-                    ApiException.Kind.USAGE,
+            throw ApiException.usage(
                     "--anew does not work with a MariaDB database.",
                     "Name an empty one in " + node.file() + ", and omit --anew.");
         }
@@ -117,8 +113,7 @@ final class OfflineCatalog implements AutoCloseable {
     void move(Optional<NodeConfig.MariaDb> to) throws IOException, ConfigException {
         if (to.map(NodeConfig.MariaDb::url)
                 .equals(catalog.mariaDb().map(NodeConfig.MariaDb::url))) {
-            throw new ApiException(
-                    ApiException.Kind.USAGE,
+            throw ApiException.usage(
                     "According to "
                             + node.file()
                             + ", catalog "

@@ -118,8 +118,7 @@ final class RecoveryCertIssuer {
         for (Revocation revocation : revocationsIn(state, keys, clock)) {
             if (revocation.subjects().contains(subject)
                     && !ca.getNotBefore().toInstant().isAfter(revocation.until())) {
-                throw new ApiException(
-                        ApiException.Kind.FAILED,
+                throw ApiException.failed(
                         "This MBR is outdated: the keys were rotated at "
                                 + revocation.until()
                                 + ", which revoked its CA. Nothing was recovered.",

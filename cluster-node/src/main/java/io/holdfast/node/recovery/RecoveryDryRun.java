@@ -120,8 +120,7 @@ final class RecoveryDryRun {
                                                     d -> d.epoch().orElseThrow())
                                             .thenComparing(NodeDescription::leader))
                             .orElseThrow(() ->
-                                    new ApiException(
-                                            ApiException.Kind.UNAVAILABLE,
+                                    ApiException.unavailable(
                                             "None of "
                                                     + MbrNodeBootstrap.describeNodes(nodes)
                                                     + " answers with the cluster state.",
@@ -129,8 +128,7 @@ final class RecoveryDryRun {
             LogTail tail = survivors.readState(newest);
             StateQueries queries = StateQueries.of(tail.materialize());
             if (!queries.mbr().has(Site.DR)) {
-                throw new ApiException(
-                        ApiException.Kind.USAGE,
+                throw ApiException.usage(
                         "Cluster "
                                 + queries.mbr().name()
                                 + " has one site: when that is lost, it can only be recovered from a store.",

@@ -57,8 +57,7 @@ record RecoveryPlan(Strategy strategy, Optional<NodeDescription> peer) {
                         .collect(Collectors.toCollection(TreeSet::new));
         answers.forEach(answer -> silent.remove(answer.node()));
         if (!silent.containsAll(lost)) {
-            throw new ApiException(
-                    ApiException.Kind.USAGE,
+            throw ApiException.usage(
                     "--lost names "
                             + lost
                             + "; the other nodes of site "
@@ -151,9 +150,6 @@ record RecoveryPlan(Strategy strategy, Optional<NodeDescription> peer) {
     }
 
     static ApiException refused(String node, String reason, String hint) {
-        return new ApiException(
-                ApiException.Kind.REFUSED,
-                "Node " + node + " is not recovered: " + reason + ".",
-                hint);
+        return ApiException.refused("Node " + node + " is not recovered: " + reason + ".", hint);
     }
 }

@@ -94,8 +94,7 @@ final class SurvivingNodeClient implements AutoCloseable {
         } catch (RemoteException e) {
             if (e instanceof RemoteException.Refused refused
                     && refused.code() == ErrorDetail.Code.UNAUTHORIZED) {
-                throw new ApiException(
-                        ApiException.Kind.UNAVAILABLE,
+                throw ApiException.unavailable(
                         "Cannot authenticate with node "
                                 + node.id()
                                 + " at "
@@ -104,8 +103,7 @@ final class SurvivingNodeClient implements AutoCloseable {
                                 + e.getMessage(),
                         "If the keys were rotated since this MBR was copied, use that node's mbr.json and the current passphrase. Otherwise compare the clocks of both machines.");
             }
-            throw new ApiException(
-                    ApiException.Kind.UNAVAILABLE,
+            throw ApiException.unavailable(
                     "Something listens at "
                             + node.site()
                             + ", and does not answer as node "

@@ -71,7 +71,6 @@ record NodeAuditPeers(
     }
 
     private static ApiException unavailable(String node, String why) {
-        return new ApiException(
-                ApiException.Kind.UNAVAILABLE, "Node " + node + " " + why, "See: holdfast status");
+        return ApiException.unavailable("Node " + node + " " + why, "See: holdfast status");
     }
 }

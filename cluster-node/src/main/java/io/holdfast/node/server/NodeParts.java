@@ -44,9 +44,8 @@ final class NodeParts implements AutoCloseable {
         /** @throws ApiException UNAVAILABLE until it is bound */
         @Override
         public T get() {
-            return part.orElseThrow(() ->
-                    new ApiException(
-                            ApiException.Kind.UNAVAILABLE, "Node " + nodeId + " is starting", ""));
+            return part.orElseThrow(
+                    () -> ApiException.unavailable("Node " + nodeId + " is starting", ""));
         }
     }
 

@@ -264,10 +264,8 @@ public final class AccountService implements PeopleApi, AccountStore {
     private UserAccount requireAccount(UUID id) {
         return account(id)
                 .orElseThrow(() ->
-                        new ApiException(
-                                ApiException.Kind.NOT_FOUND,
-                                "There is no account " + id,
-                                "See: holdfast user list"));
+                        ApiException.notFound(
+                                "There is no account " + id, "See: holdfast user list"));
     }
 
     private AccountView view(UserAccount account) {
@@ -275,13 +273,11 @@ public final class AccountService implements PeopleApi, AccountStore {
     }
 
     private static ApiException refused(String name, String why, String hint) {
-        return new ApiException(
-                ApiException.Kind.REFUSED, "Refused account " + name + ": " + why, hint);
+        return ApiException.refused("Refused account " + name + ": " + why, hint);
     }
 
     private static ApiException invalid(String name, Exception why) {
-        return new ApiException(
-                ApiException.Kind.USAGE,
+        return ApiException.usage(
                 "Refused account " + name + ": " + why.getMessage(),
                 "See: holdfast user add --help");
     }

@@ -59,8 +59,7 @@ public final class AdminReportReader {
     public static AdminReport read(NodeApi api, Scope scope, Instant now) {
         HistoryView history = api.history(new HistoryApi.Period(null, scope.days()));
         if (history.unknown() != null) {
-            throw new ApiException(
-                    ApiException.Kind.UNAVAILABLE,
+            throw ApiException.unavailable(
                     "The report cannot be made. " + history.unknown() + ".",
                     "See: holdfast status");
         }

@@ -48,6 +48,26 @@ public final class ApiException extends RuntimeException {
         this.mode = view.mode();
     }
 
+    public static ApiException usage(String message, String next) {
+        return new ApiException(Kind.USAGE, message, next);
+    }
+
+    public static ApiException failed(String message, String next) {
+        return new ApiException(Kind.FAILED, message, next);
+    }
+
+    public static ApiException refused(String message, String next) {
+        return new ApiException(Kind.REFUSED, message, next);
+    }
+
+    public static ApiException notFound(String message, String next) {
+        return new ApiException(Kind.NOT_FOUND, message, next);
+    }
+
+    public static ApiException unavailable(String message, String next) {
+        return new ApiException(Kind.UNAVAILABLE, message, next);
+    }
+
     /** Returns a REFUSED error for missing permissions. */
     public static ApiException forbidden(String message, String next) {
         return new ApiException(

@@ -55,8 +55,7 @@ public final class Apis {
                                 .filter(call.method().getDeclaringClass()::isInstance)
                                 .findFirst()
                                 .orElseThrow(() ->
-                                        new ApiException(
-                                                ApiException.Kind.NOT_FOUND,
+                                        ApiException.notFound(
                                                 "This node does not serve " + call.route(),
                                                 "Ask another node"))));
     }

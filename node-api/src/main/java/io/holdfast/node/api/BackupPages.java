@@ -37,8 +37,7 @@ public final class BackupPages {
             List<PieceView> next = fetch.apply(older);
             if (next.size() >= PieceFilter.MOST
                     && next.getLast().backupTime().micros() >= oldest.micros()) {
-                throw new ApiException(
-                        ApiException.Kind.FAILED,
+                throw ApiException.failed(
                         "The node does not list the backups before " + oldest,
                         "Upgrade it, or name a backup by its full id");
             }

@@ -32,10 +32,8 @@ public interface BrowseApi {
 
     /** Returns the error of the default methods, which exist for implementations that predate these calls. */
     private static ApiException notServed() {
-        return new ApiException(
-                ApiException.Kind.NOT_FOUND,
-                "This node does not compare or download backups",
-                "Ask another node");
+        return ApiException.notFound(
+                "This node does not compare or download backups", "Ask another node");
     }
 
     /**

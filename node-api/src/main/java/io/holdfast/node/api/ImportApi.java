@@ -20,10 +20,7 @@ public interface ImportApi {
 
     /** Returns the error of the default methods, which exist for implementations that predate these calls. */
     private static ApiException notServed() {
-        return new ApiException(
-                ApiException.Kind.NOT_FOUND,
-                "This node does not import backups",
-                "Ask another node");
+        return ApiException.notFound("This node does not import backups", "Ask another node");
     }
 
     /**

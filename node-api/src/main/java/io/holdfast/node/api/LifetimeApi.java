@@ -41,8 +41,7 @@ public interface LifetimeApi {
     /** Marks a backup good or bad. The mark also applies to the client's later backups, up to the next mark. */
     @Route("POST /marks")
     default Saved<Marking> mark(Marking request) {
-        throw new ApiException(
-                ApiException.Kind.NOT_FOUND, "This node does not mark backups", "Ask another node");
+        throw ApiException.notFound("This node does not mark backups", "Ask another node");
     }
 
     /**
@@ -57,10 +56,7 @@ public interface LifetimeApi {
     /** Puts the client's machine at the active site into service. Returns the sources that this has changed. */
     @Route("POST /confirmations")
     default Saved<Confirmation> confirm(Confirmation request) {
-        throw new ApiException(
-                ApiException.Kind.NOT_FOUND,
-                "This node does not confirm machines",
-                "Ask another node");
+        throw ApiException.notFound("This node does not confirm machines", "Ask another node");
     }
 
     /**

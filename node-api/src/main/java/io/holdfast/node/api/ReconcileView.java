@@ -103,8 +103,7 @@ public record ReconcileView(
         for (Setting setting : settings) {
             if (setting.type().equals(Resource.Type.REVOCATION.word())
                     && setting.classification().equals("ADDITIVE")) {
-                throw new ApiException(
-                        ApiException.Kind.REFUSED,
+                throw ApiException.refused(
                         "The returned site has revoked "
                                 + setting.resource()
                                 + ", and that is not in force here; nothing was signed.",

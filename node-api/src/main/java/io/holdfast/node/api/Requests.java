@@ -181,8 +181,7 @@ public final class Requests {
         private static void requireInRange(
                 String what, @Nullable Integer seconds, int min, int max) {
             if (seconds != null && (seconds < min || seconds > max)) {
-                throw new ApiException(
-                        ApiException.Kind.USAGE,
+                throw ApiException.usage(
                         "A "
                                 + what
                                 + " of "
@@ -235,8 +234,7 @@ public final class Requests {
     public record Rehearsal(int pieces, @Nullable UUID operation) {
         public Rehearsal {
             if (pieces < 0 || pieces > MAX_SAMPLES) {
-                throw new ApiException(
-                        ApiException.Kind.USAGE,
+                throw ApiException.usage(
                         "A rehearsal of " + pieces + " backups; expected 0 to " + MAX_SAMPLES,
                         "See: holdfast rehearse --help");
             }
@@ -307,8 +305,7 @@ public final class Requests {
         public Expire {
             pieces = List.copyOf(pieces);
             if (pieces.isEmpty() && unlistedOf == null || pieces.size() > MAX_EXPIRING) {
-                throw new ApiException(
-                        ApiException.Kind.USAGE,
+                throw ApiException.usage(
                         "An expiry of " + pieces.size() + " backups; expected 1 to " + MAX_EXPIRING,
                         "See: holdfast expire --help");
             }
@@ -348,8 +345,7 @@ public final class Requests {
         public TakeBack {
             ids = List.copyOf(ids);
             if (ids.isEmpty() || ids.size() > MAX_EXPIRING) {
-                throw new ApiException(
-                        ApiException.Kind.USAGE,
+                throw ApiException.usage(
                         ids.size() + " items to undelete; expected 1 to " + MAX_EXPIRING,
                         "See: holdfast undelete --help");
             }

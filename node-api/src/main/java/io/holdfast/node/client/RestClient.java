@@ -237,8 +237,7 @@ public final class RestClient {
                 && request.path().startsWith(API_PREFIX)) {
             return Optional.of(request);
         }
-        throw new ApiException(
-                ApiException.Kind.REFUSED,
+        throw ApiException.refused(
                 "Refused "
                         + method
                         + " "

@@ -10,7 +10,6 @@ import io.holdfast.node.api.Saved;
 import io.holdfast.node.cli.support.CliException;
 import io.holdfast.node.cli.support.CliFormat;
 import io.holdfast.node.cli.support.ClusterClient;
-import io.holdfast.node.cli.support.ExitCode;
 import io.holdfast.node.cli.support.JobCommandSupport;
 import io.holdfast.node.cli.support.RevokeSupport;
 import io.holdfast.node.init.AccountSecrets;
@@ -113,8 +112,7 @@ public final class AccountSupport {
                 .filter(a -> a.name().equals(name))
                 .findFirst()
                 .orElseThrow(() ->
-                        new CliException(
-                                ExitCode.FAILED,
+                        CliException.failed(
                                 "There is no " + kind + " " + name + ".",
                                 "See: holdfast " + kind + " list."));
     }
@@ -122,15 +120,13 @@ public final class AccountSupport {
     /** Refuses a name that is taken, or that people would have trouble typing. */
     void requireAvailableName(String name) {
         if (!name.matches("[a-z0-9][a-z0-9._@-]{0,99}")) {
-            throw new CliException(
-                    ExitCode.USAGE,
+            throw CliException.usage(
                     "'" + name + "' is not a valid name.",
                     "Use up to 100 lower-case letters, digits and . _ @ -");
         }
         if (!findByName(name).isEmpty()
                 || OperatorCommand.findOperator(cluster, name).isPresent()) {
-            throw new CliException(
-                    ExitCode.FAILED,
+            throw CliException.failed(
                     "An operator, user or token named " + name + " already exists.",
                     "Choose another name. For a lost password: holdfast user set NAME --reset");
         }
@@ -200,8 +196,7 @@ public final class AccountSupport {
             }
             return leaf;
         } catch (GeneralSecurityException e) {
-            throw new CliException(
-                    ExitCode.REFUSED,
+            throw CliException.refused(
                     "This issuer did not issue "
                             + account.name()
                             + " the certificate listed in the cluster state: "
@@ -217,8 +212,7 @@ public final class AccountSupport {
         try {
             RevokeSupport.fetchRevocations(cluster).check(leaf);
         } catch (CertificateException e) {
-            throw new CliException(
-                    ExitCode.REFUSED,
+            throw CliException.refused(
                     "The key of " + old.name() + " is revoked.",
                     "Add --reset, which makes a new one.");
         }
@@ -349,8 +343,7 @@ public final class AccountSupport {
     /** Revokes an account's certificate, then deletes the account. In this order an interrupted call can be repeated. */
     Saved<AccountView> remove(AccountView account, String reason) {
         if (account.name().equals(cluster.context().operator())) {
-            throw new CliException(
-                    ExitCode.REFUSED,
+            throw CliException.refused(
                     "You are " + account.name() + ", and cannot remove your own account.",
                     "Ask another administrator.");
         }
@@ -369,10 +362,8 @@ public final class AccountSupport {
     static String readSecret(Path file) throws IOException {
         UnreadableFileExplainer.requireReadable(file);
         if (!Files.exists(file)) {
-            throw new CliException(
-                    ExitCode.USAGE,
-                    "There is no file " + file + ".",
-                    "Write one whose first line is the secret.");
+            throw CliException.usage(
+                    "There is no file " + file + ".", "Write one whose first line is the secret.");
         }
         try (InputStream in = Files.newInputStream(file)) {
             return TextFiles.firstLine(in.readNBytes(4096));

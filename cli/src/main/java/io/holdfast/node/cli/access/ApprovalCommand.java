@@ -111,8 +111,7 @@ public final class ApprovalCommand {
                     .filter(r -> r.id().equals(id))
                     .findFirst()
                     .orElseThrow(() ->
-                            new CliException(
-                                    ExitCode.FAILED,
+                            CliException.failed(
                                     "There is no request " + id + " for you.",
                                     "See: holdfast approval list."));
         }

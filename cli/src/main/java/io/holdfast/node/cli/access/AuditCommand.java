@@ -92,8 +92,7 @@ public final class AuditCommand {
         @Override
         public int run(ClusterClient cluster, CommandOutput output) {
             if (limit < 1 || limit > MAX_LIMIT) {
-                throw new CliException(
-                        ExitCode.USAGE,
+                throw CliException.usage(
                         "--limit " + limit + " is not 1 to " + MAX_LIMIT + ".",
                         "For all entries: holdfast audit export");
             }
@@ -205,8 +204,7 @@ public final class AuditCommand {
         @Override
         public int run(ClusterClient cluster, CommandOutput output) throws IOException {
             if (expectedHead != null && !expectedHead.matches("[1-9][0-9]{0,15}:[0-9a-f]{64}")) {
-                throw new CliException(
-                        ExitCode.USAGE,
+                throw CliException.usage(
                         "'" + expectedHead + "' is not a valid head.",
                         "Expected NUMBER:HASH, as holdfast audit verify prints it.");
             }
@@ -343,10 +341,8 @@ public final class AuditCommand {
         @Override
         public int run(ClusterClient cluster, CommandOutput output) {
             if (firstEntry < 1) {
-                throw new CliException(
-                        ExitCode.USAGE,
-                        "There is no entry " + firstEntry + ".",
-                        "Entries count from 1.");
+                throw CliException.usage(
+                        "There is no entry " + firstEntry + ".", "Entries count from 1.");
             }
             // Read everything from one node, since two nodes may have different chains.
             Map.Entry<AuditApi, AuditPage> node =
@@ -400,8 +396,7 @@ public final class AuditCommand {
 
         private static void requireWritten(PrintWriter out) {
             if (out.checkError()) {
-                throw new CliException(
-                        ExitCode.FAILED,
+                throw CliException.failed(
                         "The export is not complete: it could not be written.",
                         "Free up space, or export less with --from and --to.");
             }

@@ -138,8 +138,7 @@ public final class CertificatesCommand extends ApiCommand {
                                         issuer.renewForNode(
                                                 Pem.certificates(certificate.chain()), validity)));
                     } catch (CertificateException e) {
-                        throw new CliException(
-                                ExitCode.REFUSED,
+                        throw CliException.refused(
                                 "No node was renewed. A node claiming to be "
                                         + certificate.holder()
                                         + " requested more privileges than it has: "

@@ -49,8 +49,7 @@ public final class DownloadsCommand extends ApiCommand {
     public int run(ClusterClient cluster, CommandOutput output) {
         if (state != null) {
             if (!List.of("on", "off").contains(state) || allClients != clients.isEmpty()) {
-                throw new CliException(
-                        ExitCode.USAGE,
+                throw CliException.usage(
                         "Expected on or off, and then either clients or --all.",
                         "For example: holdfast downloads on db1");
             }

@@ -5,7 +5,6 @@ import io.holdfast.common.UnreadableFileExplainer;
 import io.holdfast.common.config.ConfigException;
 import io.holdfast.node.cli.support.CliException;
 import io.holdfast.node.cli.support.ClusterClient;
-import io.holdfast.node.cli.support.ExitCode;
 import io.holdfast.node.cli.support.MemberCaOptions;
 import io.holdfast.node.config.NodeConfig;
 import io.holdfast.node.init.ClusterFolderLayout;
@@ -40,8 +39,7 @@ public record EmergencyAccess(NodeConfig node, Path home, CertificateAuthority m
         NodeConfig node = NodeConfig.load(file);
         Path home = node.file().resolveSibling("");
         if (!Files.isDirectory(ClusterFolderLayout.memberCaFolder(home))) {
-            throw new CliException(
-                    ExitCode.FAILED,
+            throw CliException.failed(
                     "Node "
                             + node.node()
                             + " has no encrypted issuer in "

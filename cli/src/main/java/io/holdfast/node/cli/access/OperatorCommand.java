@@ -122,16 +122,14 @@ public final class OperatorCommand {
             if (before.isPresent()
                     && revocations.revokedUntil(subject).isEmpty()
                     && invitations.findUnused(subject).isEmpty()) {
-                throw new CliException(
-                        ExitCode.FAILED,
+                throw CliException.failed(
                         "Operator " + name + " already exists.",
                         "Choose another name, or revoke that one first: holdfast operator revoke "
                                 + name);
             }
             if (cluster.read(api -> api.resources(Resource.Type.ACCOUNT.word())).stream()
                     .anyMatch(account -> account.name().equals(name))) {
-                throw new CliException(
-                        ExitCode.FAILED,
+                throw CliException.failed(
                         "A user or token named " + name + " already exists.",
                         "Choose another name.");
             }
@@ -199,10 +197,8 @@ public final class OperatorCommand {
         @Override
         public int run(ClusterClient cluster, CommandOutput output) {
             if (findOperator(cluster, name).isEmpty()) {
-                throw new CliException(
-                        ExitCode.FAILED,
-                        "There is no operator " + name + ".",
-                        "See: holdfast operator list.");
+                throw CliException.failed(
+                        "There is no operator " + name + ".", "See: holdfast operator list.");
             }
             return RevokeSupport.confirmAndRevoke(
                     cluster,

@@ -231,8 +231,7 @@ public final class OwnerCommand {
         public int run(ClusterClient cluster, CommandOutput output)
                 throws IOException, CertificateException {
             if (allOwners == (name != null)) {
-                throw new CliException(
-                        ExitCode.USAGE, "Missing owner.", "Name an owner, or give --all.");
+                throw CliException.usage("Missing owner.", "Name an owner, or give --all.");
             }
             Map<String, List<Resource>> clients =
                     cluster.read(api -> api.resources(Resource.Type.CLIENT.word())).stream()
@@ -254,8 +253,7 @@ public final class OwnerCommand {
                                             : owner.name().equals(name))
                             .toList();
             if (owners.isEmpty()) {
-                throw new CliException(
-                        ExitCode.FAILED,
+                throw CliException.failed(
                         allOwners
                                 ? "No owner has several clients, or a permit."
                                 : "There is no owner " + name + ".",

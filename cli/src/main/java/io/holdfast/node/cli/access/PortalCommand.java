@@ -65,8 +65,7 @@ public final class PortalCommand implements Callable<Integer> {
     @Override
     public Integer call() throws Exception {
         if (config == null) {
-            throw new CliException(
-                    ExitCode.USAGE,
+            throw CliException.usage(
                     "Which portal? Name its configuration with --config.",
                     "To create one: holdfast portal add --help");
         }
@@ -76,8 +75,7 @@ public final class PortalCommand implements Callable<Integer> {
         ServiceLoader.load(PortalRunner.class)
                 .findFirst()
                 .orElseThrow(() ->
-                        new CliException(
-                                ExitCode.FAILED,
+                        CliException.failed(
                                 "The portal's program is not on the class path.",
                                 "Start it with the script, and give --config first."))
                 .run(read);
@@ -102,8 +100,7 @@ public final class PortalCommand implements Callable<Integer> {
                 .findFirst()
                 .map(PortalCommand::urlOf)
                 .orElseThrow(() ->
-                        new CliException(
-                                ExitCode.FAILED,
+                        CliException.failed(
                                 "A data owner signs in at a portal, and there is none; nothing was done.",
                                 "Create one first: holdfast portal add --help"));
     }
@@ -155,8 +152,7 @@ public final class PortalCommand implements Callable<Integer> {
             List<Endpoint> nodes =
                     cluster.context().nodes().stream().map(OperatorContext.Node::rest).toList();
             if (nodes.stream().anyMatch(node -> node.host().equalsIgnoreCase(at.host()))) {
-                throw new CliException(
-                        ExitCode.USAGE,
+                throw CliException.usage(
                         at.host()
                                 + " is a node's host: browsers would send this portal the cookies of that node's console.",
                         "Give the portal a name or an address of its own.");
@@ -166,22 +162,17 @@ public final class PortalCommand implements Callable<Integer> {
                             .filter(portal -> portal.name().equals(name))
                             .findFirst();
             if (old.isEmpty() && renew) {
-                throw new CliException(
-                        ExitCode.FAILED,
-                        "There is no portal " + name + ".",
-                        "See: holdfast portal list.");
+                throw CliException.failed(
+                        "There is no portal " + name + ".", "See: holdfast portal list.");
             }
             if (old.isPresent() && !renew) {
-                throw new CliException(
-                        ExitCode.FAILED,
+                throw CliException.failed(
                         "Portal " + name + " already exists.",
                         "Choose another name. For a new certificate, add --renew.");
             }
             if (ClusterFolderLayout.isOccupied(home)) {
-                throw new CliException(
-                        ExitCode.USAGE,
-                        "Folder " + home + " is not empty.",
-                        "Name a new one with --folder.");
+                throw CliException.usage(
+                        "Folder " + home + " is not empty.", "Name a new one with --folder.");
             }
             MemberCredentials own =
                     caOptions
@@ -281,8 +272,7 @@ public final class PortalCommand implements Callable<Integer> {
                             .filter(p -> p.name().equals(name))
                             .findFirst()
                             .orElseThrow(() ->
-                                    new CliException(
-                                            ExitCode.FAILED,
+                                    CliException.failed(
                                             "There is no portal " + name + ".",
                                             "See: holdfast portal list."));
             confirmation.require(

@@ -50,8 +50,7 @@ public final class SsoCommand {
     static ResourceView requireConfig(ClusterClient cluster, boolean portal) {
         return findConfig(cluster, portal)
                 .orElseThrow(() ->
-                        new CliException(
-                                ExitCode.FAILED,
+                        CliException.failed(
                                 portal
                                         ? "The portals have no single sign-on."
                                         : "This cluster has no single sign-on.",
@@ -131,8 +130,7 @@ public final class SsoCommand {
         public int run(ClusterClient cluster, CommandOutput output) throws IOException {
             String pem = caFile == null ? "" : Pem.text(Pem.readCertificates(caFile));
             if (pem.length() > MAX_PEM_BYTES) {
-                throw new CliException(
-                        ExitCode.USAGE,
+                throw CliException.usage(
                         caFile + " has too many certificates.",
                         "Use a file with only the provider's CA certificate.");
             }
@@ -140,8 +138,7 @@ public final class SsoCommand {
             if (findConfig(cluster, !audience.portal)
                     .filter(other -> SsoConfig.of(other.info()).isSameClient(open))
                     .isPresent()) {
-                throw new CliException(
-                        ExitCode.USAGE,
+                throw CliException.usage(
                         "Console and portals must not be the same client of the provider: a compromised portal could catch an administrator's code.",
                         "Create another client there, and name it with --client-id.");
             }

@@ -83,8 +83,7 @@ public final class TokenCommand {
             Duration validity = TimeSpan.parse(validFor);
             if (!validity.isPositive()
                     || validity.compareTo(ClusterFolderCreator.MEMBER_VALIDITY) > 0) {
-                throw new CliException(
-                        ExitCode.USAGE,
+                throw CliException.usage(
                         "A token cannot be valid for " + validFor + ".",
                         "Give --valid a time of at most 730d.");
             }

@@ -114,8 +114,7 @@ public final class UserCommand {
                 String password = AccountSupport.readSecret(passwordFile);
                 UserAccount.passwordWeakness(account.name(), password)
                         .ifPresent(why -> {
-                            throw new CliException(
-                                    ExitCode.USAGE, why, "Choose another one; nothing was done.");
+                            throw CliException.usage(why, "Choose another one; nothing was done.");
                         });
                 account =
                         account.withPassword(
@@ -149,8 +148,7 @@ public final class UserCommand {
                 String person,
                 boolean isOwner) {
             if (passwordFile != null || person.isBlank()) {
-                throw new CliException(
-                        ExitCode.USAGE,
+                throw CliException.usage(
                         "A user with --sso cannot also have a password.",
                         "For provider outages, add a second user with a password.");
             }
@@ -159,8 +157,7 @@ public final class UserCommand {
                             !u.name().equals(name)
                                     && person.equalsIgnoreCase(u.signOn())
                                     && Rights.parse(u.rights()).isOwner() == isOwner)) {
-                throw new CliException(
-                        ExitCode.FAILED,
+                throw CliException.failed(
                         "Another user signs in as " + person + ".",
                         "See: holdfast user list --json");
             }
@@ -242,8 +239,7 @@ public final class UserCommand {
                             || credentialOptions.ssoIdentity != null;
             Optional<Rights> wanted = Optional.ofNullable(role).map(Rights::parse);
             if (!needsNewKey && wanted.isEmpty()) {
-                throw new CliException(
-                        ExitCode.USAGE, "Nothing is to be changed.", "Give --role or --reset.");
+                throw CliException.usage("Nothing is to be changed.", "Give --role or --reset.");
             }
             AccountSupport accounts = new AccountSupport(cluster);
             wanted.ifPresent(rights -> OperatorCommand.warnOfEmptyScopes(cluster, rights, output));
@@ -277,8 +273,7 @@ public final class UserCommand {
             if (wanted.orElseThrow().isOwner()
                     != CertifiedRights.ofOrNone(AccountSupport.verifiedCertificate(old, opened))
                             .isOwner()) {
-                throw new CliException(
-                        ExitCode.USAGE,
+                throw CliException.usage(
                         "A user who moves between portal and console needs a new password; nothing was done.",
                         "Add --reset.");
             }

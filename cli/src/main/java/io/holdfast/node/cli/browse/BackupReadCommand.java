@@ -9,7 +9,6 @@ import io.holdfast.node.cli.selection.BackupSelection;
 import io.holdfast.node.cli.support.CliException;
 import io.holdfast.node.cli.support.CommandOutput;
 import io.holdfast.node.cli.support.CommonOptions;
-import io.holdfast.node.cli.support.ExitCode;
 import io.holdfast.standard.ClientResource;
 import io.holdfast.standard.Source;
 import java.io.IOException;
@@ -95,8 +94,7 @@ abstract class BackupReadCommand implements Callable<Integer> {
 
     /** Returns the error for a selected path that the backup does not contain. */
     static CliException notInBackup(BackupSelection choice) {
-        return new CliException(
-                ExitCode.FAILED,
+        return CliException.failed(
                 choice.absolutePath() + " is not in backup " + choice.piece().piece() + ".",
                 "Choose another backup, or list this one; see: holdfast ls --help");
     }

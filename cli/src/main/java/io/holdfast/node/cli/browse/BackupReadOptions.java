@@ -7,7 +7,6 @@ import io.holdfast.node.cli.support.CliException;
 import io.holdfast.node.cli.support.ClusterClient;
 import io.holdfast.node.cli.support.CommandOutput;
 import io.holdfast.node.cli.support.CommonOptions;
-import io.holdfast.node.cli.support.ExitCode;
 import java.io.IOException;
 import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
@@ -73,8 +72,7 @@ final class BackupReadOptions {
         try {
             return ClientKeysFile.load(AgentConfig.load(config).identityDir());
         } catch (AgentConfig.Invalid e) {
-            throw new CliException(
-                    ExitCode.FAILED,
+            throw CliException.failed(
                     e.problems().getFirst().replaceFirst(";.*", "") + ".",
                     "Name the file that the agent is started with.");
         }

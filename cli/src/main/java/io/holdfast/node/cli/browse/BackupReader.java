@@ -19,7 +19,6 @@ import io.holdfast.node.api.PieceView;
 import io.holdfast.node.cli.selection.BackupSelection;
 import io.holdfast.node.cli.support.CliException;
 import io.holdfast.node.cli.support.CliFormat;
-import io.holdfast.node.cli.support.ExitCode;
 import io.holdfast.node.cli.support.PassphraseReader;
 import io.holdfast.reader.ReadOnlyStorage;
 import io.holdfast.standard.CatalogRecord;
@@ -156,10 +155,8 @@ final class BackupReader implements Closeable {
             return new Unlocked(
                     header.id(), _ -> root, new ReadOnlyStorage(header, source.frames(backup)));
         } catch (WrongKey e) {
-            throw new CliException(
-                    ExitCode.FAILED,
-                    "Cannot open " + e.getMessage() + ".",
-                    "Choose another backup.");
+            throw CliException.failed(
+                    "Cannot open " + e.getMessage() + ".", "Choose another backup.");
         }
     }
 
@@ -180,8 +177,7 @@ final class BackupReader implements Closeable {
                         piece.storage(),
                         entry -> {
                             if (entries.size() == MAX_LISTED_ENTRIES) {
-                                throw new CliException(
-                                        ExitCode.FAILED,
+                                throw CliException.failed(
                                         "That is more than "
                                                 + CliFormat.count(MAX_LISTED_ENTRIES)
                                                 + " entries.",
@@ -221,8 +217,7 @@ final class BackupReader implements Closeable {
             try {
                 key = source.unlock(header.domain(), passphrase());
             } catch (WrongPassphrase e) {
-                throw new CliException(
-                        ExitCode.FAILED,
+                throw CliException.failed(
                         "The passphrase does not open the backups of client "
                                 + header.record().clientName()
                                 + "; nothing was read.",

@@ -78,19 +78,15 @@ public final class CatCommand extends BackupReadCommand {
     @Override
     void validateOptions(CommandOutput output) throws IOException {
         if (archive != null && output.isJson()) {
-            throw new CliException(
-                    ExitCode.USAGE,
-                    "--archive and --json cannot be combined.",
-                    "Omit one of them.");
+            throw CliException.usage(
+                    "--archive and --json cannot be combined.", "Omit one of them.");
         }
         Path stdout = Path.of("/proc/self/fd/1");
         if (archive != null
                 && Files.isSymbolicLink(stdout)
                 && Files.readSymbolicLink(stdout).toString().matches("/dev/(pts/|tty).*")) {
-            throw new CliException(
-                    ExitCode.USAGE,
-                    "An archive is not written to a terminal.",
-                    "Redirect it: > FILE");
+            throw CliException.usage(
+                    "An archive is not written to a terminal.", "Redirect it: > FILE");
         }
     }
 
@@ -130,8 +126,7 @@ public final class CatCommand extends BackupReadCommand {
             out.flush();
             return whole ? code : ExitCode.INCOMPLETE;
         } catch (StoreException e) {
-            throw new CliException(
-                    ExitCode.FAILED,
+            throw CliException.failed(
                     "The output is incomplete. " + ErrorText.of(e) + ".",
                     "To get all that is intact, see: holdfast extract --help");
         }
@@ -144,8 +139,7 @@ public final class CatCommand extends BackupReadCommand {
             PieceReader piece, ManifestEntry file, BackupSelection choice) throws IOException {
         requireFile(file, choice.absolutePath());
         if (file.size() > MAX_JSON_BYTES) {
-            throw new CliException(
-                    ExitCode.USAGE,
+            throw CliException.usage(
                     choice.absolutePath()
                             + " is larger than "
                             + CliFormat.bytes(MAX_JSON_BYTES)
@@ -165,16 +159,14 @@ public final class CatCommand extends BackupReadCommand {
         switch (entry.type()) {
             case FILE -> {}
             case SYMLINK ->
-                    throw new CliException(
-                            ExitCode.USAGE,
+                    throw CliException.usage(
                             path
                                     + " is a symbolic link to "
                                     + PathEscaper.of(entry.linkTarget())
                                     + ".",
                             "Name the file that it points to.");
             default ->
-                    throw new CliException(
-                            ExitCode.USAGE,
+                    throw CliException.usage(
                             path
                                     + (entry.type() == ManifestEntry.Type.DIRECTORY
                                             ? " is a folder."

@@ -11,7 +11,6 @@ import io.holdfast.node.api.PieceView;
 import io.holdfast.node.cli.selection.BackupSelection;
 import io.holdfast.node.cli.support.CliException;
 import io.holdfast.node.cli.support.ClusterClient;
-import io.holdfast.node.cli.support.ExitCode;
 import io.holdfast.node.cli.support.PagedPieceFetcher;
 import io.holdfast.node.init.DomainKeyOpener;
 import io.holdfast.node.init.ReadGrantInputs;
@@ -102,8 +101,7 @@ final class ClusterBackups implements BackupSource {
                         .filter(one -> one.domain().equals(domain))
                         .findFirst()
                         .orElseThrow(() ->
-                                new CliException(
-                                        ExitCode.FAILED,
+                                CliException.failed(
                                         "The cluster shows no key of dedup domain " + domain + ".",
                                         "Ask an administrator, or see: holdfast status."));
         return DomainKeyOpener.of(all, passphrase).open(key).recoveryKey();

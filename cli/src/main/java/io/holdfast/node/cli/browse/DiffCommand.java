@@ -85,8 +85,7 @@ public final class DiffCommand extends BackupReadCommand {
                         ? previousBackup(backups.source(), newer)
                         : select(backups.source(), from);
         if (!older.absolutePath().equals(newer.absolutePath())) {
-            throw new CliException(
-                    ExitCode.USAGE,
+            throw CliException.usage(
                     "One backup is of "
                             + older.piece().dataPiece()
                             + ", the other of "
@@ -95,8 +94,7 @@ public final class DiffCommand extends BackupReadCommand {
                     "Name a path that both have: CLIENT:/PATH.");
         }
         if (older.piece().piece().equals(newer.piece().piece())) {
-            throw new CliException(
-                    ExitCode.FAILED,
+            throw CliException.failed(
                     "There is nothing to compare: both are the backup of "
                             + describe(newer.piece())
                             + ".",
@@ -150,8 +148,7 @@ public final class DiffCommand extends BackupReadCommand {
                                 backup.backupTime().micros() < newer.piece().backupTime().micros())
                         .toList();
         if (earlier.isEmpty()) {
-            throw new CliException(
-                    ExitCode.FAILED,
+            throw CliException.failed(
                     "Client "
                             + newer.piece().clientName()
                             + " has no backup before "

@@ -89,8 +89,7 @@ public final class FindCommand extends ApiCommand {
     @Override
     public int runLocally(CommandOutput output) throws Exception {
         if (limit < 1 || limit > FileNameSearchPattern.MAX_PATHS) {
-            throw new CliException(
-                    ExitCode.USAGE,
+            throw CliException.usage(
                     "--limit is " + limit + ".",
                     "Give 1 to " + FileNameSearchPattern.MAX_PATHS + ".");
         }

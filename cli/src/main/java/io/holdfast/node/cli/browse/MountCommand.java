@@ -52,8 +52,7 @@ public final class MountCommand extends BackupReadCommand {
         return FuseFileSystem.findLibrary()
                 .filter(_ -> Files.exists(Path.of("/dev/fuse")))
                 .orElseThrow(() ->
-                        new CliException(
-                                ExitCode.FAILED,
+                        CliException.failed(
                                 "This machine has no FUSE: libfuse3 or /dev/fuse is missing.",
                                 "Install the package fuse3; in a container, add the device. Without it: holdfast extract --help"));
     }
@@ -62,10 +61,8 @@ public final class MountCommand extends BackupReadCommand {
     void validateOptions(CommandOutput output) throws IOException {
         var _ = requireFuseLibrary();
         if (!Files.isDirectory(mountPoint) || ClusterFolderLayout.isOccupied(mountPoint)) {
-            throw new CliException(
-                    ExitCode.USAGE,
-                    mountPoint + " is not an empty folder.",
-                    "Create one, and name that.");
+            throw CliException.usage(
+                    mountPoint + " is not an empty folder.", "Create one, and name that.");
         }
     }
 
@@ -73,8 +70,7 @@ public final class MountCommand extends BackupReadCommand {
     int run(BackupReader backups, CommandOutput output) throws IOException, InterruptedException {
         List<PieceView> shown = backups.listBackups(client);
         if (shown.isEmpty()) {
-            throw new CliException(
-                    ExitCode.FAILED,
+            throw CliException.failed(
                     "There are no backups" + (client == null ? "." : " of " + client + "."),
                     "See: holdfast backups");
         }

@@ -102,8 +102,7 @@ final class StoreBackups implements BackupSource {
                 .filter(candidate -> Files.isDirectory(candidate.resolve("packs")))
                 .findFirst()
                 .orElseThrow(() ->
-                        new CliException(
-                                ExitCode.FAILED,
+                        CliException.failed(
                                 "There is no store at " + location + ".",
                                 "Name the folder that has the file STORE and the folder packs; on a node, it is nodes/ID/data/store."));
     }
@@ -230,8 +229,7 @@ final class StoreBackups implements BackupSource {
     }
 
     private static CliException notFound(String which) {
-        return new CliException(
-                ExitCode.FAILED, "The store has no backup " + which + ".", LIST_BACKUPS_HINT);
+        return CliException.failed("The store has no backup " + which + ".", LIST_BACKUPS_HINT);
     }
 
     @Override
@@ -246,8 +244,7 @@ final class StoreBackups implements BackupSource {
                         name, listBackups(name).stream(), path, at, output::note);
             } catch (CliException e) {
                 throw e.exitCode() == ExitCode.FAILED
-                        ? new CliException(
-                                ExitCode.FAILED, String.valueOf(e.getMessage()), LIST_BACKUPS_HINT)
+                        ? CliException.failed(String.valueOf(e.getMessage()), LIST_BACKUPS_HINT)
                         : e;
             }
         }
@@ -278,8 +275,7 @@ final class StoreBackups implements BackupSource {
             }
         }
         if (mbr == null) {
-            throw new CliException(
-                    ExitCode.FAILED,
+            throw CliException.failed(
                     "The store has no key of this backup: its file KEYS is missing, or no node newer than release 0.2 has opened it.",
                     "Add --mbr FILE, a copy of any node's mbr.json.");
         }
@@ -300,8 +296,7 @@ final class StoreBackups implements BackupSource {
                 }
             }
         }
-        throw new CliException(
-                ExitCode.FAILED,
+        throw CliException.failed(
                 "The store has no key of this backup, neither in its file KEYS nor in RECORD.",
                 "Add another store of the cluster with --store.");
     }

@@ -116,8 +116,7 @@ public final class VersionsCommand extends ApiCommand {
 
     private String path() {
         if (!file.contains(":/")) {
-            throw new CliException(
-                    ExitCode.USAGE, "'" + file + "' names no file.", "Name one: CLIENT:/PATH.");
+            throw CliException.usage("'" + file + "' names no file.", "Name one: CLIENT:/PATH.");
         }
         return file.substring(file.indexOf(':') + 1);
     }
@@ -168,10 +167,8 @@ public final class VersionsCommand extends ApiCommand {
 
     private void addVersion(List<Version> versions, BackupSelection choice, List<EntryView> found) {
         if (found.size() != 1 || !isRequestedFile(found.getFirst(), choice)) {
-            throw new CliException(
-                    ExitCode.USAGE,
-                    file + " is a folder.",
-                    "Name a file in it; see: holdfast ls " + file + ".");
+            throw CliException.usage(
+                    file + " is a folder.", "Name a file in it; see: holdfast ls " + file + ".");
         }
         EntryView entry = found.getFirst();
         Moment time = choice.piece().backupTime();

@@ -3,7 +3,6 @@ package io.holdfast.node.cli.clients;
 import io.holdfast.agent.AgentMain;
 import io.holdfast.common.UnreadableFileExplainer;
 import io.holdfast.node.cli.support.CliException;
-import io.holdfast.node.cli.support.ExitCode;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -31,8 +30,7 @@ public final class AgentCommand implements Callable<Integer> {
     public Integer call() throws IOException {
         UnreadableFileExplainer.requireReadable(config);
         if (!Files.isRegularFile(config)) {
-            throw new CliException(
-                    ExitCode.USAGE,
+            throw CliException.usage(
                     "There is no configuration " + config + ".",
                     "Name the agent.json that client add wrote: DIR/agents/NAME-local/agent.json.");
         }

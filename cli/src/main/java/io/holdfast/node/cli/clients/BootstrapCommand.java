@@ -156,15 +156,13 @@ public final class BootstrapCommand {
                     Optional.ofNullable(agentArchive)
                             .or(Invitation::agentArchive)
                             .orElseThrow(() ->
-                                    new CliException(
-                                            ExitCode.USAGE,
+                                    CliException.usage(
                                             "This installation has no agent archive; nothing was done.",
                                             "In a checkout, run ops/package, and give: --agent target/package/holdfast-agent-linux-x64.tar.gz"));
             try (InputStream _ = new GZIPInputStream(Files.newInputStream(archive))) {
                 return archive;
             } catch (ZipException | EOFException e) {
-                throw new CliException(
-                        ExitCode.USAGE,
+                throw CliException.usage(
                         archive + " is not an agent archive; nothing was done.",
                         "Name a file holdfast-agent-linux-x64.tar.gz.");
             }
@@ -177,8 +175,7 @@ public final class BootstrapCommand {
                             .filter(client -> client.name().equals(name))
                             .findFirst()
                             .orElseThrow(() ->
-                                    new CliException(
-                                            ExitCode.FAILED,
+                                    CliException.failed(
                                             "There is no client " + name + ".",
                                             "To add it, specify what to back up: --source /srv"));
             Resource client = view.toResource();
@@ -209,8 +206,7 @@ public final class BootstrapCommand {
                     PosixFilePermissions.asFileAttribute(
                             PosixFilePermissions.fromString("rwx------")));
         } catch (FileAlreadyExistsException e) {
-            throw new CliException(
-                    ExitCode.FAILED,
+            throw CliException.failed(
                     file + " already exists; nothing was done.",
                     "Delete it, or name another with --out.");
         }

@@ -183,14 +183,11 @@ public final class ClientCommand {
         private int addAll(Path file, ClusterClient cluster, CommandOutput output)
                 throws Exception {
             if (!name.isEmpty()) {
-                throw new CliException(
-                        ExitCode.USAGE,
-                        "NAME and --from cannot be combined.",
-                        "Use only one of them.");
+                throw CliException.usage(
+                        "NAME and --from cannot be combined.", "Use only one of them.");
             }
             if (isPrivate) {
-                throw new CliException(
-                        ExitCode.USAGE,
+                throw CliException.usage(
                         "--private is for one client, and --from adds many.",
                         "Add them, then: holdfast client set NAME --private");
             }
@@ -250,8 +247,7 @@ public final class ClientCommand {
             List<ResourceView> others =
                     cluster.read(api -> api.resources(Resource.Type.CLIENT.word()));
             if (others.stream().anyMatch(r -> r.name().equals(name))) {
-                throw new CliException(
-                        ExitCode.FAILED,
+                throw CliException.failed(
                         "Client " + name + " already exists.",
                         "Choose another name. For a new join command: holdfast client enrol "
                                 + name);
@@ -263,8 +259,7 @@ public final class ClientCommand {
                             .sorted()
                             .toList();
             if (!groups.contains(group)) {
-                throw new CliException(
-                        ExitCode.FAILED,
+                throw CliException.failed(
                         "There is no group " + group + "; client " + name + " was not added.",
                         groups.isEmpty()
                                 ? "No groups yet. A new cluster creates its default"
@@ -289,8 +284,7 @@ public final class ClientCommand {
                 return addAll(csvFile, cluster, output);
             }
             if (dryRun) {
-                throw new CliException(
-                        ExitCode.USAGE,
+                throw CliException.usage(
                         "--dry-run needs --from; nothing was added.",
                         "Name a CSV file with --from, or omit --dry-run.");
             }
@@ -359,8 +353,7 @@ public final class ClientCommand {
         Set<Endpoint> taken = new LinkedHashSet<>(addresses(other));
         taken.retainAll(addresses(added));
         if (!other.retired() && !taken.isEmpty()) {
-            throw new CliException(
-                    ExitCode.FAILED,
+            throw CliException.failed(
                     "Address "
                             + taken.iterator().next()
                             + " is already used by client "
@@ -431,20 +424,17 @@ public final class ClientCommand {
             }
             Site one = site == null ? Site.DR : Site.ofWord(site);
             if (writeFolders || one == Site.WITNESS || (one == Site.LOCAL && drAddress != null)) {
-                throw new CliException(
-                        ExitCode.USAGE,
+                throw CliException.usage(
                         "These options cannot be combined.",
                         "Give one of --site local, --site dr, --dr-address and --folder.");
             }
             if (one == Site.DR && ClientResource.of(client).drAddress().isEmpty()) {
-                throw new CliException(
-                        ExitCode.USAGE,
+                throw CliException.usage(
                         "Client " + client.name() + " has no address at DR.",
                         "Give it one with --dr-address.");
             }
             if (RevokeSupport.isRevoked(cluster, client)) {
-                throw new CliException(
-                        ExitCode.REFUSED,
+                throw CliException.refused(
                         "Client " + client.name() + " was revoked: its secret may be compromised.",
                         "Give all its agents a new one: holdfast client enrol " + client.name());
             }
@@ -687,8 +677,7 @@ public final class ClientCommand {
 
     static void requireValidName(String name) {
         if (!name.matches("[A-Za-z0-9][A-Za-z0-9._-]{0,62}")) {
-            throw new CliException(
-                    ExitCode.USAGE,
+            throw CliException.usage(
                     "'" + name + "' is not a valid client name: it is used as a folder name.",
                     "Use letters, digits, '.', '_' and '-', at most 63.");
         }

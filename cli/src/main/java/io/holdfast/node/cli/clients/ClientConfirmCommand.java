@@ -59,10 +59,8 @@ final class ClientConfirmCommand extends ApiCommand {
     @Override
     public int run(ClusterClient cluster, CommandOutput output) {
         if (always && undoAlways) {
-            throw new CliException(
-                    ExitCode.USAGE,
-                    "--always and --undo-always cannot be combined.",
-                    "Give one of them.");
+            throw CliException.usage(
+                    "--always and --undo-always cannot be combined.", "Give one of them.");
         }
         var request =
                 new LifetimeApi.Confirmation(

@@ -122,8 +122,7 @@ final class ClientImport {
             ChangeImpactPrinter impact =
                     ChangeImpactPrinter.of(cluster, new Requests.Changes(batch, List.of()));
             if (!impact.forecast().refused().isEmpty()) {
-                throw new CliException(
-                        ExitCode.REFUSED,
+                throw CliException.refused(
                         impact.formatRefusals().strip(),
                         "No client was added. Correct that first.");
             }

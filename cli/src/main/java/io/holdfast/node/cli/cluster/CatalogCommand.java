@@ -51,8 +51,7 @@ public final class CatalogCommand {
             StatusView.Member member =
                     NodeCommand.requireMember(cluster.read(api -> api.status()), node);
             if (fields.containsKey("address") || !member.site().equals(Site.LOCAL.word())) {
-                throw new CliException(
-                        ExitCode.USAGE,
+                throw CliException.usage(
                         fields.containsKey("address")
                                 ? "--node and --address cannot be combined."
                                 : "Node " + node + " is of site " + member.site() + ".",

@@ -133,8 +133,7 @@ public final class InitCommand implements Callable<Integer> {
     static void requireNoPorts(String option, List<String> hosts, String portOption) {
         for (String host : hosts) {
             if (host.matches("[^:]*:[0-9]+|\\[.*\\]:[0-9]+")) {
-                throw new CliException(
-                        ExitCode.USAGE,
+                throw CliException.usage(
                         option + " takes a host without a port, and " + host + " has one.",
                         portOption.isEmpty()
                                 ? "Omit the port."
@@ -147,8 +146,7 @@ public final class InitCommand implements Callable<Integer> {
     public Integer call() throws Exception {
         boolean example = local.isEmpty();
         if (example && !dr.isEmpty()) {
-            throw new CliException(
-                    ExitCode.USAGE,
+            throw CliException.usage(
                     "--dr requires --local: site local has no hosts.",
                     "Name both sites' hosts; or neither, for a cluster on this machine alone.");
         }
@@ -156,8 +154,7 @@ public final class InitCommand implements Callable<Integer> {
             profile = !example && dr.isEmpty() ? Mbr.ONE_SITE : "p2-small";
         }
         if (!example && dr.isEmpty() && !profile.equals(Mbr.ONE_SITE)) {
-            throw new CliException(
-                    ExitCode.USAGE,
+            throw CliException.usage(
                     "This profile requires --dr: site DR has no hosts.",
                     "Name its hosts; or omit --profile, to begin with one site.");
         }

@@ -52,10 +52,8 @@ public final class NodeCommand {
                 .filter(m -> m.node().equals(node))
                 .findFirst()
                 .orElseThrow(() ->
-                        new CliException(
-                                ExitCode.FAILED,
-                                "There is no node " + node + ".",
-                                "See: holdfast node list."));
+                        CliException.failed(
+                                "There is no node " + node + ".", "See: holdfast node list."));
     }
 
     private static void requireKnown(ClusterClient cluster, String node) {
@@ -207,8 +205,7 @@ public final class NodeCommand {
                             .resolve("node.yml");
             UnreadableFileExplainer.requireReadable(file);
             if (!Files.isRegularFile(file)) {
-                throw new CliException(
-                        ExitCode.FAILED,
+                throw CliException.failed(
                         "There is no file " + file + ".",
                         "Name the folder created by init with --cluster-dir; it has the nodes' folders.");
             }

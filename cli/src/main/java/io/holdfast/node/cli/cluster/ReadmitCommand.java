@@ -152,8 +152,7 @@ public final class ReadmitCommand extends ApiCommand {
             }
         }
         if (!unknown.isEmpty()) {
-            throw new CliException(
-                    ExitCode.USAGE,
+            throw CliException.usage(
                     "--lost "
                             + String.join(", ", unknown)
                             + ": the context lists no such other node of site "
@@ -164,9 +163,7 @@ public final class ReadmitCommand extends ApiCommand {
     }
 
     private static CliException refusal(NodeConfig config, String why, String next) {
-        return new CliException(
-                ExitCode.REFUSED,
-                "Node " + config.node() + " is not readmitted: " + why + ".",
-                next);
+        return CliException.refused(
+                "Node " + config.node() + " is not readmitted: " + why + ".", next);
     }
 }

@@ -56,8 +56,7 @@ public final class RecoveryCommands {
         if (at.isUnresolved()
                 || at.getAddress().isAnyLocalAddress()
                 || !MbrNodeBootstrap.canBind(BindAddressChooser.bindHost(named.host()))) {
-            throw new CliException(
-                    ExitCode.USAGE,
+            throw CliException.usage(
                     given + " is not a name or address of this machine; nothing was done.",
                     "Give it that address, or make the name resolve, first.");
         }
@@ -126,8 +125,7 @@ public final class RecoveryCommands {
                 from = StoreKeysFile.copyPaths(store).getFirst();
                 text = readMbrFromStore(store);
             } else {
-                throw new CliException(
-                        ExitCode.USAGE,
+                throw CliException.usage(
                         "Missing --mbr FILE or --store DIR.",
                         "Name a copy of any node's mbr.json, or a store, which carries one.");
             }
@@ -141,8 +139,7 @@ public final class RecoveryCommands {
                 return UnlockedMbr.open(
                         text, from, passphrase, InstantSource.system(), new SecureRandom());
             } catch (WrongPassphrase e) {
-                throw new CliException(
-                        ExitCode.FAILED,
+                throw CliException.failed(
                         "The passphrase does not open the keys in " + from + "; nothing was done.",
                         "An MBR opens with the passphrases that the cluster had when it was copied. Use one of those, or a newer copy. A store carries one: --store DIR, without --mbr.");
             } finally {
@@ -155,8 +152,7 @@ public final class RecoveryCommands {
             return StoreKeysFile.read(store, why::add)
                     .map(StoreKeysFile::mbr)
                     .orElseThrow(() ->
-                            new CliException(
-                                    ExitCode.USAGE,
+                            CliException.usage(
                                     why.toString(),
                                     "Add --mbr FILE, a copy of any node's mbr.json."));
         }
@@ -310,8 +306,7 @@ public final class RecoveryCommands {
             UnreadableFileExplainer.requireReadable(yaml);
             NodeConfig config = Files.isRegularFile(yaml) ? NodeConfig.load(yaml) : null;
             if (config == null || !config.node().equals(node)) {
-                throw new CliException(
-                        ExitCode.USAGE,
+                throw CliException.usage(
                         "There is no configuration of node " + node + " at " + yaml + ".",
                         "Run this on the node's machine, or name its node.yml with --config. If its folder is lost: holdfast recover --help");
             }
@@ -355,8 +350,7 @@ public final class RecoveryCommands {
         void run(RecoveryRunner runner, RecoveryReport report, CommandOutput output)
                 throws Exception {
             if (sampleCount < 0) {
-                throw new CliException(
-                        ExitCode.USAGE, "--pieces is " + sampleCount + ".", "Give 0 or more.");
+                throw CliException.usage("--pieces is " + sampleCount + ".", "Give 0 or more.");
             }
             try (UnlockedMbr mbr = mbrOptions.open(store)) {
                 runner.verify(mbr, Optional.ofNullable(store), sampleCount, report);
@@ -464,8 +458,7 @@ public final class RecoveryCommands {
             if (mariaDb.isPresent()
                     ? !targetDatabase.startsWith("jdbc:mariadb://")
                     : !targetDatabase.equals("sqlite")) {
-                throw new CliException(
-                        ExitCode.USAGE,
+                throw CliException.usage(
                         "--to takes sqlite alone, or jdbc:mariadb://HOST:PORT/DATABASE with --password-file.",
                         "See: holdfast catalog move --help");
             }

@@ -3,7 +3,6 @@ package io.holdfast.node.cli.cluster;
 import io.holdfast.common.UnreadableFileExplainer;
 import io.holdfast.node.cli.spi.ServerRunner;
 import io.holdfast.node.cli.support.CliException;
-import io.holdfast.node.cli.support.ExitCode;
 import io.holdfast.node.config.MbrNodeBootstrap;
 import io.holdfast.node.config.NodeConfig;
 import io.holdfast.node.config.NodeStoreBinding;
@@ -57,8 +56,7 @@ public final class ServerCommand implements Callable<Integer> {
     public Integer call() throws Exception {
         Path yml = config;
         if (yml == null && mbr == null) {
-            throw new CliException(
-                    ExitCode.USAGE,
+            throw CliException.usage(
                     "Which node? Name its configuration with --config, or an MBR" + " with --mbr.",
                     "See: holdfast server --help");
         }
@@ -66,8 +64,7 @@ public final class ServerCommand implements Callable<Integer> {
             UnreadableFileExplainer.requireReadable(yml);
         }
         if (yml != null && !Files.isRegularFile(yml)) {
-            throw new CliException(
-                    ExitCode.USAGE,
+            throw CliException.usage(
                     "There is no configuration " + yml + ".",
                     "Name the node.yml of the node: DIR/nodes/ID/node.yml.");
         }
@@ -80,8 +77,7 @@ public final class ServerCommand implements Callable<Integer> {
                 ServiceLoader.load(ServerRunner.class)
                         .findFirst()
                         .orElseThrow(() ->
-                                new CliException(
-                                        ExitCode.FAILED,
+                                CliException.failed(
                                         "This build of holdfast has no server in it.",
                                         "Use the distribution folder of cluster-node."));
         if (lostStore != null) {

@@ -126,8 +126,7 @@ public final class SiteCommand {
             Site added = Site.ofWord(site);
             InitCommand.requireNoPorts("--host", hosts, "");
             if (hosts.isEmpty()) {
-                throw new CliException(
-                        ExitCode.USAGE, "--host names no host.", "See: holdfast site add --help");
+                throw CliException.usage("--host names no host.", "See: holdfast site add --help");
             }
             List<String> names = hosts.stream().map(h -> Endpoint.ofHost(h).host()).toList();
             Path dir = caOptions.clusterDir(cluster.context().clusterDir());

@@ -75,8 +75,7 @@ final class StorageNodeCommands {
         public int run(ClusterClient cluster, CommandOutput output)
                 throws IOException, ConfigException {
             if (!role.equals(NodeConfig.STORAGE)) {
-                throw new CliException(
-                        ExitCode.USAGE,
+                throw CliException.usage(
                         "A node of role "
                                 + role
                                 + " cannot be added: these nodes form a site's quorum.",

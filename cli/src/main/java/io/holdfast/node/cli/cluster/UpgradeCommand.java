@@ -35,8 +35,7 @@ public final class UpgradeCommand extends ApiCommand {
     @Override
     public int run(ClusterClient cluster, CommandOutput output) {
         if (!check) {
-            throw new CliException(
-                    ExitCode.USAGE,
+            throw CliException.usage(
                     "Holdfast does not replace its own programs: install the new package on each node.",
                     "Which one is next: holdfast upgrade --check");
         }

@@ -71,10 +71,8 @@ public final class ReconcileCommand extends ApiCommand {
         @Override
         public int run(ClusterClient cluster, CommandOutput output) {
             if (additive == !item.isEmpty()) {
-                throw new CliException(
-                        ExitCode.USAGE,
-                        "Give an ITEM, or --additive.",
-                        "See the items with: holdfast reconcile");
+                throw CliException.usage(
+                        "Give an ITEM, or --additive.", "See the items with: holdfast reconcile");
             }
             List<ReconcileView.Setting> wanted =
                     selectSettings(cluster.read(api -> api.reconcileReport()));
@@ -112,8 +110,7 @@ public final class ReconcileCommand extends ApiCommand {
                                                     || item.equals(s.type() + "/" + s.resource()))
                             .toList();
             if (!additive && found.size() != 1) {
-                throw new ApiException(
-                        ApiException.Kind.NOT_FOUND,
+                throw ApiException.notFound(
                         found.isEmpty()
                                 ? "The report names no item '" + item + "'"
                                 : found.size() + " items are named '" + item + "'",

@@ -8,7 +8,6 @@ import io.holdfast.node.cli.support.CliException;
 import io.holdfast.node.cli.support.ClusterClient;
 import io.holdfast.node.cli.support.CommandOutput;
 import io.holdfast.node.cli.support.DomainKeySupport;
-import io.holdfast.node.cli.support.ExitCode;
 import io.holdfast.node.cli.support.PassphraseReader;
 import io.holdfast.node.init.DomainKeyOpener;
 import io.holdfast.node.init.ReturnedDomainKeys;
@@ -90,8 +89,7 @@ final class ReconcileKeysCommand extends KeyCommand.WithPassphrase {
                                 0));
             }
         } catch (WrongPassphrase e) {
-            throw new CliException(
-                    ExitCode.FAILED,
+            throw CliException.failed(
                     "The second passphrase does not open the returned site's keys; nothing was changed.",
                     "Use the one that applied there before it was lost.");
         } finally {

@@ -91,8 +91,7 @@ public final class RehearseCommand extends ApiCommand {
         try {
             return ApiJson.read(report.report(), new TypeReference<JsonNode>() {});
         } catch (JsonProcessingException e) {
-            throw new CliException(
-                    ExitCode.FAILED,
+            throw CliException.failed(
                     "Report '" + report.name() + "' is not valid JSON: " + e.getOriginalMessage(),
                     "See it as text, without --json.");
         }
@@ -140,8 +139,7 @@ public final class RehearseCommand extends ApiCommand {
                             .findFirst()
                             .map(RehearseCommand::toReport)
                             .orElseThrow(() ->
-                                    new CliException(
-                                            ExitCode.FAILED,
+                                    CliException.failed(
                                             "There is no report of a rehearsal " + id + ".",
                                             "See: holdfast rehearse list"));
             output.result(toJson(report), report.text());
@@ -188,8 +186,7 @@ public final class RehearseCommand extends ApiCommand {
                             .filter(r -> r.name().equals(name))
                             .findFirst();
             if (old.isPresent() && !ScheduleResource.of(old.get().toResource()).isOfRehearsals()) {
-                throw new CliException(
-                        ExitCode.FAILED,
+                throw CliException.failed(
                         "Schedule '" + name + "' starts backups; nothing was changed.",
                         "Choose another name.");
             }
@@ -214,8 +211,7 @@ public final class RehearseCommand extends ApiCommand {
             try {
                 return TimeZoneParser.parse(zone);
             } catch (FormatException e) {
-                throw new CliException(
-                        ExitCode.USAGE,
+                throw CliException.usage(
                         "There is no time zone '" + zone + "'.",
                         "Name one such as UTC or Europe/Berlin.");
             }

@@ -58,8 +58,7 @@ public final class ReplicationCommand {
             if (old.isPresent()
                     && !ReplicationResource.of(old.get().toResource()).equals(row)
                     && !replace) {
-                throw new CliException(
-                        ExitCode.FAILED,
+                throw CliException.failed(
                         "Row "
                                 + formatRow(ReplicationResource.of(old.get().toResource()))
                                 + " already exists; nothing was changed.",

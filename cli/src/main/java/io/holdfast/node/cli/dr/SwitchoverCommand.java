@@ -70,8 +70,7 @@ public final class SwitchoverCommand extends ApiCommand {
     public int run(ClusterClient cluster, CommandOutput output) {
         Site site = Site.ofWord(targetSite);
         if (site == Site.WITNESS) {
-            throw new CliException(
-                    ExitCode.USAGE, "The witness cannot be active.", "Use --to local or --to dr.");
+            throw CliException.usage("The witness cannot be active.", "Use --to local or --to dr.");
         }
         UUID operation = JobCommandSupport.newId();
         int drainSeconds = Math.toIntExact(drainTimeout.toSeconds());

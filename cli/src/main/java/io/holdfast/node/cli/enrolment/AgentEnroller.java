@@ -10,7 +10,6 @@ import io.holdfast.node.api.Saved;
 import io.holdfast.node.cli.support.CliException;
 import io.holdfast.node.cli.support.ClusterClient;
 import io.holdfast.node.cli.support.DomainKeySupport;
-import io.holdfast.node.cli.support.ExitCode;
 import io.holdfast.node.cli.support.PassphraseReader;
 import io.holdfast.node.cli.support.RevokeSupport;
 import io.holdfast.node.init.AgentFolderCreator;
@@ -73,8 +72,7 @@ public final class AgentEnroller {
             return DomainEnrolmentKey.of(
                     key.domain(), DomainKeySupport.opener(cluster, passphrase).open(key));
         } catch (WrongPassphrase e) {
-            throw new CliException(
-                    ExitCode.FAILED,
+            throw CliException.failed(
                     "The passphrase does not open domain key "
                             + domainKey.name()
                             + "; no client was added or moved.",
@@ -146,8 +144,7 @@ public final class AgentEnroller {
             return EscrowedClientSecrets.recoverKeys(
                     client, key.domain(), keys.open(key), former, rotate, new SecureRandom());
         } catch (WrongPassphrase e) {
-            throw new CliException(
-                    ExitCode.FAILED,
+            throw CliException.failed(
                     "The passphrase does not open domain key "
                             + domainKey.name()
                             + "; "

@@ -6,7 +6,6 @@ import io.holdfast.node.api.ResourceView;
 import io.holdfast.node.cli.support.CliException;
 import io.holdfast.node.cli.support.ClusterClient;
 import io.holdfast.node.cli.support.DomainKeySupport;
-import io.holdfast.node.cli.support.ExitCode;
 import io.holdfast.node.cli.support.PassphraseReader;
 import io.holdfast.node.cli.support.RevokeSupport;
 import io.holdfast.node.init.AgentPublicKey;
@@ -87,8 +86,7 @@ public final class DedupDomainAssigner {
                 .filter(key -> key.name().equals(name))
                 .findFirst()
                 .orElseThrow(() ->
-                        new CliException(
-                                ExitCode.FAILED,
+                        CliException.failed(
                                 "There is no domain key " + name + ".",
                                 "Available: "
                                         + keys.stream()
@@ -103,10 +101,8 @@ public final class DedupDomainAssigner {
     /** Sets the {@code domainKey} field to the name of the client's private domain key. */
     public static void putPrivateKeyField(Map<String, String> fields, String client) {
         if (fields.putIfAbsent(DOMAIN_KEY_FIELD, privateKeyName(client)) != null) {
-            throw new CliException(
-                    ExitCode.USAGE,
-                    "--private and --domain-key cannot be combined.",
-                    "Use only one of them.");
+            throw CliException.usage(
+                    "--private and --domain-key cannot be combined.", "Use only one of them.");
         }
     }
 
@@ -142,8 +138,7 @@ public final class DedupDomainAssigner {
             if (!other.name().equals(client)
                     && (ClientResource.of(other).domainKey().equals(name)
                             || DedupDomainMoveFields.hasLeft(other, domain))) {
-                throw new CliException(
-                        ExitCode.FAILED,
+                throw CliException.failed(
                         "Key "
                                 + name
                                 + " would not be private: client "
@@ -157,8 +152,7 @@ public final class DedupDomainAssigner {
     private void requireAdministrator(String action) {
         if (!CertifiedRights.ofOrNone(cluster.identity().chain().getFirst())
                 .may(Permission.ADMINISTER)) {
-            throw new CliException(
-                    ExitCode.REFUSED,
+            throw CliException.refused(
                     "Only an administrator may " + action + "; nothing was changed.",
                     "Ask one to run this command.");
         }

@@ -79,8 +79,7 @@ public final class InvitationCommand {
                             .filter(r -> r.name().equals(name))
                             .findFirst()
                             .orElseThrow(() ->
-                                    new CliException(
-                                            ExitCode.FAILED,
+                                    CliException.failed(
                                             "There is no invitation " + name + ".",
                                             "If it was used, revoke whoever joined. See: holdfast invitation list."));
             output.printSaved(

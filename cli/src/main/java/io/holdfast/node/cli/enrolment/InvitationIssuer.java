@@ -7,7 +7,6 @@ import io.holdfast.node.api.ResourceView;
 import io.holdfast.node.api.Saved;
 import io.holdfast.node.cli.support.CliException;
 import io.holdfast.node.cli.support.ClusterClient;
-import io.holdfast.node.cli.support.ExitCode;
 import io.holdfast.node.cli.support.RevokeSupport;
 import io.holdfast.node.init.ClusterFolderCreator;
 import io.holdfast.node.init.EscrowedClientSecrets;
@@ -219,8 +218,7 @@ public final class InvitationIssuer {
     /** A stand-in often runs on DR's server, whose storage service may use the default agent port. */
     private void requireNoStorageAt(Endpoint address) {
         if (devicesByStorage().containsKey(address)) {
-            throw new CliException(
-                    ExitCode.FAILED,
+            throw CliException.failed(
                     "A storage listens at " + address + "; nothing was done.",
                     "Give the agent another port, as in "
                             + Endpoint.of(address.host(), address.requirePort() + 1)

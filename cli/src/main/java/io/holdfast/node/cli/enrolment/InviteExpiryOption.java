@@ -1,7 +1,6 @@
 package io.holdfast.node.cli.enrolment;
 
 import io.holdfast.node.cli.support.CliException;
-import io.holdfast.node.cli.support.ExitCode;
 import io.holdfast.standard.TimeSpan;
 import java.time.Duration;
 import picocli.CommandLine.Option;
@@ -19,8 +18,7 @@ public final class InviteExpiryOption {
     public Duration duration() {
         Duration time = TimeSpan.parse(validity);
         if (!time.isPositive() || time.compareTo(MAX_VALIDITY) > 0) {
-            throw new CliException(
-                    ExitCode.USAGE,
+            throw CliException.usage(
                     "A join command cannot be valid for " + validity + ".",
                     "Give --valid a time of at most 7d.");
         }

@@ -3,7 +3,6 @@ package io.holdfast.node.cli.enrolment;
 import io.holdfast.node.api.StatusView;
 import io.holdfast.node.cli.support.CliException;
 import io.holdfast.node.cli.support.ClusterClient;
-import io.holdfast.node.cli.support.ExitCode;
 import io.holdfast.node.init.DedupDomainMoveFields;
 import io.holdfast.standard.Resource;
 import io.holdfast.standard.Site;
@@ -28,8 +27,7 @@ public final class UnprotectedKeyOption {
         StatusView status = cluster.write(api -> api.status());
         if (status.activeSite().equals(Site.LOCAL.word())
                 && Set.of("ASYNC", "ASYNC_WAIT").contains(status.replication())) {
-            throw new CliException(
-                    ExitCode.REFUSED,
+            throw CliException.refused(
                     "DR is unreachable, and would not get the new keys; nothing was changed. "
                             + RISK_WARNING,
                     "Repeat this when DR is back, or add --accept-unprotected-key.");

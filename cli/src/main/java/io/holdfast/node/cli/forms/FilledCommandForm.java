@@ -120,8 +120,7 @@ public final class FilledCommandForm {
      */
     public void validate() {
         if (!missingFields().isEmpty()) {
-            throw new ApiException(
-                    ApiException.Kind.USAGE,
+            throw ApiException.usage(
                     "Required: "
                             + missingFields().stream()
                                     .map(FormField::label)
@@ -147,8 +146,7 @@ public final class FilledCommandForm {
 
     private static void requireAtMost(int found, int max, String what) {
         if (found > max) {
-            throw new ApiException(
-                    ApiException.Kind.USAGE,
+            throw ApiException.usage(
                     "The console takes at most " + CliFormat.count(max) + " " + what + ".",
                     "For more, run the command in a shell.");
         }

@@ -152,15 +152,14 @@ public final class InServerCommandRunner implements AutoCloseable {
         public String readLine(String prompt) {
             if (!typedConfirmation.strip().equalsIgnoreCase(clusterName)) {
                 unconfirmed = true;
-                throw new CliException(ExitCode.FAILED, "Nothing was done yet.", "");
+                throw CliException.failed("Nothing was done yet.", "");
             }
             return clusterName;
         }
 
         @Override
         public char[] readPassword(String prompt) {
-            throw new CliException(
-                    ExitCode.USAGE,
+            throw CliException.usage(
                     prompt.strip() + " it is needed for this.",
                     "Fill in its field, and try again.");
         }

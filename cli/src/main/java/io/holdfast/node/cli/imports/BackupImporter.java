@@ -107,8 +107,7 @@ final class BackupImporter {
             return recordResult(client, backup, State.FAILED, null, ErrorText.of(e));
         }
         if (job.state() == JobView.State.CANCELLED) {
-            throw new CliException(
-                    ExitCode.FAILED,
+            throw CliException.failed(
                     "The import of " + backup.name() + " has ended early: " + job.message() + ".",
                     "Run this command again; it skips what is imported.");
         }
@@ -155,8 +154,7 @@ final class BackupImporter {
         ClientKeys own = keysByClient.get(client.id());
         if (own == null) {
             if (EscrowedClientSecrets.secretFields(client).isEmpty()) {
-                throw new CliException(
-                        ExitCode.FAILED,
+                throw CliException.failed(
                         "Client " + client.name() + " has no keys yet.",
                         "Enrol it first: holdfast client enrol " + client.name());
             }

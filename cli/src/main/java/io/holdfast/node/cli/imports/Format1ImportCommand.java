@@ -6,7 +6,6 @@ import io.holdfast.importers.format1.Format1Cluster;
 import io.holdfast.node.cli.support.CliException;
 import io.holdfast.node.cli.support.ClusterClient;
 import io.holdfast.node.cli.support.CommandOutput;
-import io.holdfast.node.cli.support.ExitCode;
 import io.holdfast.node.cli.support.PassphraseReader;
 import io.holdfast.standard.Resource;
 import java.io.IOException;
@@ -107,8 +106,7 @@ final class Format1ImportCommand extends ImportCommand.Base {
         try {
             return PassphraseSpellings.open(passphrase, old::backups);
         } catch (WrongPassphrase e) {
-            throw new CliException(
-                    ExitCode.FAILED,
+            throw CliException.failed(
                     "The passphrase does not open the cluster in "
                             + folder
                             + "; nothing was imported.",

@@ -11,7 +11,6 @@ import io.holdfast.node.cli.support.ClusterClient;
 import io.holdfast.node.cli.support.CommandOutput;
 import io.holdfast.node.cli.support.CommonOptions;
 import io.holdfast.node.cli.support.DurationConverter;
-import io.holdfast.node.cli.support.ExitCode;
 import io.holdfast.node.cli.support.PassphraseReader;
 import io.holdfast.node.cli.support.ResourceLookup;
 import io.holdfast.node.cli.support.Terminal;
@@ -81,10 +80,8 @@ public final class ImportCommand {
         @Override
         public final Integer call() throws Exception {
             if (keepDays < 0 || keepDays > MAX_KEEP_DAYS) {
-                throw new CliException(
-                        ExitCode.USAGE,
-                        "--keep is " + keepDays + " days.",
-                        "Give 0 to " + MAX_KEEP_DAYS + ".");
+                throw CliException.usage(
+                        "--keep is " + keepDays + " days.", "Give 0 to " + MAX_KEEP_DAYS + ".");
             }
             CommandOutput output =
                     new CommandOutput(
@@ -94,10 +91,8 @@ public final class ImportCommand {
             try (ClusterClient cluster = ClusterClient.open(options.context(), output::note)) {
                 if (!CertifiedRights.ofOrNone(cluster.identity().chain().getFirst())
                         .isAdministrator()) {
-                    throw new CliException(
-                            ExitCode.REFUSED,
-                            "Only an administrator may import backups.",
-                            "Ask one to do it.");
+                    throw CliException.refused(
+                            "Only an administrator may import backups.", "Ask one to do it.");
                 }
                 char[] passphrase = PassphraseReader.read(passphraseFile, false);
                 try {
@@ -192,12 +187,10 @@ public final class ImportCommand {
         final List<ForeignBackup> filterByHost(List<ForeignBackup> all) {
             List<String> hosts = all.stream().map(ForeignBackup::host).distinct().sorted().toList();
             if (hosts.isEmpty()) {
-                throw new CliException(
-                        ExitCode.FAILED, "The repository has no backups.", "Name another one.");
+                throw CliException.failed("The repository has no backups.", "Name another one.");
             }
             if (host == null ? hosts.size() > 1 : !hosts.contains(host)) {
-                throw new CliException(
-                        ExitCode.USAGE,
+                throw CliException.usage(
                         "The repository has backups of "
                                 + String.join(", ", hosts)
                                 + "; nothing was imported.",
@@ -264,8 +257,7 @@ public final class ImportCommand {
             }
             Path archive = Path.of(file);
             if (!Files.isRegularFile(archive)) {
-                throw new CliException(
-                        ExitCode.FAILED,
+                throw CliException.failed(
                         file + " is not there, or is no file.",
                         "Name an archive, or - for a pipe.");
             }

@@ -73,8 +73,7 @@ final class DeviceTypeTagRecorder {
     /** Returns the job's unconfirmed devices with their reported tags set. Skips devices that have been tagged since. */
     static List<ResourceView> withReportedTags(GroupRestore job, List<ResourceView> clients) {
         if (!job.state().hasEnded()) {
-            throw new CliException(
-                    ExitCode.REFUSED,
+            throw CliException.refused(
                     "Group restore " + job.id() + " has not ended; nothing was changed.",
                     "Wait for it, and read its tags: holdfast group restores "
                             + job.id()

@@ -25,7 +25,6 @@ import io.holdfast.node.cli.support.CliException;
 import io.holdfast.node.cli.support.CliFormat;
 import io.holdfast.node.cli.support.ClusterClient;
 import io.holdfast.node.cli.support.CommandOutput;
-import io.holdfast.node.cli.support.ExitCode;
 import io.holdfast.node.cli.support.JobCommandSupport;
 import io.holdfast.node.cli.support.PagedPieceFetcher;
 import io.holdfast.node.cli.support.PassphraseReader;
@@ -232,14 +231,12 @@ public final class GroupRestoreCommand extends ApiCommand {
                         })
                         .toList();
         if (devices.isEmpty()) {
-            throw new CliException(
-                    ExitCode.FAILED,
+            throw CliException.failed(
                     "There is no device in a group '" + group + "'; nothing was started.",
                     "See: holdfast client list. To add one: holdfast client add NAME --method settings --group GROUP");
         }
         if (devices.size() > max) {
-            throw new CliException(
-                    ExitCode.FAILED,
+            throw CliException.failed(
                     "Group '%s' has %,d devices, and may have %,d here; nothing was started."
                             .formatted(group, devices.size(), max),
                     "Are --from and --to the right way round? Else move some to another group.");
@@ -263,8 +260,7 @@ public final class GroupRestoreCommand extends ApiCommand {
                             .noneMatch(
                                     referenceDevice -> referenceDevice.id().equals(piece.client()))
                     || named.put(piece.client(), piece) != null) {
-                throw new CliException(
-                        ExitCode.USAGE,
+                throw CliException.usage(
                         "Backup %s of %s cannot be a reference here; nothing was started."
                                 .formatted(id, piece.clientName()),
                         "Name at most one backup of each device in '%s', one that is still kept%s. See: holdfast backups"
@@ -297,8 +293,7 @@ public final class GroupRestoreCommand extends ApiCommand {
 
     /** Suggests a new backup only without {@code --at}, since it could not match an earlier time. */
     static CliException noBackupError(String referenceDevice, @Nullable String at) {
-        return new CliException(
-                ExitCode.FAILED,
+        return CliException.failed(
                 "Reference device "
                         + referenceDevice
                         + " has no backup"
@@ -326,8 +321,7 @@ public final class GroupRestoreCommand extends ApiCommand {
             int sign = match.lastIndexOf('=');
             int reference = names.indexOf(match.substring(sign + 1));
             if (sign <= 0 || reference < 0) {
-                throw new CliException(
-                        ExitCode.USAGE,
+                throw CliException.usage(
                         "'" + match + "' is not a valid rule; nothing was started.",
                         "Write PATTERN=CLIENT, with one of these: "
                                 + String.join(", ", names)
@@ -342,8 +336,7 @@ public final class GroupRestoreCommand extends ApiCommand {
                 continue;
             }
             if (tags.lastIndexOf(tag) != i) {
-                throw new CliException(
-                        ExitCode.FAILED,
+                throw CliException.failed(
                         "Reference devices %s and %s both have the tag '%s'; nothing was started."
                                 .formatted(names.get(i), names.get(tags.lastIndexOf(tag)), tag),
                         "Find out which is right, and choose it with --match, or move the other to another group.");
@@ -397,8 +390,7 @@ public final class GroupRestoreCommand extends ApiCommand {
             }
         }
         if (!unconfirmed.isEmpty() && !dryRun) {
-            throw new CliException(
-                    ExitCode.REFUSED,
+            throw CliException.refused(
                     "These settings of %s are not confirmed for '%s'; nothing was started."
                             .formatted(
                                     unconfirmed.stream()

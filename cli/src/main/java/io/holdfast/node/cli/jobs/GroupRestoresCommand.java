@@ -72,8 +72,7 @@ public final class GroupRestoresCommand extends ApiCommand {
     public int run(ClusterClient cluster, CommandOutput output) throws InterruptedException {
         if (job == null) {
             if (shouldWait || cancel || recordsTags) {
-                throw new CliException(
-                        ExitCode.USAGE, "Missing job id.", "See: holdfast group restores");
+                throw CliException.usage("Missing job id.", "See: holdfast group restores");
             }
             return printJobs(cluster.read(NodeApi::groupRestores), output);
         }
@@ -84,8 +83,7 @@ public final class GroupRestoresCommand extends ApiCommand {
                         () -> cluster.read(NodeApi::groupRestores).stream().map(GroupRestore::id));
         if (recordsTags) {
             if (shouldWait || cancel) {
-                throw new CliException(
-                        ExitCode.USAGE,
+                throw CliException.usage(
                         "--record-tags cannot be combined with --wait or --cancel.",
                         "Run them one after the other.");
             }

@@ -10,7 +10,6 @@ import io.holdfast.node.cli.support.ApiCommand;
 import io.holdfast.node.cli.support.CliException;
 import io.holdfast.node.cli.support.ClusterClient;
 import io.holdfast.node.cli.support.CommandOutput;
-import io.holdfast.node.cli.support.ExitCode;
 import io.holdfast.node.cli.support.JobCommandSupport;
 import io.holdfast.standard.ClientResource;
 import io.holdfast.standard.Endpoint;
@@ -85,8 +84,7 @@ public final class JobCommand {
             Identifier input = Identifier.parse(inputIdentifier);
             Identifier target = Identifier.parse(outputIdentifier);
             if (!input.method().equals("READ") || !target.method().equals("WRITE")) {
-                throw new CliException(
-                        ExitCode.USAGE,
+                throw CliException.usage(
                         "A job reads its input and writes its output; this one would "
                                 + input.method()
                                 + " and "
@@ -133,8 +131,7 @@ public final class JobCommand {
                 String name = name(param);
                 if (!List.of("files", "snap", "source:").contains(name)
                         && !(name.equals("one-file-system") && client.rules().oneFileSystem())) {
-                    throw new CliException(
-                            ExitCode.USAGE,
+                    throw CliException.usage(
                             "A backup of client "
                                     + client.name()
                                     + " does not support the parameter '"
@@ -155,8 +152,7 @@ public final class JobCommand {
                 return input.location();
             }
             if (!several.equals(client.parts())) {
-                throw new CliException(
-                        ExitCode.FAILED,
+                throw CliException.failed(
                         "These are not the sources that client "
                                 + client.name()
                                 + " has now; nothing was started.",
@@ -189,8 +185,7 @@ public final class JobCommand {
             Optional<Source> named = Source.of(place);
             if (named.isEmpty()
                     && !place.params().stream().allMatch(p -> name(p).equals("files"))) {
-                throw new CliException(
-                        ExitCode.USAGE,
+                throw CliException.usage(
                         "A restore of files does not support the parameter '"
                                 + name(place.params().getLast())
                                 + "'; nothing was started.",
@@ -221,8 +216,7 @@ public final class JobCommand {
             if (Stream.of(piece.location().logical(), piece.location().physical())
                     .filter(Objects::nonNull)
                     .noneMatch(at -> Identifier.parse(at).endpoint().equals(input.endpoint()))) {
-                throw new CliException(
-                        ExitCode.FAILED,
+                throw CliException.failed(
                         "Backup "
                                 + piece.piece()
                                 + " is not kept at "
@@ -264,8 +258,7 @@ public final class JobCommand {
                     .filter(r -> ClientResource.of(r.toResource()).address().equals(address))
                     .findFirst()
                     .orElseThrow(() ->
-                            new CliException(
-                                    ExitCode.FAILED,
+                            CliException.failed(
                                     "No client has its agent at " + address + ".",
                                     "Identifiers name the local site's addresses; see: holdfast"
                                             + " client list."));

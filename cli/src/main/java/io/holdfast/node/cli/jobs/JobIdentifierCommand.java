@@ -187,8 +187,7 @@ public final class JobIdentifierCommand {
         private static AddressMap readAddressMap(Path file) throws IOException {
             UnreadableFileExplainer.requireReadable(file);
             if (!Files.isRegularFile(file)) {
-                throw new CliException(
-                        ExitCode.USAGE,
+                throw CliException.usage(
                         "There is no file of rows " + file + ".",
                         "Each line: LOCAL[:port] REMOTE[:port].");
             }
@@ -214,10 +213,8 @@ public final class JobIdentifierCommand {
                             new ReplicationResource(
                                     Endpoint.parse(words[0]), Endpoint.parse(words[1])));
                 } catch (FormatException e) {
-                    throw new CliException(
-                            ExitCode.USAGE,
-                            file + ":" + number + ": " + e.getMessage(),
-                            "Correct that line.");
+                    throw CliException.usage(
+                            file + ":" + number + ": " + e.getMessage(), "Correct that line.");
                 }
             }
             return new AddressMap(parsed, List.of());

@@ -58,7 +58,7 @@ public final class JobsCommand extends ApiCommand {
             return ExitCode.DONE;
         }
         if (cancel) {
-            throw new CliException(ExitCode.USAGE, "--cancel needs the id of a job.", "See: jobs.");
+            throw CliException.usage("--cancel needs the id of a job.", "See: jobs.");
         }
         List<JobView> jobs =
                 cluster.read(api -> api.jobs(new Requests.JobFilter(client, state, limit)));

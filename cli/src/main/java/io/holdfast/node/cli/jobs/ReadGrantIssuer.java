@@ -3,7 +3,6 @@ package io.holdfast.node.cli.jobs;
 import io.holdfast.node.cli.support.CliException;
 import io.holdfast.node.cli.support.ClusterClient;
 import io.holdfast.node.cli.support.CommandOutput;
-import io.holdfast.node.cli.support.ExitCode;
 import io.holdfast.node.cli.support.PassphraseReader;
 import io.holdfast.node.cli.support.ResourceLookup;
 import io.holdfast.node.cli.support.RevokeSupport;
@@ -43,8 +42,7 @@ public final class ReadGrantIssuer {
                         cluster,
                         ResourceLookup.requireResource(cluster, Resource.Type.CLIENT, reader)
                                 .toResource())) {
-            throw new CliException(
-                    ExitCode.REFUSED,
+            throw CliException.refused(
                     "Client " + reader + " is revoked, and gets no key to another's backup.",
                     "Name another client, or let its new machine join first.");
         }

@@ -10,7 +10,6 @@ import io.holdfast.node.cli.support.CliException;
 import io.holdfast.node.cli.support.CliFormat;
 import io.holdfast.node.cli.support.ClusterClient;
 import io.holdfast.node.cli.support.CommandOutput;
-import io.holdfast.node.cli.support.ExitCode;
 import io.holdfast.node.cli.support.JobCommandSupport;
 import io.holdfast.node.cli.support.TimeOptions;
 import io.holdfast.standard.Identifier;
@@ -161,14 +160,12 @@ public final class RestoreCommand extends ApiCommand {
     @Override
     public int run(ClusterClient cluster, CommandOutput output) throws Exception {
         if (until != null && at != null) {
-            throw new CliException(
-                    ExitCode.USAGE,
+            throw CliException.usage(
                     "--at and --until cannot be combined.",
                     "Use --at to select a backup, or --until for a point in time between two.");
         }
         if (until != null && lastClean) {
-            throw new CliException(
-                    ExitCode.USAGE,
+            throw CliException.usage(
                     "--last-clean and --until cannot be combined.",
                     "Give --until a time before the attack.");
         }
@@ -233,8 +230,7 @@ public final class RestoreCommand extends ApiCommand {
             if (param instanceof Identifier.Param.KeyValue pair
                     && pair.key().equals("until")
                     && !pair.value().equals(String.valueOf(moment))) {
-                throw new CliException(
-                        ExitCode.USAGE,
+                throw CliException.usage(
                         "The target names another moment than --until; nothing was restored.",
                         "Remove until:" + pair.value() + " from the target.");
             }
@@ -265,16 +261,14 @@ public final class RestoreCommand extends ApiCommand {
                                                         ? WalSource.baseOf(named)
                                                         : named))
                         .orElseThrow(() ->
-                                new CliException(
-                                        ExitCode.USAGE,
+                                CliException.usage(
                                         "Missing --target: where should the files be restored?",
                                         "Add --target DIR, a folder on the client. To restore in place, give the original folder and --overwrite."));
         if (moment == null) {
             return into;
         }
         if (!Source.isNamed(into)) {
-            throw new CliException(
-                    ExitCode.USAGE,
+            throw CliException.usage(
                     "--until replays database logs, but " + into + " is a folder.",
                     "Name a database as the target, or choose a backup with --at.");
         }

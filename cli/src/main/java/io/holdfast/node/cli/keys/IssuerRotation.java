@@ -7,7 +7,6 @@ import io.holdfast.node.cli.access.AccountSupport;
 import io.holdfast.node.cli.methods.MethodStatementClient;
 import io.holdfast.node.cli.support.CliException;
 import io.holdfast.node.cli.support.ClusterClient;
-import io.holdfast.node.cli.support.ExitCode;
 import io.holdfast.node.cli.support.RevokeSupport;
 import io.holdfast.node.init.ClusterFolderCreator;
 import io.holdfast.standard.Resource;
@@ -87,8 +86,7 @@ final class IssuerRotation {
     void checkPreconditions() {
         var _ = nodeChains();
         if (cluster.read(api -> api.approvals()).on()) {
-            throw new CliException(
-                    ExitCode.REFUSED,
+            throw CliException.refused(
                     "A new CA would revoke the approvers of two-person approval; nothing was changed.",
                     "Turn it off for the rotation, or use --keep-ca. See: holdfast approval --help");
         }
@@ -97,8 +95,7 @@ final class IssuerRotation {
     /** @param missing nodes that would be cut off by a revocation of the former CA */
     static void requireNoMissingNodes(List<String> missing) {
         if (!missing.isEmpty()) {
-            throw new CliException(
-                    ExitCode.REFUSED,
+            throw CliException.refused(
                     "The CA is not replaced: that needs every node, and "
                             + String.join(", ", missing)
                             + " did not confirm.",

@@ -61,10 +61,8 @@ public final class KeyCommand {
                 .filter(r -> r.name().equals(name))
                 .findFirst()
                 .orElseThrow(() ->
-                        new CliException(
-                                ExitCode.FAILED,
-                                "There is no key " + name + ".",
-                                "See: holdfast key list."));
+                        CliException.failed(
+                                "There is no key " + name + ".", "See: holdfast key list."));
     }
 
     private static List<Shown> summarize(ClusterClient cluster, List<ResourceView> keys)
@@ -157,8 +155,7 @@ public final class KeyCommand {
                 DomainKeyOpener opener)
                 throws IOException {
             if (keys.contains(name)) {
-                throw new CliException(
-                        ExitCode.FAILED,
+                throw CliException.failed(
                         "Key " + name + " already exists; nothing was changed.",
                         "Choose another name.");
             }
@@ -219,8 +216,7 @@ public final class KeyCommand {
                 List<String> keys,
                 DomainKeyOpener opener) {
             if (keys.isEmpty()) {
-                throw new CliException(
-                        ExitCode.FAILED, "There are no keys to check.", "See: holdfast status.");
+                throw CliException.failed("There are no keys to check.", "See: holdfast status.");
             }
             output.result(keys, "The passphrase opens every key: " + String.join(", ", keys));
         }
@@ -240,10 +236,8 @@ public final class KeyCommand {
         public int run(ClusterClient cluster, CommandOutput output) {
             UUID id = requireKey(cluster, name).id();
             if (name.equals(ClusterFolderCreator.DEFAULT_DOMAIN_KEY)) {
-                throw new CliException(
-                        ExitCode.REFUSED,
-                        "Key " + name + " cannot be removed: it is the default for clients.",
-                        "");
+                throw CliException.refused(
+                        "Key " + name + " cannot be removed: it is the default for clients.", "");
             }
             output.printSaved(cluster.write(api -> api.deleteResource(id)), "Removed: key " + name);
             return ExitCode.DONE;

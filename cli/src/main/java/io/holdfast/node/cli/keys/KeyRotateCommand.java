@@ -230,8 +230,7 @@ final class KeyRotateCommand extends ApiCommand {
     private CertificateAuthority openRoot(ClusterClient cluster, Path folder, char[] current)
             throws IOException {
         if (!Files.isDirectory(folder)) {
-            throw new CliException(
-                    ExitCode.USAGE,
+            throw CliException.usage(
                     "There is no root CA in " + folder + "; nothing was changed.",
                     "Fetch the folder root that init made, and name it with --root. If it is lost: --keep-ca.");
         }
@@ -244,8 +243,7 @@ final class KeyRotateCommand extends ApiCommand {
                     CertificateAuthority.open(
                             folder, passphrase, InstantSource.system(), new SecureRandom());
             if (!opened.chain().isEmpty() || !opened.root().equals(cluster.identity().root())) {
-                throw new CliException(
-                        ExitCode.USAGE,
+                throw CliException.usage(
                         folder
                                 + " is not the root CA of cluster "
                                 + cluster.context().name()
@@ -254,8 +252,7 @@ final class KeyRotateCommand extends ApiCommand {
             }
             return opened;
         } catch (WrongPassphrase e) {
-            throw new CliException(
-                    ExitCode.FAILED,
+            throw CliException.failed(
                     "The passphrase does not open the root CA in "
                             + folder
                             + "; nothing was changed.",

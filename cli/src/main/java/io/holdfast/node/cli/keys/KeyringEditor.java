@@ -10,7 +10,6 @@ import io.holdfast.node.api.Saved;
 import io.holdfast.node.cli.support.CliException;
 import io.holdfast.node.cli.support.ClusterClient;
 import io.holdfast.node.cli.support.DomainKeySupport;
-import io.holdfast.node.cli.support.ExitCode;
 import io.holdfast.node.cli.support.JobCommandSupport;
 import io.holdfast.node.cli.support.MemberCaOptions;
 import io.holdfast.node.cli.support.OperatorKeyringFiles;
@@ -67,8 +66,7 @@ final class KeyringEditor {
         this.passphrase = passphrase;
         Path home = cluster.context().clusterDir();
         if (!new KeyringFolder(home).hasMemberCa()) {
-            throw new CliException(
-                    ExitCode.REFUSED,
+            throw CliException.refused(
                     "Only an administrator can change passphrases, and there is no issuing CA in "
                             + ClusterFolderLayout.memberCaFolder(home)
                             + ".",
@@ -85,8 +83,7 @@ final class KeyringEditor {
         try {
             found = opener.unlockKeyring();
         } catch (WrongPassphrase e) {
-            throw new CliException(
-                    ExitCode.FAILED,
+            throw CliException.failed(
                     "The passphrase is none of the cluster's; nothing was changed.",
                     "If a change was interrupted, it may have been made: try the new passphrase.");
         }
@@ -110,8 +107,7 @@ final class KeyringEditor {
                 .filter(view -> view.name().equals(ClusterFolderCreator.DEFAULT_DOMAIN_KEY))
                 .findFirst()
                 .orElseThrow(() ->
-                        new CliException(
-                                ExitCode.FAILED,
+                        CliException.failed(
                                 "There is no key "
                                         + ClusterFolderCreator.DEFAULT_DOMAIN_KEY
                                         + "; nothing was changed.",
@@ -222,8 +218,7 @@ final class KeyringEditor {
     void requireUnused(char[] newPassphrase) {
         Optional<String> name = nameOf(newPassphrase);
         if (name.isPresent()) {
-            throw new CliException(
-                    ExitCode.USAGE,
+            throw CliException.usage(
                     "The new passphrase is in use already, as "
                             + name.get()
                             + "; nothing was changed.",

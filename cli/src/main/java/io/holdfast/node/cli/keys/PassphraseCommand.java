@@ -155,21 +155,18 @@ final class PassphraseCommand {
         @Override
         Edit edit(KeyringEditor editor) throws IOException {
             if (!Keyring.NAME_PATTERN.matcher(name).matches()) {
-                throw new CliException(
-                        ExitCode.USAGE,
+                throw CliException.usage(
                         "A passphrase cannot be named '" + name + "'; nothing was changed.",
                         "Use up to 64 letters a to z, digits and . _ @ -, starting with a letter or digit.");
             }
             var existing = editor.keyring().keyring().passphrases();
             if (existing.containsKey(name)) {
-                throw new CliException(
-                        ExitCode.FAILED,
+                throw CliException.failed(
                         "Passphrase " + name + " already exists; nothing was changed.",
                         "Choose another name, or change it with: holdfast key passwd");
             }
             if (existing.size() >= Keyring.MAX_PASSPHRASES) {
-                throw new CliException(
-                        ExitCode.REFUSED,
+                throw CliException.refused(
                         "A cluster has at most "
                                 + Keyring.MAX_PASSPHRASES
                                 + " passphrases; nothing was changed.",
@@ -194,14 +191,12 @@ final class PassphraseCommand {
         @Override
         Edit edit(KeyringEditor editor) {
             if (!editor.keyring().keyring().passphrases().containsKey(name)) {
-                throw new CliException(
-                        ExitCode.FAILED,
+                throw CliException.failed(
                         "There is no passphrase " + name + ".",
                         "See: holdfast key passphrase list.");
             }
             if (editor.keyring().name().equals(name)) {
-                throw new CliException(
-                        ExitCode.REFUSED,
+                throw CliException.refused(
                         "Passphrase " + name + " is the one that you gave; nothing was changed.",
                         "Give another one, to show that the backups can still be opened.");
             }

@@ -74,8 +74,7 @@ final class MethodEditCommands {
         return Release.parse(version)
                 .filter(rollout.versions()::contains)
                 .orElseThrow(() ->
-                        new CliException(
-                                ExitCode.FAILED,
+                        CliException.failed(
                                 "Method " + rollout.name() + " has no version " + version + ".",
                                 "It has " + rollout.versions() + "."));
     }
@@ -140,14 +139,12 @@ final class MethodEditCommands {
             try (PackageFile file = PackageFile.open(path)) {
                 String vendor = file.manifest().vendor();
                 if (repository.trustedKeys(vendor).isEmpty()) {
-                    throw new CliException(
-                            ExitCode.REFUSED,
+                    throw CliException.refused(
                             "Refused " + path + ": its vendor " + vendor + " is not trusted.",
                             "Get that vendor's key, compare its fingerprint, then: holdfast method trust FILE");
                 }
                 if (!file.isSignedBy(repository.trustedKeys(vendor))) {
-                    throw new CliException(
-                            ExitCode.REFUSED,
+                    throw CliException.refused(
                             "Refused "
                                     + path
                                     + ": no trusted key of vendor "
@@ -158,8 +155,7 @@ final class MethodEditCommands {
                 file.verify();
                 return file.manifest();
             } catch (PackageFile.InvalidPackage e) {
-                throw new CliException(
-                        ExitCode.REFUSED,
+                throw CliException.refused(
                         "Refused " + path + ": " + e.getMessage() + ".",
                         "Get it from its vendor again. Vendors, see: holdfast method sign --help");
             }
@@ -174,8 +170,7 @@ final class MethodEditCommands {
             }
             if (item.platforms().stream()
                     .anyMatch(p -> before.findPackage(version, p).isPresent())) {
-                throw new CliException(
-                        ExitCode.REFUSED,
+                throw CliException.refused(
                         "The repository has another package of "
                                 + name
                                 + " "
@@ -184,8 +179,7 @@ final class MethodEditCommands {
                         "A changed package needs a higher version.");
             }
             if (before.packages().size() >= MethodRollout.MAX_PACKAGES) {
-                throw new CliException(
-                        ExitCode.REFUSED,
+                throw CliException.refused(
                         "Method "
                                 + name
                                 + " has "
@@ -266,10 +260,8 @@ final class MethodEditCommands {
                                                 item.sha256(), item.bytes(), offset, content))
                                 .bytes();
                 if (next <= offset) {
-                    throw new ApiException(
-                            ApiException.Kind.FAILED,
-                            "Node " + id + " stopped accepting the package",
-                            "Repeat it");
+                    throw ApiException.failed(
+                            "Node " + id + " stopped accepting the package", "Repeat it");
                 }
                 offset = next;
             }
@@ -313,13 +305,11 @@ final class MethodEditCommands {
                                     .map(MethodRollout.Stage::version)
                                     .or(rollout::current)
                                     .orElseThrow(() ->
-                                            new CliException(
-                                                    ExitCode.USAGE,
+                                            CliException.usage(
                                                     "No version of " + name + " is rolled out.",
                                                     "Name one of " + rollout.versions() + "."));
             if (!isNewerThan(wanted, rollout.current())) {
-                throw new CliException(
-                        ExitCode.REFUSED,
+                throw CliException.refused(
                         "Every client of "
                                 + name
                                 + " has "
@@ -358,14 +348,12 @@ final class MethodEditCommands {
                             ? rollout.previousVersion()
                             : Optional.of(requireVersion(rollout, version));
             if (to.isEmpty() && !BUILT_IN_METHODS.contains(name)) {
-                throw new CliException(
-                        ExitCode.REFUSED,
+                throw CliException.refused(
                         "Method " + name + " has no earlier version.",
                         "Add one first, or remove the method: holdfast method remove " + name);
             }
             if (to.filter(v -> isNewerThan(v, rollout.current())).isPresent()) {
-                throw new CliException(
-                        ExitCode.REFUSED,
+                throw CliException.refused(
                         "Version " + to.get() + " of " + name + " is not an earlier version.",
                         "To upgrade: holdfast method rollout " + name + " VERSION");
             }
@@ -420,8 +408,7 @@ final class MethodEditCommands {
             Release gone = requireVersion(rollout, version);
             MethodRollout rest = rollout.withoutVersions(List.of(gone));
             if (!rest.current().equals(rollout.current()) || !rest.next().equals(rollout.next())) {
-                throw new CliException(
-                        ExitCode.REFUSED,
+                throw CliException.refused(
                         "Version " + gone + " of " + name + " is rolled out.",
                         "First: holdfast method rollback " + name);
             }

@@ -9,7 +9,6 @@ import io.holdfast.node.api.ResourceView;
 import io.holdfast.node.api.Saved;
 import io.holdfast.node.cli.support.CliException;
 import io.holdfast.node.cli.support.ClusterClient;
-import io.holdfast.node.cli.support.ExitCode;
 import io.holdfast.node.cli.support.RevokeSupport;
 import io.holdfast.standard.ClientResource;
 import io.holdfast.standard.Release;
@@ -70,8 +69,7 @@ public final class MethodStatementClient {
     Entry requireMethod(String name) {
         return entry(Resource.Type.METHOD, name)
                 .orElseThrow(() ->
-                        new CliException(
-                                ExitCode.FAILED,
+                        CliException.failed(
                                 "The repository has no method " + name + ".",
                                 "See: holdfast method list"));
     }
@@ -84,8 +82,7 @@ public final class MethodStatementClient {
     MethodRollout rollout(String name) {
         Entry entry = requireMethod(name);
         if (entry.signer().isEmpty()) {
-            throw new CliException(
-                    ExitCode.REFUSED,
+            throw CliException.refused(
                     "The repository entry of method "
                             + name
                             + " is no longer valid: "
@@ -131,10 +128,8 @@ public final class MethodStatementClient {
     /** Returns the rollout with a version staged for a percentage of the method's clients. */
     MethodRollout stage(MethodRollout rollout, Release version, int percent) {
         if (percent < 1 || percent > 100) {
-            throw new CliException(
-                    ExitCode.USAGE,
-                    percent + " is not a valid percentage.",
-                    "Give --percent 1 to 100.");
+            throw CliException.usage(
+                    percent + " is not a valid percentage.", "Give --percent 1 to 100.");
         }
         return rollout.staged(
                 version,

@@ -55,8 +55,7 @@ final class VendorCommands {
     /** Parses a file's public keys. If it is the private key file from {@code keygen}, the error names the right file. */
     static List<PublicKey> publicKeys(Path file, String text) {
         if (text.contains("PRIVATE KEY") && !text.contains("BEGIN PUBLIC KEY")) {
-            throw new CliException(
-                    ExitCode.USAGE,
+            throw CliException.usage(
                     file + " is a private key, which stays with its vendor; nothing was changed.",
                     "Name the public one: holdfast method trust "
                             + (file.toString().endsWith(".key")
@@ -131,10 +130,8 @@ final class VendorCommands {
         public int run(ClusterClient cluster, CommandOutput output) {
             MethodStatementClient repository = new MethodStatementClient(cluster);
             if (repository.entry(Resource.Type.VENDOR, name).isEmpty()) {
-                throw new CliException(
-                        ExitCode.FAILED,
-                        "There is no vendor " + name + ".",
-                        "See: holdfast method list");
+                throw CliException.failed(
+                        "There is no vendor " + name + ".", "See: holdfast method list");
             }
             confirmation.require(
                     cluster.context().name(),
@@ -165,8 +162,7 @@ final class VendorCommands {
 
         static void requireAbsent(Path file) {
             if (Files.exists(file)) {
-                throw new CliException(
-                        ExitCode.FAILED, file + " already exists.", "Move it away first.");
+                throw CliException.failed(file + " already exists.", "Move it away first.");
             }
         }
     }
@@ -248,8 +244,7 @@ final class VendorCommands {
                     .toList()
                     .equals(new String(saved, StandardCharsets.UTF_8).lines().toList())) {
                 // The file is signed as it is, and agents read it as UTF-8.
-                throw new CliException(
-                        ExitCode.USAGE,
+                throw CliException.usage(
                         dir.resolve(PackageManifest.FILE_NAME) + " is not plain UTF-8.",
                         "Save it as UTF-8 without a byte order mark.");
             }
@@ -260,8 +255,7 @@ final class VendorCommands {
                             : Path.of(manifest.name() + "-" + manifest.version() + ".zip");
             requireAbsent(file);
             if (file.toAbsolutePath().normalize().startsWith(dir.toAbsolutePath().normalize())) {
-                throw new CliException(
-                        ExitCode.USAGE,
+                throw CliException.usage(
                         "The package would be written inside its own source folder.",
                         "Name another place with --out.");
             }
@@ -276,8 +270,7 @@ final class VendorCommands {
                 }
                 whole = true;
             } catch (PackageFile.InvalidPackage e) {
-                throw new CliException(
-                        ExitCode.USAGE,
+                throw CliException.usage(
                         dir + " cannot be packaged: " + e.getMessage() + ".",
                         "Correct the folder.");
             } finally {

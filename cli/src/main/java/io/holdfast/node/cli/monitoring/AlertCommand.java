@@ -101,8 +101,7 @@ public final class AlertCommand {
                             ? List.of(name)
                             : fetchAlerts(cluster).stream().map(ResourceView::name).toList();
             if (names.isEmpty()) {
-                throw new CliException(
-                        ExitCode.FAILED,
+                throw CliException.failed(
                         "No alert is configured: nobody is notified.",
                         "See: holdfast alert add --help");
             }
@@ -170,8 +169,7 @@ public final class AlertCommand {
                 return change;
             }
             if (!alert.needsSecret()) {
-                throw new CliException(
-                        ExitCode.USAGE,
+                throw CliException.usage(
                         "Alert " + alert.name() + " takes no secret; nothing was changed.",
                         "A password requires --user.");
             }
@@ -207,8 +205,7 @@ public final class AlertCommand {
                         .flatMap(t -> Optional.ofNullable(t.readPassword("The " + what + ": ")))
                         .map(String::new)
                         .orElseThrow(() ->
-                                new CliException(
-                                        ExitCode.USAGE,
+                                CliException.usage(
                                         "Alert "
                                                 + alert.name()
                                                 + " needs its "
@@ -218,8 +215,7 @@ public final class AlertCommand {
             }
             if (!Files.isReadable(file) || Files.isDirectory(file)) {
                 // Do not print the file name: the user may have passed the secret itself.
-                throw new CliException(
-                        ExitCode.USAGE,
+                throw CliException.usage(
                         "The file given with --secret-file cannot be read.",
                         "Write the " + what + " into one.");
             }

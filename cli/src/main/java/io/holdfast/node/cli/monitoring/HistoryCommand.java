@@ -48,10 +48,8 @@ public final class HistoryCommand extends ApiCommand {
     public int run(ClusterClient cluster, CommandOutput output) {
         if (forecastStores) {
             if (client != null) {
-                throw new CliException(
-                        ExitCode.USAGE,
-                        "--stores and --client cannot be combined.",
-                        "Give --stores or --client.");
+                throw CliException.usage(
+                        "--stores and --client cannot be combined.", "Give --stores or --client.");
             }
             List<StoreForecast> all = cluster.read(api -> api.storeForecasts());
             CliFormat.Table table =
@@ -68,8 +66,7 @@ public final class HistoryCommand extends ApiCommand {
         }
         HistoryView history = cluster.read(api -> api.history(new HistoryApi.Period(client, days)));
         if (history.unknown() != null) {
-            throw new CliException(
-                    ExitCode.FAILED, history.unknown() + ".", "See: holdfast status");
+            throw CliException.failed(history.unknown() + ".", "See: holdfast status");
         }
         output.result(
                 history,

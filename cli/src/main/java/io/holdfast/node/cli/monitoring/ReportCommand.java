@@ -48,16 +48,14 @@ public final class ReportCommand extends ApiCommand {
     @Override
     public int run(ClusterClient cluster, CommandOutput output) {
         if (csv && output.isJson()) {
-            throw new CliException(
-                    ExitCode.USAGE, "--csv and --json cannot be combined.", "Give one of them.");
+            throw CliException.usage("--csv and --json cannot be combined.", "Give one of them.");
         }
         var scope = new AdminReportReader.Scope(days, group, owner);
         AdminReport report =
                 cluster.read(api ->
                         AdminReportReader.read(api, scope, InstantSource.system().instant()));
         if (report.clients().isEmpty() && (group != null || owner != null)) {
-            throw new CliException(
-                    ExitCode.FAILED,
+            throw CliException.failed(
                     "No client matches "
                             + (group == null ? "" : "--group " + group + (owner == null ? "" : " "))
                             + (owner == null ? "" : "--owner " + owner)

@@ -235,8 +235,7 @@ public final class ApplyCommand extends ApiCommand {
                         .filter(k -> k.name().equals(wanted))
                         .findFirst()
                         .orElseThrow(() ->
-                                new CliException(
-                                        ExitCode.FAILED,
+                                CliException.failed(
                                         "There is no domain key " + wanted + ".",
                                         "Use an existing key as the client's domainKey."));
         ResourceView added = ResourceView.of(client, 0);

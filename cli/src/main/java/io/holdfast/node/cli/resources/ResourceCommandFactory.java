@@ -222,8 +222,7 @@ public final class ResourceCommandFactory {
                     .filter(r -> isNamed(r, name))
                     .findFirst()
                     .orElseThrow(() ->
-                            new CliException(
-                                    ExitCode.FAILED,
+                            CliException.failed(
                                     "There is no " + kind.qualifiedName(name) + ".",
                                     all.isEmpty()
                                             ? "None exist."
@@ -289,8 +288,7 @@ public final class ResourceCommandFactory {
         @Override
         public int run(ClusterClient cluster, CommandOutput output) throws IOException {
             if (fetchAll(cluster).stream().anyMatch(r -> r.name().equals(name))) {
-                throw new CliException(
-                        ExitCode.FAILED,
+                throw CliException.failed(
                         "There is already "
                                 + typeWithArticle()
                                 + " "
@@ -359,8 +357,7 @@ public final class ResourceCommandFactory {
         public int run(ClusterClient cluster, CommandOutput output) throws IOException {
             Map<String, String> given = givenFields(cluster);
             if (given.isEmpty() && !secret.isGiven() && !domainOptions.isPrivate) {
-                throw new CliException(
-                        ExitCode.USAGE,
+                throw CliException.usage(
                         "Nothing to set for " + kind.qualifiedName(name) + ".",
                         "See: " + spec.qualifiedName() + " --help");
             }

@@ -51,10 +51,7 @@ public final class ExpireCommand extends ApiCommand {
     @Override
     public int run(ClusterClient cluster, CommandOutput output) {
         if (backupIds.isEmpty() && client == null) {
-            throw new ApiException(
-                    ApiException.Kind.USAGE,
-                    "Name a backup, or a client",
-                    "See: holdfast expire --help");
+            throw ApiException.usage("Name a backup, or a client", "See: holdfast expire --help");
         }
         List<UUID> pieces = backupIds.stream().map(id -> id.resolveBackup(cluster)).toList();
         if (client != null) {
@@ -95,8 +92,7 @@ public final class ExpireCommand extends ApiCommand {
         for (UUID id : pieces) {
             PieceView piece = cluster.read(api -> api.piece(id));
             if (!piece.clientName().equals(client) && !piece.client().toString().equals(client)) {
-                throw new ApiException(
-                        ApiException.Kind.USAGE,
+                throw ApiException.usage(
                         "Nothing expires: backup %s is of client %s, not of %s"
                                 .formatted(id, piece.clientName(), client),
                         "See: holdfast backups --client " + client);

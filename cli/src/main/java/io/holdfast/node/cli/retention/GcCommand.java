@@ -39,8 +39,7 @@ public final class GcCommand extends ApiCommand {
             return all ? ExitCode.DONE : ExitCode.FAILED;
         }
         if (listBackups) {
-            throw new CliException(
-                    ExitCode.USAGE, "--pieces needs --dry-run.", "See: holdfast gc --help.");
+            throw CliException.usage("--pieces needs --dry-run.", "See: holdfast gc --help.");
         }
         GcView view = cluster.write(api -> api.collect());
         output.result(view, format(view));

@@ -184,10 +184,8 @@ public final class RetentionCommand {
         public int run(ClusterClient cluster, CommandOutput output) {
             Retention wanted = Retention.parse(retention);
             if (drMayExpireFirst && drRetention == null) {
-                throw new CliException(
-                        ExitCode.USAGE,
-                        "--dr-may-expire-first needs --dr.",
-                        "See: holdfast retention set --help.");
+                throw CliException.usage(
+                        "--dr-may-expire-first needs --dr.", "See: holdfast retention set --help.");
             }
             List<ResourceView> policies = cluster.read(api -> api.resources("policy"));
             ResourceView old =
@@ -195,8 +193,7 @@ public final class RetentionCommand {
                             .filter(p -> p.name().equals(policy))
                             .findFirst()
                             .orElseThrow(() ->
-                                    new CliException(
-                                            ExitCode.FAILED,
+                                    CliException.failed(
                                             "There is no policy '" + policy + "'.",
                                             "See: holdfast retention show."));
             ResourceView changed =

@@ -51,8 +51,8 @@ public final class UndeleteCommand extends ApiCommand {
     @Override
     public int run(ClusterClient cluster, CommandOutput output) {
         if (all && !shortIds.isEmpty()) {
-            throw new CliException(
-                    ExitCode.USAGE, "--all cannot be combined with ids.", "Leave one of them out.");
+            throw CliException.usage(
+                    "--all cannot be combined with ids.", "Leave one of them out.");
         }
         if (shortIds.isEmpty()) {
             List<EndingView> endings = cluster.read(api -> api.endings());

@@ -12,7 +12,6 @@ import io.holdfast.node.cli.support.CliException;
 import io.holdfast.node.cli.support.CliFormat;
 import io.holdfast.node.cli.support.ClusterClient;
 import io.holdfast.node.cli.support.CommandOutput;
-import io.holdfast.node.cli.support.ExitCode;
 import io.holdfast.node.cli.support.PagedPieceFetcher;
 import io.holdfast.node.cli.support.ShortId;
 import io.holdfast.node.cli.support.TimeOptions;
@@ -83,8 +82,7 @@ public record BackupSelection(PieceView piece, String path, List<String> remarks
             return find(cluster, name, at).withPath(text.substring(colon + 1));
         }
         if (colon >= 0) {
-            throw new CliException(
-                    ExitCode.FAILED,
+            throw CliException.failed(
                     "There is no client " + name + ".",
                     "See the clients with: holdfast client list.");
         }
@@ -98,8 +96,7 @@ public record BackupSelection(PieceView piece, String path, List<String> remarks
             ClusterClient cluster, String text, @Nullable String at) {
         BackupSelection any = find(cluster, text, at);
         if (!any.isNamedByClient(text)) {
-            throw new CliException(
-                    ExitCode.USAGE,
+            throw CliException.usage(
                     "--last-clean selects one of a client's backups, but "
                             + text
                             + " is already a specific backup.",
@@ -118,8 +115,7 @@ public record BackupSelection(PieceView piece, String path, List<String> remarks
     /** Selects the whole of a backup that {@code text} names by id. Rejects {@code --at}. */
     public static BackupSelection ofExplicitId(PieceView piece, String text, @Nullable String at) {
         if (at != null) {
-            throw new CliException(
-                    ExitCode.USAGE,
+            throw CliException.usage(
                     "--at selects one of a client's backups, but "
                             + text
                             + " is already a specific backup.",
@@ -145,8 +141,7 @@ public record BackupSelection(PieceView piece, String path, List<String> remarks
         return Optional.ofNullable(job.piece())
                 .flatMap(id -> ifFound(() -> cluster.read(api -> api.piece(id))))
                 .orElseThrow(() ->
-                        new CliException(
-                                ExitCode.FAILED,
+                        CliException.failed(
                                 "Job "
                                         + job.id()
                                         + " is "
@@ -192,8 +187,7 @@ public record BackupSelection(PieceView piece, String path, List<String> remarks
                 piece,
                 relativize(piece.root(), BackupQuery.pathOf(clientPath))
                         .orElseThrow(() ->
-                                new CliException(
-                                        ExitCode.USAGE,
+                                CliException.usage(
                                         clientPath + " is not in backup " + piece.piece() + ".",
                                         "Name a path in " + piece.dataPiece() + ".")));
     }
@@ -218,8 +212,7 @@ public record BackupSelection(PieceView piece, String path, List<String> remarks
                         .limit(MAX_COUNTED_MATCHES)
                         .toList();
         if (found.size() > 1) {
-            throw new CliException(
-                    ExitCode.USAGE,
+            throw CliException.usage(
                     CliFormat.count(found.size())
                             + (found.size() == MAX_COUNTED_MATCHES ? " or more" : "")
                             + " backups begin with "
@@ -242,8 +235,7 @@ public record BackupSelection(PieceView piece, String path, List<String> remarks
                         findUniqueByPrefix(prefix, PagedPieceFetcher.all(cluster))
                                 .or(() -> findByJobPrefix(cluster, Letters.lower(prefix))))
                 .orElseThrow(() ->
-                        new CliException(
-                                ExitCode.FAILED,
+                        CliException.failed(
                                 "There is no backup " + text + ", and no client of that name.",
                                 "See: holdfast backups."));
     }
@@ -266,8 +258,7 @@ public record BackupSelection(PieceView piece, String path, List<String> remarks
             @Nullable String at,
             Consumer<String> note) {
         if (!path.isEmpty() && !path.startsWith("/") && !Source.isNamed(path)) {
-            throw new CliException(
-                    ExitCode.USAGE,
+            throw CliException.usage(
                     "'" + path + "' is not a path of client " + name + ".",
                     "Use an absolute path: " + name + ":/" + path + ".");
         }
@@ -282,8 +273,7 @@ public record BackupSelection(PieceView piece, String path, List<String> remarks
         choice.skipped().forEach((why, newer) -> remarks.add(describeSkipped(newer.piece(), why)));
         if (choice.backup().isEmpty()) {
             remarks.forEach(note);
-            throw new CliException(
-                    ExitCode.FAILED,
+            throw CliException.failed(
                     "Client "
                             + name
                             + (clean ? " has no clean backup" : " has no backup")
@@ -428,8 +418,7 @@ public record BackupSelection(PieceView piece, String path, List<String> remarks
 
     private String resolveInclude(String name) {
         if (name.isBlank()) {
-            throw new CliException(
-                    ExitCode.USAGE,
+            throw CliException.usage(
                     "A path to include is empty.",
                     "Give a path, or omit the option to restore everything. Is a variable in your script unset?");
         }
@@ -438,8 +427,7 @@ public record BackupSelection(PieceView piece, String path, List<String> remarks
             return below;
         }
         if (name.startsWith("/")) {
-            throw new CliException(
-                    ExitCode.USAGE,
+            throw CliException.usage(
                     name + " is outside the path being restored.",
                     "Name a path in it, or name no path after the client.");
         }

@@ -5,7 +5,6 @@ import io.holdfast.node.api.Moment;
 import io.holdfast.node.cli.support.CliException;
 import io.holdfast.node.cli.support.CliFormat;
 import io.holdfast.node.cli.support.ClusterClient;
-import io.holdfast.node.cli.support.ExitCode;
 import io.holdfast.standard.Micros;
 import io.holdfast.standard.Source;
 import io.holdfast.standard.WalSource;
@@ -32,8 +31,7 @@ public final class PitrBackupSelector {
         Source source =
                 newest.namedSource()
                         .orElseThrow(() ->
-                                new CliException(
-                                        ExitCode.USAGE,
+                                CliException.usage(
                                         "--until replays database logs, but "
                                                 + text
                                                 + " is not a database.",
@@ -101,14 +99,12 @@ public final class PitrBackupSelector {
                         .or(() -> later.stream().findFirst());
         Optional<String> gap = wal.flatMap(selector -> selector.describeGap(moment));
         if (gap.isPresent() && next.filter(c -> DumpNotes.of(cluster, c).mayHaveLogs()).isEmpty()) {
-            throw new CliException(
-                    ExitCode.FAILED,
+            throw CliException.failed(
                     gap.get() + "; nothing was restored.",
                     "Choose a moment that it has, or give --until latest.");
         }
         return next.orElseThrow(() ->
-                new CliException(
-                        ExitCode.FAILED,
+                CliException.failed(
                         "No backup of %s is newer than %s, so none has the logs until then."
                                 .formatted(source, CliFormat.time(Moment.of(micros))),
                         "If its server still has them, back up now, and repeat this: holdfast backup "

@@ -9,7 +9,6 @@ import io.holdfast.node.api.Requests;
 import io.holdfast.node.cli.support.CliException;
 import io.holdfast.node.cli.support.CliFormat;
 import io.holdfast.node.cli.support.ClusterClient;
-import io.holdfast.node.cli.support.ExitCode;
 import io.holdfast.standard.Identifier;
 import io.holdfast.standard.JobKind;
 import io.holdfast.standard.Site;
@@ -171,8 +170,7 @@ final class WalBackupSelector {
     }
 
     private CliException divergedHistoryError(BackupSelection one, BackupSelection other) {
-        return new CliException(
-                ExitCode.FAILED,
+        return CliException.failed(
                 "%s has two histories, as when a client and its stand-in have both run it; nothing was restored. One is in %s. The other is in %s."
                         .formatted(WalSource.baseOf(source), describe(one), describe(other)),
                 "Give the id of the right one in place of the client and its source.");
@@ -265,8 +263,7 @@ final class WalBackupSelector {
                                 + job.id()
                                 + ", to get the WAL that it has stored.";
                 if (moment.isPresent() || newest().isEmpty()) {
-                    throw new CliException(
-                            ExitCode.FAILED,
+                    throw CliException.failed(
                             "No listed backup has that moment yet, so it cannot be previewed.",
                             real);
                 }
@@ -286,8 +283,7 @@ final class WalBackupSelector {
         JobView now = job;
         while (now.state() == JobView.State.OPEN) {
             if (System.nanoTime() - began > JOB_END_TIMEOUT.toNanos()) {
-                throw new CliException(
-                        ExitCode.FAILED,
+                throw CliException.failed(
                         "Job " + job.id() + " has not ended; nothing was restored.",
                         "See why, then repeat this: holdfast jobs " + job.id());
             }
@@ -302,8 +298,7 @@ final class WalBackupSelector {
         Optional<Boolean> listing = shippingStatus().map(ClientView.Wal::listing);
         while (listing.orElse(false)) {
             if (System.nanoTime() - began > JOB_END_TIMEOUT.toNanos()) {
-                throw new CliException(
-                        ExitCode.FAILED,
+                throw CliException.failed(
                         "The WAL of an interrupted job is not listed yet; nothing was restored.",
                         "See whether the storage answers: holdfast status. To do without that WAL, name a backup by its id.");
             }

@@ -144,13 +144,11 @@ final class BucketCommands {
                         new CommandOutput(
                                 spec.commandLine().getOut(), spec.commandLine().getErr(), json));
             } catch (StoreException.ReadOnly e) {
-                throw new CliException(
-                        ExitCode.REFUSED, String.valueOf(e.getMessage()), "Nothing was changed.");
+                throw CliException.refused(String.valueOf(e.getMessage()), "Nothing was changed.");
             } catch (FileSystemException e) {
                 throw e; // reported by the top-level error handler
             } catch (IOException e) {
-                throw new CliException(
-                        ExitCode.FAILED, ErrorText.of(e) + ".", "Fix that, and run this again.");
+                throw CliException.failed(ErrorText.of(e) + ".", "Fix that, and run this again.");
             }
         }
     }
@@ -185,8 +183,7 @@ final class BucketCommands {
         int run(CommandOutput output) throws IOException, ConfigException {
             NodeConfig config = NodeConfig.load(configFile);
             if (!config.hasRole(NodeConfig.STORAGE)) {
-                throw new CliException(
-                        ExitCode.USAGE,
+                throw CliException.usage(
                         "Node " + config.node() + " has no storage.",
                         "Name the node.yml of a node with the role storage.");
             }

@@ -2,7 +2,6 @@ package io.holdfast.node.cli.storage;
 
 import io.holdfast.chunk.bucket.AccessKeySource;
 import io.holdfast.node.cli.support.CliException;
-import io.holdfast.node.cli.support.ExitCode;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -26,8 +25,7 @@ final class KeyFileAccessCheck {
             return Optional.empty();
         }
         if (!caller.equals(nodeUser)) {
-            throw new CliException(
-                    ExitCode.REFUSED,
+            throw CliException.refused(
                     "The key would come from %s, but this command runs as %s and the node as %s. Nothing was changed."
                             .formatted(source.description(), caller, nodeUser),
                     "Put the key into a file and name it with --credentials, or run this as "
@@ -59,8 +57,7 @@ final class KeyFileAccessCheck {
                 || mode.contains(PosixFilePermission.GROUP_READ)) {
             return Optional.empty();
         }
-        throw new CliException(
-                ExitCode.REFUSED,
+        throw CliException.refused(
                 "The node's user %s may not read %s. Nothing was changed."
                         .formatted(nodeUser.getName(), key),
                 "Give it to that user, and run this again: " + fix);
@@ -75,8 +72,7 @@ final class KeyFileAccessCheck {
                     && !nodeUser.equals(Files.getOwner(folder))
                     && !mode.contains(PosixFilePermission.GROUP_EXECUTE)
                     && !mode.contains(PosixFilePermission.OTHERS_EXECUTE)) {
-                throw new CliException(
-                        ExitCode.REFUSED,
+                throw CliException.refused(
                         "The node's user %s may not enter %s. Nothing was changed."
                                 .formatted(nodeUser.getName(), folder),
                         "Move the key to a place such as /etc/holdfast/s3-key, and run this again.");

@@ -333,8 +333,7 @@ public final class PoolCommand extends ApiCommand {
                                 hosts.contains(cluster.currentAddress(device.storage()).host()))
                         .findFirst()
                         .orElseThrow(() ->
-                                new CliException(
-                                        ExitCode.USAGE,
+                                CliException.usage(
                                         "A device needs --ip, --storage and --location, or --storages of which one serves a device already.",
                                         "See: holdfast device add --help"));
         Map<String, String> all = new LinkedHashMap<>(fields);

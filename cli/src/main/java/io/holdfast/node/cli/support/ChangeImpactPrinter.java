@@ -81,10 +81,8 @@ public record ChangeImpactPrinter(ForecastView forecast) {
     public void requireAccepted(
             ClusterClient cluster, ConfirmationOptions confirmation, CommandOutput output) {
         if (!forecast.refused().isEmpty()) {
-            throw new CliException(
-                    ExitCode.REFUSED,
-                    formatRefusals().strip(),
-                    "Nothing was changed. Correct that first.");
+            throw CliException.refused(
+                    formatRefusals().strip(), "Nothing was changed. Correct that first.");
         }
         if (!formatWarnings().isEmpty()) {
             output.note(formatWarnings().strip());

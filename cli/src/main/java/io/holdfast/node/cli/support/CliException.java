@@ -12,6 +12,18 @@ public final class CliException extends RuntimeException {
         this.nextStep = nextStep;
     }
 
+    public static CliException usage(String message, String nextStep) {
+        return new CliException(ExitCode.USAGE, message, nextStep);
+    }
+
+    public static CliException failed(String message, String nextStep) {
+        return new CliException(ExitCode.FAILED, message, nextStep);
+    }
+
+    public static CliException refused(String message, String nextStep) {
+        return new CliException(ExitCode.REFUSED, message, nextStep);
+    }
+
     public int exitCode() {
         return exitCode;
     }

@@ -124,8 +124,7 @@ public final class ClusterClient implements AutoCloseable {
         TlsMaterial tls = TlsMaterial.load(context.identity());
         if (Set.of(PeerIdentity.AGENT, PeerIdentity.STORAGE).contains(tls.identity().role())) {
             // A node would close the connection without explanation, and raise an alarm.
-            throw new CliException(
-                    ExitCode.REFUSED,
+            throw CliException.refused(
                     "The certificate in "
                             + context.identity()
                             + " has role "
@@ -135,8 +134,7 @@ public final class ClusterClient implements AutoCloseable {
         }
         java.time.Instant end = tls.chain().get(0).getNotAfter().toInstant();
         if (InstantSource.system().instant().isAfter(end)) {
-            throw new CliException(
-                    ExitCode.FAILED,
+            throw CliException.failed(
                     "The certificate of operator "
                             + context.operator()
                             + " expired at "
@@ -421,8 +419,7 @@ public final class ClusterClient implements AutoCloseable {
                 Thread.sleep(RETRY_DELAY_MILLIS);
             } catch (InterruptedException e) {
                 Thread.currentThread().interrupt();
-                throw new CliException(
-                        ExitCode.FAILED, "Interrupted while waiting for the active site.", "");
+                throw CliException.failed("Interrupted while waiting for the active site.", "");
             }
         }
     }
@@ -465,8 +462,7 @@ public final class ClusterClient implements AutoCloseable {
     public List<NodeHealth> failoverCandidates(Site site) {
         List<NodeHealth> nodes = rankByHealth(context.nodes(site));
         if (nodes.isEmpty()) {
-            throw new CliException(
-                    ExitCode.FAILED,
+            throw CliException.failed(
                     "The context of cluster "
                             + context.name()
                             + " lists no node of site "
@@ -476,11 +472,9 @@ public final class ClusterClient implements AutoCloseable {
         }
         if (!nodes.get(0).answered()) {
             if (nodes.get(0).timedOut()) {
-                throw new CliException(
-                        ExitCode.FAILED, formatNodes(nodes) + HUNG_MESSAGE, HUNG_ADVICE);
+                throw CliException.failed(formatNodes(nodes) + HUNG_MESSAGE, HUNG_ADVICE);
             }
-            throw new CliException(
-                    ExitCode.FAILED,
+            throw CliException.failed(
                     "No node of site "
                             + site.word()
                             + " answers at "
@@ -541,8 +535,7 @@ public final class ClusterClient implements AutoCloseable {
                         best.kind(), formatNodes(timedOut) + HUNG_MESSAGE, HUNG_ADVICE);
             }
             boolean distrusted = isHandshakeFailure(best);
-            throw new ApiException(
-                    ApiException.Kind.UNAVAILABLE,
+            throw ApiException.unavailable(
                     "No node of cluster "
                             + context.name()
                             + (distrusted

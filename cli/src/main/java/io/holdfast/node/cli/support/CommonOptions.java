@@ -63,8 +63,7 @@ public final class CommonOptions {
         Path file = contextFile();
         UnreadableFileExplainer.requireReadable(file);
         if (!hasContext()) {
-            throw new CliException(
-                    ExitCode.USAGE,
+            throw CliException.usage(
                     "There is no operator's context at " + file + ".",
                     (context == null && !UnreadableFileExplainer.isRoot()
                                     ? "If root has one, as after init, try with sudo. "
@@ -76,8 +75,8 @@ public final class CommonOptions {
         try {
             return OperatorContext.read(file);
         } catch (FormatException e) {
-            throw new CliException(
-                    ExitCode.USAGE, "Context " + file + ": " + e.getMessage(), "Correct the file.");
+            throw CliException.usage(
+                    "Context " + file + ": " + e.getMessage(), "Correct the file.");
         }
     }
 }

@@ -40,8 +40,7 @@ public final class ConfirmationOptions {
         Terminal terminal =
                 Terminal.of(command)
                         .orElseThrow(() ->
-                                new CliException(
-                                        ExitCode.USAGE,
+                                CliException.usage(
                                         warning
                                                 + " This needs a confirmation, and there is"
                                                 + " no terminal to ask at.",
@@ -50,10 +49,8 @@ public final class ConfirmationOptions {
         String typed =
                 terminal.readLine("Type the cluster's name, " + clusterName + ", to continue: ");
         if (typed == null || !typed.strip().equals(clusterName)) {
-            throw new CliException(
-                    ExitCode.FAILED,
-                    "Not confirmed; nothing was done.",
-                    "Repeat when you are sure.");
+            throw CliException.failed(
+                    "Not confirmed; nothing was done.", "Repeat when you are sure.");
         }
     }
 }

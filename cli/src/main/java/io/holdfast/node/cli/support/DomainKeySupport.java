@@ -34,8 +34,7 @@ public final class DomainKeySupport {
         try {
             return keys.open(key);
         } catch (WrongPassphrase e) {
-            throw new CliException(
-                    ExitCode.FAILED,
+            throw CliException.failed(
                     "The passphrase does not open key " + key.name() + "; nothing was changed.",
                     "Use a current passphrase of the cluster.");
         }

@@ -49,8 +49,7 @@ public final class MemberCaOptions {
         Path folder = ClusterFolderLayout.memberCaFolder(clusterDir(contextDir));
         UnreadableFileExplainer.requireReadable(folder);
         if (!Files.isDirectory(folder)) {
-            throw new CliException(
-                    ExitCode.FAILED,
+            throw CliException.failed(
                     "There is no issuing CA in " + folder + ".",
                     "Name the folder that init or operator add made with --cluster-dir.");
         }
@@ -68,8 +67,7 @@ public final class MemberCaOptions {
             return CertificateAuthority.open(
                     folder, passphrase, InstantSource.system(), new SecureRandom());
         } catch (WrongPassphrase e) {
-            throw new CliException(
-                    ExitCode.FAILED,
+            throw CliException.failed(
                     "The passphrase does not open the issuer in " + folder + "; nothing was done.",
                     "Use a current passphrase of the cluster.");
         }

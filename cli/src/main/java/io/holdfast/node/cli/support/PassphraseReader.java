@@ -48,8 +48,7 @@ public final class PassphraseReader {
         String legacy = firstLineAsUtf8(bytes);
         Arrays.fill(bytes, (byte) 0);
         if (line.length() < MIN_CHARS && (isNew || legacy.length() < MIN_CHARS)) {
-            throw new CliException(
-                    ExitCode.USAGE,
+            throw CliException.usage(
                     "The passphrase has fewer than " + MIN_CHARS + " characters.",
                     isNew
                             ? "Choose a longer one: it opens every backup."
@@ -86,14 +85,12 @@ public final class PassphraseReader {
     private static byte[] readFile(Path file) throws IOException {
         UnreadableFileExplainer.requireReadable(file);
         if (!Files.isRegularFile(file)) {
-            throw new CliException(
-                    ExitCode.USAGE,
+            throw CliException.usage(
                     "There is no passphrase file " + file + ".",
                     "Write one whose first line is the passphrase, or omit the option to be asked.");
         }
         if (Files.size(file) > MAX_BYTES) {
-            throw new CliException(
-                    ExitCode.USAGE,
+            throw CliException.usage(
                     "Passphrase file " + file + " is larger than " + MAX_BYTES + " bytes.",
                     "Only its first line counts.");
         }
@@ -104,15 +101,14 @@ public final class PassphraseReader {
         Terminal terminal =
                 Terminal.find()
                         .orElseThrow(() ->
-                                new CliException(
-                                        ExitCode.USAGE,
+                                CliException.usage(
                                         "A passphrase is needed, and there is no terminal"
                                                 + " to ask at.",
                                         "Use " + option + " FILE."));
         char[] one = terminal.readPassword(question);
         char[] two = confirm ? terminal.readPassword("Again: ") : one;
         if (one == null || two == null) {
-            throw new CliException(ExitCode.USAGE, "No passphrase was typed.", "Try again.");
+            throw CliException.usage("No passphrase was typed.", "Try again.");
         }
         if (confirm) {
             TypedPassphrase.check(new String(one), new String(two));

@@ -88,8 +88,7 @@ public final class ResourceFieldOptions {
     private static String joinListValues(ResourceField field, ParseResult parsed) {
         String[] values = parsed.matchedOptionValue(field.optionName(), new String[0]);
         if (values.length > 1 && Arrays.stream(values).anyMatch(String::isBlank)) {
-            throw new CliException(
-                    ExitCode.USAGE,
+            throw CliException.usage(
                     "One " + field.optionName() + " is empty, and others are not.",
                     "An empty value clears the list and cannot be combined"
                             + " with others. Is a variable in your script unset?");

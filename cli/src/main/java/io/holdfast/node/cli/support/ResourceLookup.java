@@ -16,9 +16,7 @@ public final class ResourceLookup {
     }
 
     public static CliException notFound(Resource.Type type, String name) {
-        return new CliException(
-                ExitCode.FAILED,
-                "There is no " + type.word() + " " + name + ".",
-                "See: holdfast client list.");
+        return CliException.failed(
+                "There is no " + type.word() + " " + name + ".", "See: holdfast client list.");
     }
 }

@@ -66,14 +66,11 @@ public record ShortId(String text) {
                         .limit(5)
                         .toList();
         if (found.isEmpty()) {
-            throw new CliException(
-                    ExitCode.FAILED,
-                    "No " + noun + " begins with " + text + ".",
-                    "See: " + listCommand);
+            throw CliException.failed(
+                    "No " + noun + " begins with " + text + ".", "See: " + listCommand);
         }
         if (found.size() > 1) {
-            throw new CliException(
-                    ExitCode.USAGE,
+            throw CliException.usage(
                     "More than one " + noun + " begins with " + text + ".",
                     "Use a longer prefix: " + String.join(", ", found));
         }

@@ -49,10 +49,8 @@ public final class TimeOptions {
         try {
             return TimeParser.parse(text, now, zone);
         } catch (FormatException e) {
-            throw new CliException(
-                    ExitCode.USAGE,
-                    "'" + text + "' is not a valid time.",
-                    "Expected " + e.expected() + ".");
+            throw CliException.usage(
+                    "'" + text + "' is not a valid time.", "Expected " + e.expected() + ".");
         }
     }
 }

@@ -12,16 +12,13 @@ public final class TypedPassphrase {
     /** @throws ApiException USAGE when the two entries differ, or the passphrase is weak */
     public static void check(String first, String repeated) {
         if (!first.equals(repeated)) {
-            throw new ApiException(
-                    ApiException.Kind.USAGE,
-                    "The two passphrases differ; nothing was changed.",
-                    "Try again.");
+            throw ApiException.usage(
+                    "The two passphrases differ; nothing was changed.", "Try again.");
         }
         String visible = first.lines().findFirst().orElse("").strip();
         if (visible.codePoints().count() < AccountView.SHORTEST_PASSWORD
                 || visible.codePoints().distinct().count() < MIN_DISTINCT_CHARS) {
-            throw new ApiException(
-                    ApiException.Kind.USAGE,
+            throw ApiException.usage(
                     "The new passphrase is too weak; nothing was changed.",
                     "It opens every backup: use at least %d characters, %d of them different."
                             .formatted(AccountView.SHORTEST_PASSWORD, MIN_DISTINCT_CHARS));

@@ -17,8 +17,7 @@ public record BackupMarkService(RaftClusterStateStore stateStore, PieceService p
                 BackupMark.ofWord(Letters.lower(request.mark()))
                         .filter(chosen -> chosen != BackupMark.SUSPECT)
                         .orElseThrow(() ->
-                                new ApiException(
-                                        ApiException.Kind.USAGE,
+                                ApiException.usage(
                                         "A backup cannot be marked '" + request.mark() + "'",
                                         "Mark it good or bad"));
         UUID id = request.piece();

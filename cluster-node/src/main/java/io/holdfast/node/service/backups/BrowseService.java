@@ -70,10 +70,8 @@ public final class BrowseService implements BrowseApi {
         CatalogRow newer = pieces.catalogRow(queries, request.piece());
         CatalogRow older = pieces.catalogRow(queries, request.since());
         if (!older.record().client().equals(newer.record().client())) {
-            throw new ApiException(
-                    ApiException.Kind.USAGE,
-                    "These backups are of two clients",
-                    "Choose two of one client");
+            throw ApiException.usage(
+                    "These backups are of two clients", "Choose two of one client");
         }
         Client client = queries.client(newer.record().client().toString());
         String path = request.path().isEmpty() ? newer.record().root() : request.path();
@@ -107,10 +105,8 @@ public final class BrowseService implements BrowseApi {
     private static String relativePath(CatalogRow backup, String path) {
         String root = backup.record().root();
         if (!ClientResource.isIn(path, root)) {
-            throw new ApiException(
-                    ApiException.Kind.USAGE,
-                    "One of these backups has only " + root,
-                    "Compare a folder that both have");
+            throw ApiException.usage(
+                    "One of these backups has only " + root, "Compare a folder that both have");
         }
         return path.substring(root.length());
     }
@@ -164,10 +160,8 @@ public final class BrowseService implements BrowseApi {
     public Download startDownload(DownloadRequest request) {
         Caller caller = Caller.current().orElseThrow();
         if (!(caller.signed() instanceof SignedRequest signed)) {
-            throw new ApiException(
-                    ApiException.Kind.USAGE,
-                    "A download needs a signed request",
-                    "Sign it as docs/api.md describes");
+            throw ApiException.usage(
+                    "A download needs a signed request", "Sign it as docs/api.md describes");
         }
         StateQueries queries = state.get();
         CatalogRow row = pieces.catalogRow(queries, request.piece());
@@ -176,8 +170,7 @@ public final class BrowseService implements BrowseApi {
         SignedStatement consent =
                 consent(queries, client.id())
                         .orElseThrow(() ->
-                                new ApiException(
-                                        ApiException.Kind.REFUSED,
+                                ApiException.refused(
                                         "Downloads are off for " + name,
                                         "An administrator turns them on with: holdfast downloads on "
                                                 + name));
@@ -267,10 +260,7 @@ public final class BrowseService implements BrowseApi {
 
     private static ApiException failure(String what, StatusRuntimeException e) {
         return e.getStatus().getCode() == Status.Code.UNIMPLEMENTED
-                ? new ApiException(
-                        ApiException.Kind.REFUSED,
-                        what + ": it cannot do that",
-                        "Upgrade it to 0.3")
+                ? ApiException.refused(what + ": it cannot do that", "Upgrade it to 0.3")
                 : PieceService.toApiException(what, AgentReportTruncator.wrapError(e));
     }
 }

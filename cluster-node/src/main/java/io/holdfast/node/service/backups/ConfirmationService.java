@@ -52,8 +52,7 @@ public record ConfirmationService(ClusterStateStore store, InstantSource clock) 
                 .filter(source -> source.equals(name) || (source + "/").equals(name))
                 .findFirst()
                 .orElseThrow(() ->
-                        new ApiException(
-                                ApiException.Kind.USAGE,
+                        ApiException.usage(
                                 "Client "
                                         + client.name()
                                         + " has no source '"

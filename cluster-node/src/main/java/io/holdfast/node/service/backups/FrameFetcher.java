@@ -82,8 +82,7 @@ final class FrameFetcher {
     /** @throws ApiException USAGE if the text is not a comma-separated list of frame ids */
     static List<ChunkId> parseIds(String text) {
         if (!ID_LIST_PATTERN.matcher(text).matches()) {
-            throw new ApiException(
-                    ApiException.Kind.USAGE,
+            throw ApiException.usage(
                     "'ids' is not a list of frame ids",
                     "Give 1 to "
                             + PieceApi.FrameRequest.MOST

@@ -94,8 +94,7 @@ public final class GroupRestoreService implements GroupRestoreApi {
         if (!job.hasAllPages(stateStore.state())
                 || job.state() == GroupState.CANCELLING
                 || job.state() == GroupState.CANCELLED) {
-            throw new ApiException(
-                    ApiException.Kind.REFUSED,
+            throw ApiException.refused(
                     "Refused: group restore "
                             + id
                             + " was cancelled, has expired, or was not fully prepared",
@@ -147,10 +146,7 @@ public final class GroupRestoreService implements GroupRestoreApi {
 
     private static GroupRestoreRecord job(ClusterState state, UUID id) {
         return GroupRestoreRecord.find(state, id)
-                .orElseThrow(() ->
-                        new ApiException(
-                                ApiException.Kind.NOT_FOUND,
-                                "There is no group restore " + id,
-                                LIST_HINT));
+                .orElseThrow(
+                        () -> ApiException.notFound("There is no group restore " + id, LIST_HINT));
     }
 }

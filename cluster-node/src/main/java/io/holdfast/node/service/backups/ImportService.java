@@ -105,8 +105,7 @@ public final class ImportService implements ImportApi {
                 return;
             }
             if (earlier.state().isComplete() || System.nanoTime() > end) {
-                throw new ApiException(
-                        ApiException.Kind.REFUSED,
+                throw ApiException.refused(
                         "Job " + earlier.id() + " has just imported this backup, or is about to",
                         "Run the import again for the rest");
             }
@@ -122,10 +121,8 @@ public final class ImportService implements ImportApi {
         StateQueries queries = state.get();
         JobRecord job = JobService.requireJob(queries, report.job());
         if (!job.isImport()) {
-            throw new ApiException(
-                    ApiException.Kind.USAGE,
-                    "Job " + job.id() + " is no import",
-                    "Name the job that the import opened");
+            throw ApiException.usage(
+                    "Job " + job.id() + " is no import", "Name the job that the import opened");
         }
         for (String text : job.state() == JobState.OPEN ? report.events() : List.<String>of()) {
             JobEvent event = parseEvent(text);
@@ -148,8 +145,7 @@ public final class ImportService implements ImportApi {
             }
             return event;
         } catch (InvalidProtocolBufferException | IllegalArgumentException e) {
-            throw new ApiException(
-                    ApiException.Kind.USAGE,
+            throw ApiException.usage(
                     "An event is malformed: " + e.getMessage(),
                     "Let the command report: holdfast import --help");
         }

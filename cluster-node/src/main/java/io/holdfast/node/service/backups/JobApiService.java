@@ -89,7 +89,7 @@ public record JobApiService(
         try {
             return router.queries().view(identifier);
         } catch (FormatException e) {
-            throw new ApiException(ApiException.Kind.USAGE, String.valueOf(e.getMessage()), "");
+            throw ApiException.usage(String.valueOf(e.getMessage()), "");
         }
     }
 }

@@ -91,8 +91,7 @@ public final class JobService {
     /** Returns the operation id that the caller chose, or a new one. */
     public UUID operationId(@Nullable UUID operation) {
         if (operation != null && operation.version() != 7) {
-            throw new ApiException(
-                    ApiException.Kind.USAGE,
+            throw ApiException.usage(
                     "Not a UUID of version 7: operation " + operation,
                     "Omit it, or make one of version 7");
         }
@@ -108,8 +107,7 @@ public final class JobService {
         StateQueries queries = this.queries.get();
         Client client = queries.client(request.client());
         if (client.view().retired()) {
-            throw new ApiException(
-                    ApiException.Kind.REFUSED,
+            throw ApiException.refused(
                     "Refused: client " + client.view().name() + " is retired",
                     "To back it up again: holdfast client retire "
                             + client.view().name()
@@ -118,10 +116,7 @@ public final class JobService {
         requireNotSuspended(queries, client);
         String level = request.level();
         if (!level.equals("full") && !level.equals("incremental")) {
-            throw new ApiException(
-                    ApiException.Kind.USAGE,
-                    "Not a level: '" + level + "'",
-                    "Use full or incremental");
+            throw ApiException.usage("Not a level: '" + level + "'", "Use full or incremental");
         }
         UUID id = operationId(request.operation());
         UUID piece = JobPlanner.pieceIdFor(id);
@@ -221,14 +216,12 @@ public final class JobService {
         requireNotSuspended(queries, target);
         CatalogRow row = pieces.catalogRow(queries, request.piece());
         if (!request.targetPath().startsWith("/") && !Source.isNamed(request.targetPath())) {
-            throw new ApiException(
-                    ApiException.Kind.USAGE,
+            throw ApiException.usage(
                     "Not an absolute path: '" + request.targetPath() + "'",
                     "Name a folder on the target client, for example /restore, or a database, as postgres://copy");
         }
         if (request.include().stream().anyMatch(String::isBlank)) {
-            throw new ApiException(
-                    ApiException.Kind.USAGE,
+            throw ApiException.usage(
                     "A path to include is empty; nothing was restored",
                     "Name one, or none for everything. Is a variable in your script unset?");
         }
@@ -284,10 +277,8 @@ public final class JobService {
                 default -> Overwrite.ofWord(word);
             };
         } catch (FormatException e) {
-            throw new ApiException(
-                    ApiException.Kind.USAGE,
-                    String.valueOf(e.getMessage()),
-                    "Choose one; see: holdfast restore --help");
+            throw ApiException.usage(
+                    String.valueOf(e.getMessage()), "Choose one; see: holdfast restore --help");
         }
     }
 
@@ -341,10 +332,8 @@ public final class JobService {
         return queries.state()
                 .job(id)
                 .orElseThrow(() ->
-                        new ApiException(
-                                ApiException.Kind.NOT_FOUND,
-                                "There is no job " + id,
-                                "See the jobs with: holdfast jobs"));
+                        ApiException.notFound(
+                                "There is no job " + id, "See the jobs with: holdfast jobs"));
     }
 
     /** Cancels a job, even if its agent does not respond. */

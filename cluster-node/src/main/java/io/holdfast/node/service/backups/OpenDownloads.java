@@ -55,10 +55,8 @@ final class OpenDownloads {
 
         private synchronized BrowseApi.Block read(long from) {
             if (from != offset) {
-                throw new ApiException(
-                        ApiException.Kind.USAGE,
-                        "The download is at byte " + offset + ", not " + from,
-                        "Start it again");
+                throw ApiException.usage(
+                        "The download is at byte " + offset + ", not " + from, "Start it again");
             }
             try {
                 ByteString data = ByteString.EMPTY;
@@ -98,8 +96,7 @@ final class OpenDownloads {
         if (transfersById.size() >= MAX_DOWNLOADS
                 || transfersById.values().stream().filter(one -> one.user.equals(user)).count()
                         >= MAX_DOWNLOADS_PER_USER) {
-            throw new ApiException(
-                    ApiException.Kind.REFUSED,
+            throw ApiException.refused(
                     "Too many downloads are running: a person may have "
                             + MAX_DOWNLOADS_PER_USER
                             + ", and all together "
@@ -115,10 +112,8 @@ final class OpenDownloads {
     BrowseApi.Block read(BrowseApi.BlockRequest request, Caller caller) {
         Transfer transfer = transfersById.get(request.download());
         if (transfer == null || !(caller.isNode() || caller.id().equals(transfer.user))) {
-            throw new ApiException(
-                    ApiException.Kind.NOT_FOUND,
-                    "There is no such download, or it has ended",
-                    "Start it again");
+            throw ApiException.notFound(
+                    "There is no such download, or it has ended", "Start it again");
         }
         return transfer.read(request.offset());
     }

@@ -28,8 +28,7 @@ public final class OutputIdentifierCheck {
                             logical.method(),
                             comparableParams(logical),
                             logical.location());
-            throw new ApiException(
-                    ApiException.Kind.REFUSED,
+            throw ApiException.refused(
                     "The backups of client %s go to %s, not to %s; nothing was started"
                             .formatted(client.view().name(), meant, typed),
                     "Name that one, or give the client another catalog, or a group with another device");

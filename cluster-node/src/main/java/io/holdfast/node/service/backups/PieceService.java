@@ -193,8 +193,7 @@ public final class PieceService implements PieceApi, CatalogApi {
                             new SealedPiece(
                                     id, base64.encodeToString(stored.header().frame()), null))
                     .orElseThrow(() ->
-                            new ApiException(
-                                    ApiException.Kind.NOT_FOUND,
+                            ApiException.notFound(
                                     "Storage " + storage + " does not have backup " + id,
                                     "See: holdfast storage list"));
         } catch (RemoteException e) {
@@ -249,8 +248,7 @@ public final class PieceService implements PieceApi, CatalogApi {
                 }
             }
         }
-        throw new ApiException(
-                ApiException.Kind.REFUSED,
+        throw ApiException.refused(
                 "No agent of "
                         + own.view().name()
                         + " answers, and only these can let another system read its backups",
@@ -267,8 +265,7 @@ public final class PieceService implements PieceApi, CatalogApi {
                         request.via() == null ? row.record().client().toString() : request.via());
         queries.suspensionReason(via, queries.state().epoch().site())
                 .ifPresent(why -> {
-                    throw new ApiException(
-                            ApiException.Kind.REFUSED,
+                    throw ApiException.refused(
                             "The agent that could open the backup is not reachable: " + why,
                             "Name another client with --via CLIENT");
                 });
@@ -338,10 +335,8 @@ public final class PieceService implements PieceApi, CatalogApi {
                             what + ": " + refused.getMessage(),
                             refused.advice());
             case RemoteException.Unavailable _, RemoteException.Unknown _ ->
-                    new ApiException(
-                            ApiException.Kind.UNAVAILABLE,
-                            what + ": " + e.getMessage(),
-                            "Try again; see: holdfast status");
+                    ApiException.unavailable(
+                            what + ": " + e.getMessage(), "Try again; see: holdfast status");
         };
     }
 

@@ -373,8 +373,7 @@ public final class CertificateManager implements AutoCloseable {
                         .map(VersionedResource::resource)
                         .filter(r -> r.type() == Resource.Type.CLIENT)
                         .orElseThrow(() ->
-                                new ApiException(
-                                        ApiException.Kind.NOT_FOUND,
+                                ApiException.notFound(
                                         "There is no client " + agent.client(),
                                         "See the clients with: holdfast client list"));
         return Pem.text(own.issue(client, Site.ofWord(agent.site()), revocations));
@@ -386,8 +385,7 @@ public final class CertificateManager implements AutoCloseable {
 
     private AgentCertIssuer issuer() {
         return issuer.orElseThrow(() ->
-                new ApiException(
-                        ApiException.Kind.REFUSED,
+                ApiException.refused(
                         "Node " + config.node() + " has no issuer of agents",
                         "Ask a node of another site, or enrol this one again: holdfast node enrol "
                                 + config.node()));
@@ -419,13 +417,11 @@ public final class CertificateManager implements AutoCloseable {
                     }
                 }
             } catch (CertificateException e) {
-                throw new ApiException(
-                        ApiException.Kind.REFUSED,
+                throw ApiException.refused(
                         "Node " + config.node() + ": " + e.getMessage(),
                         "See: holdfast certificates");
             } catch (IOException e) {
-                throw new ApiException(
-                        ApiException.Kind.FAILED,
+                throw ApiException.failed(
                         "Node " + config.node() + " cannot save its certificate: " + e.getMessage(),
                         "Check its disk, then repeat it");
             }
@@ -439,15 +435,13 @@ public final class CertificateManager implements AutoCloseable {
         try {
             revocation = tls.verifyRevocation(request.signed());
         } catch (CertificateException | FormatException e) {
-            throw new ApiException(
-                    ApiException.Kind.USAGE,
+            throw ApiException.usage(
                     String.valueOf(e.getMessage()),
                     "See: holdfast client revoke --help, and the same of node and operator");
         }
         Instant now = clock.instant();
         if (Duration.between(revocation.until(), now).abs().compareTo(MAX_CLOCK_SKEW) > 0) {
-            throw new ApiException(
-                    ApiException.Kind.USAGE,
+            throw ApiException.usage(
                     "Refused a revocation of "
                             + revocation.until()
                             + ": at node "

@@ -343,10 +343,10 @@ public final class JoinAdmissionService implements JoinHandler {
     }
 
     private static ApiException refused(String why, String hint) {
-        return new ApiException(ApiException.Kind.REFUSED, "Refused the token: " + why, hint);
+        return ApiException.refused("Refused the token: " + why, hint);
     }
 
     private static ApiException unavailable(String why) {
-        return new ApiException(ApiException.Kind.UNAVAILABLE, why, "");
+        return ApiException.unavailable(why, "");
     }
 }

@@ -327,6 +327,6 @@ public final class OwnerService implements OwnerApi {
     }
 
     private static ApiException refused(String why, String hint) {
-        return new ApiException(ApiException.Kind.REFUSED, "Refused: " + why, hint);
+        return ApiException.refused("Refused: " + why, hint);
     }
 }

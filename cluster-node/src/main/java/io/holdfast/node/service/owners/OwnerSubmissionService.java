@@ -70,8 +70,7 @@ final class OwnerSubmissionService {
         if (caller.rights().isOwner()
                 && before.stream().filter(m -> m.ofOwner() && m.at().micros() > yesterday).count()
                         >= MAX_MESSAGES_PER_DAY) {
-            throw new ApiException(
-                    ApiException.Kind.REFUSED,
+            throw ApiException.refused(
                     "There are " + MAX_MESSAGES_PER_DAY + " messages of its owners within a day",
                     "Call the backup team");
         }
@@ -122,8 +121,7 @@ final class OwnerSubmissionService {
     private static Resource account(ClusterState state) {
         return ClientOwnership.ownerAccount(state, caller().id())
                 .orElseThrow(() ->
-                        new ApiException(
-                                ApiException.Kind.NOT_FOUND,
+                        ApiException.notFound(
                                 "Only data owners have these settings",
                                 "For your own messages, see: holdfast alert add --help"));
     }
@@ -226,6 +224,6 @@ final class OwnerSubmissionService {
     }
 
     private static ApiException usageError(String message, String hint) {
-        return new ApiException(ApiException.Kind.USAGE, message, hint);
+        return ApiException.usage(message, hint);
     }
 }

@@ -262,8 +262,7 @@ public final class RestoreTestVerdicts {
                             Pem.text(signed.chain())),
                     signatureProblem(verdict, judgement, signed));
         } catch (CertificateException | JsonProcessingException | FormatException e) {
-            throw new ApiException(
-                    ApiException.Kind.FAILED,
+            throw ApiException.failed(
                     "Verdict "
                             + verdict.id()
                             + " in the cluster state cannot be read: "

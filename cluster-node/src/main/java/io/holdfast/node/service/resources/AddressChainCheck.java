@@ -54,10 +54,8 @@ public final class AddressChainCheck {
                 new ArrayList<>());
         refusal(state, trial.state())
                 .ifPresent(refusal -> {
-                    throw new ApiException(
-                            ApiException.Kind.REFUSED,
-                            refusal.message() + "; nothing was changed",
-                            refusal.next());
+                    throw ApiException.refused(
+                            refusal.message() + "; nothing was changed", refusal.next());
                 });
     }
 

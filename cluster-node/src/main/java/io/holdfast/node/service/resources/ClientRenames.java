@@ -72,8 +72,7 @@ final class ClientRenames {
     private void requireNameNotReserved(Resource client) {
         Resource holder = clientsByFormerName.get().get(client.name());
         if (holder != null && !holder.id().equals(client.id())) {
-            throw new ApiException(
-                    ApiException.Kind.REFUSED,
+            throw ApiException.refused(
                     "Refused: '%s' is an earlier name of client '%s', and stays reserved for that client's old backups"
                             .formatted(client.name(), holder.name()),
                     "Choose another name. If you mean that client, call it " + holder.name());
@@ -84,8 +83,7 @@ final class ClientRenames {
     private void requireNoRunningBackup(Resource client) {
         for (JobRecord job : state.jobsOf(client.id())) {
             if (job.state() == JobState.OPEN && job.isBackup()) {
-                throw new ApiException(
-                        ApiException.Kind.REFUSED,
+                throw ApiException.refused(
                         "Refused to rename client '" + client.name() + "': it is being backed up",
                         "Wait for the job, or cancel it: holdfast jobs " + job.id() + " --cancel");
             }

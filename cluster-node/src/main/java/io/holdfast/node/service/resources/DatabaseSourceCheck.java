@@ -24,8 +24,7 @@ final class DatabaseSourceCheck {
                     && !packagedMethods.contains(Source.parse(source).method())) {
                 DatabaseNames.correction(Source.parse(source))
                         .ifPresent(correction -> {
-                            throw new ApiException(
-                                    ApiException.Kind.USAGE,
+                            throw ApiException.usage(
                                     "Refused client %s: %s names nothing that its method can back up"
                                             .formatted(client, source),
                                     correction);

@@ -85,8 +85,7 @@ public final class DestructiveChanges {
         for (ResourceView view : changes.put()) {
             Resource next = ResourceService.validate(view);
             if (!written.add(next.id())) {
-                throw new ApiException(
-                        ApiException.Kind.USAGE,
+                throw ApiException.usage(
                         "Refused: "
                                 + view.type()
                                 + " "

@@ -52,8 +52,7 @@ final class ExcludePatternCheck {
                         .flatMap(pattern -> findMistake(pattern).stream())
                         .toList();
         if (!found.isEmpty()) {
-            throw new ApiException(
-                    ApiException.Kind.USAGE,
+            throw ApiException.usage(
                     "Refused client " + client + ": " + String.join("; ", found),
                     "Correct the pattern. If a name really has such a character, put a backslash before it");
         }

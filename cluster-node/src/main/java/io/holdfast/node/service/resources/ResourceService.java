@@ -100,7 +100,7 @@ public final class ResourceService implements ResourceApi {
             var ofType = state.resources(ResourceView.typeOf(type));
             return ofType.derived().get(VIEWS_CACHE_KEY, () -> views(ofType));
         } catch (FormatException e) {
-            throw new ApiException(ApiException.Kind.USAGE, String.valueOf(e.getMessage()), "");
+            throw ApiException.usage(String.valueOf(e.getMessage()), "");
         }
     }
 
@@ -153,8 +153,7 @@ public final class ResourceService implements ResourceApi {
             new AgentAddressCheck(now)
                     .findConflict(findResource(now, resource.id()), resource)
                     .ifPresent(taken -> {
-                        throw new ApiException(
-                                ApiException.Kind.REFUSED,
+                        throw ApiException.refused(
                                 "Refused client '" + resource.name() + "': " + taken,
                                 AgentAddressCheck.CONFLICT_HINT);
                     });
@@ -176,8 +175,7 @@ public final class ResourceService implements ResourceApi {
             if (!other.resource().id().equals(resource.id())
                     && current.apply(CatalogResource.of(other.resource()).address())
                             .equals(address)) {
-                throw new ApiException(
-                        ApiException.Kind.REFUSED,
+                throw ApiException.refused(
                         "Refused catalog '%s': catalog '%s' is served at %s already"
                                 .formatted(resource.name(), other.resource().name(), address),
                         "A node serves one catalog; name another node. See: holdfast catalog list");
@@ -220,8 +218,7 @@ public final class ResourceService implements ResourceApi {
             refusal = Optional.of(String.valueOf(e.getMessage()));
         }
         if (refusal.isPresent()) {
-            throw new ApiException(
-                    ApiException.Kind.REFUSED,
+            throw ApiException.refused(
                     "Refused key '" + resource.name() + "': " + refusal.get(),
                     "Repeat the command; see: holdfast key --help");
         }
@@ -249,21 +246,18 @@ public final class ResourceService implements ResourceApi {
         try {
             Resource resource = view.toResource();
             if (resource.type() == Resource.Type.REVOCATION) {
-                throw new ApiException(
-                        ApiException.Kind.USAGE,
+                throw ApiException.usage(
                         "Refused: revocations must be signed by the revoking operator",
                         "See: holdfast client revoke --help");
             }
             if (resource.type() == Resource.Type.ACCOUNT) {
-                throw new ApiException(
-                        ApiException.Kind.USAGE,
+                throw ApiException.usage(
                         "Refused: users and tokens have their own commands",
                         "See: holdfast user --help");
             }
             if (resource.type() == Resource.Type.VERDICT
                     || resource.type() == Resource.Type.OWNER_NOTE) {
-                throw new ApiException(
-                        ApiException.Kind.USAGE,
+                throw ApiException.usage(
                         "Refused: verdicts are signed by data owners, and their notes have their own commands",
                         "See: holdfast owner --help");
             }
@@ -286,8 +280,7 @@ public final class ResourceService implements ResourceApi {
             // Older nodes read only the canonical form of what people type.
             return EditableResourceType.of(read.type()).isPresent() ? read : resource;
         } catch (FormatException e) {
-            throw new ApiException(
-                    ApiException.Kind.USAGE,
+            throw ApiException.usage(
                     "Refused resource " + view.name() + ": " + e.getMessage(),
                     "Correct it and send it again");
         }
@@ -295,14 +288,12 @@ public final class ResourceService implements ResourceApi {
 
     private static void requireNotLeaderManaged(Resource resource) {
         if (resource.type() == Resource.Type.POOL) {
-            throw new ApiException(
-                    ApiException.Kind.USAGE,
+            throw ApiException.usage(
                     "Refused: only the leader can write a pool's map",
                     "Name its members: holdfast device set NAME --storages NODES");
         }
         if (resource.type() == Resource.Type.GROUP_RESTORE) {
-            throw new ApiException(
-                    ApiException.Kind.USAGE,
+            throw ApiException.usage(
                     "Refused: group restores have their own commands",
                     "See: holdfast group restores --help");
         }
@@ -332,8 +323,7 @@ public final class ResourceService implements ResourceApi {
                     new FileScanner(FileScanner.Rules.of(client.rules().exclude()))
                             .hasExcludePatterns();
         } catch (IllegalArgumentException e) {
-            throw new ApiException(
-                    ApiException.Kind.USAGE,
+            throw ApiException.usage(
                     "Refused client " + client.name() + ": " + e.getMessage(),
                     "Correct the pattern");
         }
@@ -346,8 +336,7 @@ public final class ResourceService implements ResourceApi {
                 .ifPresent(this::requireDeletableKey);
         findResource(stateStore.state(), id).ifPresent(ResourceService::requireNotLeaderManaged);
         if (RestoreTestVerdicts.isEvidence(stateStore.state(), id)) {
-            throw new ApiException(
-                    ApiException.Kind.REFUSED,
+            throw ApiException.refused(
                     "Refused: a verdict stays as long as its client does",
                     "Let an owner judge a new test");
         }
@@ -355,8 +344,7 @@ public final class ResourceService implements ResourceApi {
 
     private void requireDeletableKey(Resource key) {
         if (KeyringSlots.keyring(DomainKeyResource.of(key)).isPresent()) {
-            throw new ApiException(
-                    ApiException.Kind.REFUSED,
+            throw ApiException.refused(
                     "Refused: key '" + key.name() + "' cannot be removed: it holds the passphrases",
                     "See: holdfast key passphrase list");
         }
@@ -364,8 +352,7 @@ public final class ResourceService implements ResourceApi {
         for (VersionedResource client : stateStore.state().resources(Resource.Type.CLIENT)) {
             if (DedupDomainMoveFields.hasLeft(client.resource(), domain)
                     || mayAwaitRotation(client.resource(), key)) {
-                throw new ApiException(
-                        ApiException.Kind.REFUSED,
+                throw ApiException.refused(
                         "Refused: key '%s' cannot be removed: client '%s' had it, and needs it for its older backups and for a new enrolment"
                                 .formatted(key.name(), client.resource().name()),
                         "Keep the key as long as that client exists");
@@ -395,8 +382,7 @@ public final class ResourceService implements ResourceApi {
                 .filter(_ -> findResource(queries.state(), id).filter(hasPieces).isPresent())
                 .ifPresent(client -> {
                     String name = client.view().name();
-                    throw new ApiException(
-                            ApiException.Kind.REFUSED,
+                    throw ApiException.refused(
                             "Refused: client '"
                                     + name
                                     + "' cannot be removed: its backups need it until they have expired",
@@ -405,8 +391,7 @@ public final class ResourceService implements ResourceApi {
         findResource(queries.state(), id)
                 .filter(r -> r.type() == Resource.Type.CATALOG && hasPieces.test(r))
                 .ifPresent(catalog -> {
-                    throw new ApiException(
-                            ApiException.Kind.REFUSED,
+                    throw ApiException.refused(
                             "Refused: catalog '"
                                     + catalog.name()
                                     + "' cannot be removed: it lists backups that have not expired or whose space is not free yet, or a running backup will be added to it",
@@ -421,8 +406,7 @@ public final class ResourceService implements ResourceApi {
         Tried tried = dryRun(stateStore.state(), changes);
         if (!tried.refused().isEmpty()) {
             ForecastView.Refusal first = tried.refused().getFirst();
-            throw new ApiException(
-                    ApiException.Kind.REFUSED,
+            throw ApiException.refused(
                     "Nothing was changed. " + first.resource() + ": " + first.message(),
                     first.next());
         }
@@ -475,8 +459,7 @@ public final class ResourceService implements ResourceApi {
     /** Applies the changes to a copy of the cluster state, and collects the refusals. */
     private Tried dryRun(ClusterState now, Requests.Changes changes) {
         if (changes.put().size() + changes.delete().size() > Requests.MOST_CHANGES) {
-            throw new ApiException(
-                    ApiException.Kind.USAGE,
+            throw ApiException.usage(
                     "More than " + Requests.MOST_CHANGES + " changes in one request",
                     "Send them in parts");
         }

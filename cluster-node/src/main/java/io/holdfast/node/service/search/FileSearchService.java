@@ -125,8 +125,7 @@ public final class FileSearchService implements FindApi {
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
-            throw new ApiException(
-                    ApiException.Kind.UNAVAILABLE, "The search was interrupted", "Try again");
+            throw ApiException.unavailable("The search was interrupted", "Try again");
         }
         return results.view();
     }
@@ -260,7 +259,7 @@ public final class FileSearchService implements FindApi {
                         client,
                         Long.MAX_VALUE,
                         why -> {
-                            throw new ApiException(ApiException.Kind.UNAVAILABLE, why, "");
+                            throw ApiException.unavailable(why, "");
                         });
         FindOrder order =
                 order(queries, client, all.stream()).setWaitMillis(5 * INDEX_WAIT_MILLIS).build();

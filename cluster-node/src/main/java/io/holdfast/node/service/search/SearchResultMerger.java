@@ -77,10 +77,7 @@ final class SearchResultMerger {
             }
             this.matcher = FileNameSearchPattern.matcher(search.pattern(), search.exact());
         } catch (FormatException e) {
-            throw new ApiException(
-                    ApiException.Kind.USAGE,
-                    String.valueOf(e.getMessage()),
-                    "See: holdfast find --help");
+            throw ApiException.usage(String.valueOf(e.getMessage()), "See: holdfast find --help");
         }
     }
 

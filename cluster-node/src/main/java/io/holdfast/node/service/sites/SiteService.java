@@ -83,8 +83,7 @@ public record SiteService(
     public Saved<StatusView> autoFailover(Requests.AutoFailover request) {
 
         if (status.status().autoFailover() == null) {
-            throw new ApiException(
-                    ApiException.Kind.REFUSED,
+            throw ApiException.refused(
                     "This cluster has no witness: DR takes over only on command",
                     "See: holdfast failover --help");
         }
@@ -100,10 +99,8 @@ public record SiteService(
         try {
             return Optional.ofNullable(word).map(FailoverProfile.Requires::ofWord);
         } catch (FormatException e) {
-            throw new ApiException(
-                    ApiException.Kind.USAGE,
-                    String.valueOf(e.getMessage()),
-                    "See: holdfast auto-failover --help");
+            throw ApiException.usage(
+                    String.valueOf(e.getMessage()), "See: holdfast auto-failover --help");
         }
     }
 
@@ -118,7 +115,7 @@ public record SiteService(
         try {
             policy = AckPolicy.ofWord(request.policy());
         } catch (FormatException e) {
-            throw new ApiException(ApiException.Kind.USAGE, String.valueOf(e.getMessage()), "");
+            throw ApiException.usage(String.valueOf(e.getMessage()), "");
         }
         return applySetting(
                 new StateCommand.SetAckPolicy(policy, request.operator(), request.reason()));
@@ -149,8 +146,7 @@ public record SiteService(
                 new StateCommand.AuditNote(
                         request.operator(), "asked for a switchover", operation.toString()),
                 operation)) {
-            throw new ApiException(
-                    ApiException.Kind.REFUSED,
+            throw ApiException.refused(
                     "Refused switchover " + operation + ": it was asked for before",
                     "See: holdfast status; for another one, run the command again");
         }
@@ -163,8 +159,7 @@ public record SiteService(
                         : forwardedSwitchovers.progress(operation))
                 .or(() -> siteDriver.switchProgress(operation))
                 .orElseThrow(() ->
-                        new ApiException(
-                                ApiException.Kind.NOT_FOUND,
+                        ApiException.notFound(
                                 "Node "
                                         + nodeId
                                         + " was not asked for a failover or switchover "

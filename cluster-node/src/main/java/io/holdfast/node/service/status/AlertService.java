@@ -141,8 +141,7 @@ public final class AlertService implements AutoCloseable {
         Resource alert =
                 state.resource(Resource.Type.ALERT, name)
                         .orElseThrow(() ->
-                                new ApiException(
-                                        ApiException.Kind.NOT_FOUND,
+                                ApiException.notFound(
                                         "Node " + nodeId + " knows no alert " + name,
                                         "See: holdfast alert list"))
                         .resource();

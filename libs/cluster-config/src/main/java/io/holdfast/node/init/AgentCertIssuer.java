@@ -117,8 +117,7 @@ public final class AgentCertIssuer {
     }
 
     private static ApiException refused(Resource client, String reason) {
-        return new ApiException(
-                ApiException.Kind.REFUSED,
+        return ApiException.refused(
                 "Refused a certificate for the agent of client " + client.name() + ": " + reason,
                 "Re-enrol it: holdfast client enrol " + client.name());
     }

@@ -210,6 +210,6 @@ public record ReadGrantInputs(
     }
 
     private static ApiException failed(String what, String next) {
-        return new ApiException(ApiException.Kind.FAILED, what, next);
+        return ApiException.failed(what, next);
     }
 }

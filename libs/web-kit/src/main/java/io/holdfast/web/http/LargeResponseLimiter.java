@@ -35,8 +35,7 @@ public final class LargeResponseLimiter {
                 permitsByUser.computeIfAbsent(
                         user, _ -> new Semaphore(MAX_REQUESTS_PER_USER, true));
         if (!Uninterruptibles.tryAcquireUninterruptibly(permits, timeout)) {
-            throw new ApiException(
-                    ApiException.Kind.UNAVAILABLE,
+            throw ApiException.unavailable(
                     "This node is still processing "
                             + MAX_REQUESTS_PER_USER
                             + " other requests of yours.",

@@ -48,8 +48,7 @@ public record ChangesPageModel(
                                         .filter(backup -> backup.piece().toString().equals(since))
                                         .findFirst())
                         .orElseThrow(() ->
-                                new ApiException(
-                                        ApiException.Kind.NOT_FOUND,
+                                ApiException.notFound(
                                         "There is no "
                                                 + (since.isEmpty() ? "" : "such ")
                                                 + "earlier backup of "

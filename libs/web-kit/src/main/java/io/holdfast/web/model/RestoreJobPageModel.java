@@ -87,10 +87,8 @@ public record RestoreJobPageModel(
      */
     public RestorePlan confirmedPlan(boolean confirmed) {
         if (overwritesFiles() && !confirmed) {
-            throw new ApiException(
-                    ApiException.Kind.USAGE,
-                    "This restore overwrites files.",
-                    "Type the cluster's name to continue.");
+            throw ApiException.usage(
+                    "This restore overwrites files.", "Type the cluster's name to continue.");
         }
         return plan.overwrite().replaces() && !overwritesFiles()
                 ? new RestorePlan(plan.selection(), plan.client(), plan.target(), Overwrite.NEVER)

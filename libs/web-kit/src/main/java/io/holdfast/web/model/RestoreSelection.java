@@ -29,8 +29,7 @@ public record RestoreSelection(PieceView piece, String folder, List<String> name
         names = List.copyOf(names);
         boolean isRoot = names.size() == 1 && join(folder, names.getFirst()).equals(piece.root());
         if (names.contains("") || !isRoot && !ClientResource.isIn(folder, piece.root())) {
-            throw new ApiException(
-                    ApiException.Kind.USAGE,
+            throw ApiException.usage(
                     folder + " is not in this backup, which is of " + piece.root() + ".",
                     "Choose another backup or path.");
         }

@@ -39,10 +39,8 @@ public final class PageBuffer extends OutputStream {
             throw new UncheckedIOException(e);
         }
         if (page.bytesWritten > MAX_BYTES) {
-            throw new ApiException(
-                    ApiException.Kind.REFUSED,
-                    "This page is too large to be shown.",
-                    "Use the holdfast command instead.");
+            throw ApiException.refused(
+                    "This page is too large to be shown.", "Use the holdfast command instead.");
         }
         return page.buffer.toByteArray();
     }

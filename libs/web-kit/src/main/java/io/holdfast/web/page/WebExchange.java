@@ -142,8 +142,7 @@ public abstract class WebExchange {
     private void parseFields(String text) {
         int maxFields = isSignedIn() ? MAX_FIELDS : MAX_ANONYMOUS_FIELDS;
         if (text.chars().filter(c -> c == '&').count() >= maxFields) {
-            throw new ApiException(
-                    ApiException.Kind.USAGE,
+            throw ApiException.usage(
                     "The form has more than " + maxFields + " fields.",
                     "Choose fewer things at once.");
         }
@@ -152,8 +151,7 @@ public abstract class WebExchange {
                     new QueryStringDecoder(text, StandardCharsets.UTF_8, false, MAX_FIELDS, true)
                             .parameters());
         } catch (IllegalArgumentException e) {
-            throw new ApiException(
-                    ApiException.Kind.USAGE, "The form is invalid.", "Reload the page.");
+            throw ApiException.usage("The form is invalid.", "Reload the page.");
         }
     }
 

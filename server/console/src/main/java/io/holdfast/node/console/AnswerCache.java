@@ -89,10 +89,8 @@ final class AnswerCache {
                 return (CachedAnswer<T>) lastAnswer;
             }
         }
-        throw new ApiException(
-                ApiException.Kind.UNAVAILABLE,
-                "The cluster has not answered yet.",
-                "Try again in a moment.");
+        throw ApiException.unavailable(
+                "The cluster has not answered yet.", "Try again in a moment.");
     }
 
     /**

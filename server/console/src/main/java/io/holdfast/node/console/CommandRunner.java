@@ -132,8 +132,7 @@ public final class CommandRunner {
                 runs.stream().filter(r -> r.state() == CommandRun.State.RUNNING).toList();
         long own = running.stream().filter(r -> r.isOwnedBy(user)).count();
         if (running.size() >= MAX_RUNNING || own >= MAX_RUNNING_PER_USER) {
-            throw new ApiException(
-                    ApiException.Kind.UNAVAILABLE,
+            throw ApiException.unavailable(
                     "This node runs "
                             + running.size()
                             + " commands already, "

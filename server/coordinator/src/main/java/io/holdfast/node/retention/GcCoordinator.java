@@ -507,8 +507,7 @@ public final class GcCoordinator {
             return view(queryStores(List.of()));
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
-            throw new ApiException(
-                    ApiException.Kind.UNAVAILABLE, "Interrupted", "See: holdfast gc status");
+            throw ApiException.unavailable("Interrupted", "See: holdfast gc status");
         }
     }
 
@@ -539,8 +538,7 @@ public final class GcCoordinator {
                     this::piecesStoredAt);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
-            throw new ApiException(
-                    ApiException.Kind.UNAVAILABLE, "Interrupted", "See: holdfast retention show");
+            throw ApiException.unavailable("Interrupted", "See: holdfast retention show");
         }
     }
 
@@ -549,7 +547,7 @@ public final class GcCoordinator {
         try {
             lost = Site.ofWord(request.site());
         } catch (FormatException e) {
-            throw new ApiException(ApiException.Kind.USAGE, String.valueOf(e.getMessage()), "");
+            throw ApiException.usage(String.valueOf(e.getMessage()), "");
         }
         boolean answers =
                 peerMonitor.membersAt(lost).stream().anyMatch(PeerMonitor.PeerStatus::reachable);
@@ -598,10 +596,7 @@ public final class GcCoordinator {
             return new GcPlanView(stores);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
-            throw new ApiException(
-                    ApiException.Kind.UNAVAILABLE,
-                    "Interrupted",
-                    "Try again: holdfast gc --dry-run");
+            throw ApiException.unavailable("Interrupted", "Try again: holdfast gc --dry-run");
         }
     }
 }

@@ -475,8 +475,7 @@ public final class RetentionService {
         for (UUID piece : request.pieces()) {
             CatalogRow row = findRow(queries, piece);
             if (Micros.now(clock) < lockedUntilMicros(row.record())) {
-                throw new ApiException(
-                        ApiException.Kind.REFUSED,
+                throw ApiException.refused(
                         "Refused to expire backup "
                                 + piece
                                 + ": it is locked until "
@@ -504,8 +503,7 @@ public final class RetentionService {
                     .forEach(pieces::add);
         }
         if (pieces.isEmpty()) {
-            throw new ApiException(
-                    ApiException.Kind.NOT_FOUND,
+            throw ApiException.notFound(
                     "No store that answers has a backup of client "
                             + client
                             + " that no catalog lists, and that can be expired",
@@ -619,8 +617,7 @@ public final class RetentionService {
         if (!passive.isEmpty()) {
             return passive.getFirst().row();
         }
-        throw new ApiException(
-                ApiException.Kind.NOT_FOUND,
+        throw ApiException.notFound(
                 "No catalog knows a backup " + piece,
                 "See the backups with: holdfast backups. Where a"
                         + " catalog has lost rows: holdfast catalog rebuild --help");
@@ -639,10 +636,8 @@ public final class RetentionService {
 
     public HoldView addHold(Requests.Hold request, UUID id) {
         if ((request.piece() == null) == (request.client() == null)) {
-            throw new ApiException(
-                    ApiException.Kind.USAGE,
-                    "A hold needs either a backup or a client",
-                    "See: holdfast hold add --help");
+            throw ApiException.usage(
+                    "A hold needs either a backup or a client", "See: holdfast hold add --help");
         }
         StateQueries queries = StateQueries.of(stateStore.state());
         Optional<UUID> piece = Optional.ofNullable(request.piece());
@@ -694,10 +689,8 @@ public final class RetentionService {
     }
 
     private static ApiException holdNotFound(UUID id) {
-        return new ApiException(
-                ApiException.Kind.NOT_FOUND,
-                "There is no hold " + id,
-                "See the holds with: holdfast hold list");
+        return ApiException.notFound(
+                "There is no hold " + id, "See the holds with: holdfast hold list");
     }
 
     private static HoldView view(StateQueries queries, LegalHold hold) {

@@ -216,8 +216,7 @@ public final class DialInListener implements ProxyDetector, AutoCloseable {
         // The client's stand-in does not dial in, so its jobs are unaffected.
         if (JobPlanner.agentOf(queries, job).equals(client.address())) {
             Need need = refused(client.name(), why.get());
-            throw new ApiException(
-                    ApiException.Kind.REFUSED, need.what(), "To readmit it: " + need.next());
+            throw ApiException.refused(need.what(), "To readmit it: " + need.next());
         }
     }
 

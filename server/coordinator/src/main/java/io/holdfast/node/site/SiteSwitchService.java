@@ -270,8 +270,7 @@ public final class SiteSwitchService {
             if (e.getCause() instanceof ApiException api) {
                 throw api;
             }
-            throw new ApiException(
-                    ApiException.Kind.FAILED,
+            throw ApiException.failed(
                     "The " + name + " failed: " + e.getMessage(),
                     "See: holdfast status, and the log of node " + nodeId);
         } catch (TimeoutException e) {
@@ -537,7 +536,7 @@ public final class SiteSwitchService {
         try {
             target = Site.ofWord(request.to());
         } catch (io.holdfast.standard.FormatException e) {
-            throw new ApiException(ApiException.Kind.USAGE, String.valueOf(e.getMessage()), "");
+            throw ApiException.usage(String.valueOf(e.getMessage()), "");
         }
         if (target == site) {
             throw refusal("site " + site.word() + " is active already");

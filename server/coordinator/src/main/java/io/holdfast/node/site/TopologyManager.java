@@ -64,10 +64,8 @@ public final class TopologyManager {
         String node = request.node();
         if (Boolean.TRUE.equals(request.move())) {
             if (node == null || request.hosts().size() != 1) {
-                throw new ApiException(
-                        ApiException.Kind.USAGE,
-                        "A move names one node and one host",
-                        "See: holdfast node move --help");
+                throw ApiException.usage(
+                        "A move names one node and one host", "See: holdfast node move --help");
             }
             String host = Endpoint.ofHost(request.hosts().getFirst()).host();
             return MbrFormat.toJson(moveNode(node, host, operator)).print();
@@ -80,8 +78,7 @@ public final class TopologyManager {
                     .print();
         }
         if (site == Site.LOCAL) {
-            throw new ApiException(
-                    ApiException.Kind.USAGE,
+            throw ApiException.usage(
                     "Site local cannot be added or removed: every cluster has it",
                     "Name dr or witness");
         }
@@ -111,8 +108,7 @@ public final class TopologyManager {
             requireHosts(current, site, hosts);
             commitMbr(current.withSite(site, nodes), true, operator, "added site " + site.word());
         } else if (!current.nodes(site).equals(nodes) || hasJoined(nodes)) {
-            throw new ApiException(
-                    ApiException.Kind.REFUSED,
+            throw ApiException.refused(
                     "Cluster "
                             + current.name()
                             + " has site "
@@ -136,16 +132,13 @@ public final class TopologyManager {
         }
         NodeMoveRules.refusal(stateStore.state(), id, host)
                 .ifPresent(no -> {
-                    throw new ApiException(
-                            ApiException.Kind.REFUSED,
-                            "Node " + id + " is not moved: " + no.why(),
-                            no.advice());
+                    throw ApiException.refused(
+                            "Node " + id + " is not moved: " + no.why(), no.advice());
                 });
         if (current.siteOf(id).equals(Optional.of(current.activeSite()))
                 || peerMonitor.pollAll().stream()
                         .anyMatch(seen -> seen.reachable() && seen.node().id().equals(id))) {
-            throw new ApiException(
-                    ApiException.Kind.REFUSED,
+            throw ApiException.refused(
                     "Node " + id + " is not moved: it is running",
                     "Stop it first; see: holdfast node move --help");
         }
@@ -157,8 +150,7 @@ public final class TopologyManager {
     private Mbr addStorageNode(Site site, String id, List<String> hosts, String operator) {
         Mbr current = mbr();
         if (site == Site.WITNESS || !current.has(site) || hosts.size() != 1) {
-            throw new ApiException(
-                    ApiException.Kind.USAGE,
+            throw ApiException.usage(
                     "A storage node has one host, at site local, or at dr where there is one",
                     "See: holdfast node add --help");
         }
@@ -182,8 +174,7 @@ public final class TopologyManager {
         requireNotFormerHost(current, node.host());
         Optional<NodeAddress> taken = current.node(node.id()).or(() -> current.nodeAt(node.host()));
         if (taken.isPresent()) {
-            throw new ApiException(
-                    ApiException.Kind.REFUSED,
+            throw ApiException.refused(
                     "There is a node " + taken.get().id() + " at " + taken.get().host(),
                     "Choose another name and another machine; for new keys: holdfast node enrol "
                             + taken.get().id());
@@ -195,8 +186,7 @@ public final class TopologyManager {
                             : later == Site.DR ? current.nodes(Site.LOCAL).size() : 1;
             if (IntStream.rangeClosed(1, count)
                     .anyMatch(n -> ClusterPlan.nodeId(later, n).equals(node.id()))) {
-                throw new ApiException(
-                        ApiException.Kind.USAGE,
+                throw ApiException.usage(
                         "The name " + node.id() + " is reserved for site " + later.word(),
                         "Choose another one, such as l4");
             }
@@ -207,8 +197,7 @@ public final class TopologyManager {
         Mbr current = mbr();
         List<NodeAddress> nodes = new ArrayList<>(current.allNodes(site));
         if (!nodes.removeIf(node -> node.id().equals(id) && node.isStorageNode())) {
-            throw new ApiException(
-                    ApiException.Kind.REFUSED,
+            throw ApiException.refused(
                     "Site " + site.word() + " has no storage node " + id,
                     "Any other node is replaced, not removed: holdfast node enrol " + id);
         }
@@ -223,8 +212,7 @@ public final class TopologyManager {
         Optional<NodeAddress> moved =
                 current.nodeAt(host).filter(node -> !node.host().equals(host));
         if (moved.isPresent()) {
-            throw new ApiException(
-                    ApiException.Kind.REFUSED,
+            throw ApiException.refused(
                     "Node "
                             + moved.get().id()
                             + " has moved from "
@@ -242,8 +230,7 @@ public final class TopologyManager {
     private void requireHosts(Mbr current, Site site, List<String> hosts) {
         int wanted = site == Site.WITNESS ? 1 : current.nodes(Site.LOCAL).size();
         if (hosts.size() != wanted || Set.copyOf(hosts).size() != wanted) {
-            throw new ApiException(
-                    ApiException.Kind.USAGE,
+            throw ApiException.usage(
                     "Site "
                             + site.word()
                             + " needs "
@@ -256,8 +243,7 @@ public final class TopologyManager {
             requireNotFormerHost(current, host);
             if (current.nodeAt(host).isPresent()
                     || devices.stream().anyMatch(d -> d.ip().equals(host))) {
-                throw new ApiException(
-                        ApiException.Kind.USAGE,
+                throw ApiException.usage(
                         "Host " + host + " belongs to another site of this cluster",
                         "Name a machine at another place");
             }
@@ -276,8 +262,7 @@ public final class TopologyManager {
                 return current; // succeed, because an interrupted command still has to revoke the
                 // site's nodes
             }
-            throw new ApiException(
-                    ApiException.Kind.NOT_FOUND,
+            throw ApiException.notFound(
                     "Cluster " + current.name() + " has no site " + site.word(),
                     "See: holdfast node list");
         }
@@ -303,8 +288,7 @@ public final class TopologyManager {
 
     private static ApiException removalInProgress(Mbr current) {
         String site = current.leaving().orElseThrow().word();
-        return new ApiException(
-                ApiException.Kind.REFUSED,
+        return ApiException.refused(
                 "Site " + site + " is being removed, and sites change one at a time",
                 "See what that waits for: holdfast site remove " + site);
     }
@@ -314,8 +298,7 @@ public final class TopologyManager {
         peerMonitor.pollAll();
         Set<String> lagging = laggingNodes(next.revision() - 1, includeOtherSite);
         if (!lagging.isEmpty()) {
-            throw new ApiException(
-                    ApiException.Kind.REFUSED,
+            throw ApiException.refused(
                     "Refused to change the sites: every node has to take part, and "
                             + describeLagging(lagging),
                     next.leaving().isPresent() && next.activeSite() == Site.LOCAL

@@ -449,8 +449,7 @@ public final class StorageFailoverManager {
                                 || d.storage().toString().equals(nameOrAddress))
                 .findFirst()
                 .orElseThrow(() ->
-                        new ApiException(
-                                ApiException.Kind.NOT_FOUND,
+                        ApiException.notFound(
                                 "There is no storage '" + nameOrAddress + "'",
                                 "See the storages with: holdfast storage list"));
     }
@@ -470,9 +469,7 @@ public final class StorageFailoverManager {
     }
 
     private static ApiException unavailable(String subject, RemoteException e) {
-        return new ApiException(
-                ApiException.Kind.UNAVAILABLE,
-                subject + " did not answer: " + e.getMessage(),
-                "Try again; see: holdfast status");
+        return ApiException.unavailable(
+                subject + " did not answer: " + e.getMessage(), "Try again; see: holdfast status");
     }
 }

@@ -124,10 +124,8 @@ public final class HistoryService implements HistoryApi {
     @Override
     public HistoryView history(Period period) {
         if (period.days() < 1 || period.days() > Period.MOST_DAYS) {
-            throw new ApiException(
-                    ApiException.Kind.USAGE,
-                    "Not a period: " + period.days() + " days",
-                    "Ask for 1 to " + Period.MOST_DAYS);
+            throw ApiException.usage(
+                    "Not a period: " + period.days() + " days", "Ask for 1 to " + Period.MOST_DAYS);
         }
         StateQueries seen = queries();
         Instant now = clock.instant();

@@ -87,10 +87,8 @@ public final class PortalJobFeed implements FeedApi {
 
     private <T> T withPermit(Function<StateQueries, T> handler) {
         if (!Uninterruptibles.tryAcquireUninterruptibly(requestPermit, PERMIT_TIMEOUT)) {
-            throw new ApiException(
-                    ApiException.Kind.UNAVAILABLE,
-                    "This node is busy with another portal",
-                    "Try again later");
+            throw ApiException.unavailable(
+                    "This node is busy with another portal", "Try again later");
         }
         try {
             StateQueries queries = StateQueries.of(clusterState.get());
@@ -184,8 +182,7 @@ public final class PortalJobFeed implements FeedApi {
             }
         }
         if (after.isEmpty()) {
-            throw new ApiException(
-                    ApiException.Kind.UNAVAILABLE, "No catalog answers", "Try again later");
+            throw ApiException.unavailable("No catalog answers", "Try again later");
         }
         if (silent) {
             before.forEach(after::putIfAbsent); // resume there once it is reachable

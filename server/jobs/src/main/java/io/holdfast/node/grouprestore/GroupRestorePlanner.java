@@ -63,8 +63,7 @@ public final class GroupRestorePlanner {
         try {
             return buildCommands(plan, queries, rowLookup, operator, now);
         } catch (IllegalArgumentException | InvalidProtocolBufferException e) {
-            throw new ApiException(
-                    ApiException.Kind.USAGE,
+            throw ApiException.usage(
                     "The plan is malformed: " + e.getMessage(),
                     "Let the command line make it: holdfast group restore --help");
         }
@@ -264,6 +263,6 @@ public final class GroupRestorePlanner {
     }
 
     private static ApiException refused(String reason, String advice) {
-        return new ApiException(ApiException.Kind.REFUSED, "Refused: " + reason, advice);
+        return ApiException.refused("Refused: " + reason, advice);
     }
 }

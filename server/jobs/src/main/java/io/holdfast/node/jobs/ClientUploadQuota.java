@@ -62,8 +62,7 @@ public record ClientUploadQuota(long limit, long sent, long sinceMicros) {
      */
     long remainingBytes(String client) {
         if (sent >= limit) {
-            throw new ApiException(
-                    ApiException.Kind.REFUSED,
+            throw ApiException.refused(
                     "Client %s has used up its quota: it has sent %s within 30 days, and may send %s"
                             .formatted(client, Sizes.of(sent), Sizes.of(limit)),
                     "If that is expected, raise it: holdfast client set "

@@ -67,16 +67,14 @@ public final class DedupDomainMoveSender {
             return AgentPublicKey.of(client, site)
                     .flatMap(recorded -> DomainMoveOrderCrypto.slotFor(move, recorded.key()))
                     .map(_ ->
-                            new ApiException(
-                                    ApiException.Kind.REFUSED,
+                            ApiException.refused(
                                     behind + "it is older than 0.3",
                                     "Upgrade the agent, or give it the key with: " + enrol));
         }
         return reply.getDomain().equals(DomainMoveOrderCrypto.terms(move).getDomain())
                 ? Optional.empty()
                 : Optional.of(
-                        new ApiException(
-                                ApiException.Kind.REFUSED,
+                        ApiException.refused(
                                 behind + AgentReportTruncator.truncateLine(reply.getMoveRefused()),
                                 "Give it the key with: " + enrol));
     }
@@ -94,8 +92,7 @@ public final class DedupDomainMoveSender {
                         .map(r -> r.resource())
                         .filter(_ -> job.isBackup());
         if (client.isPresent() && waitsForDr(queries.state(), client.get())) {
-            throw new ApiException(
-                    ApiException.Kind.REFUSED,
+            throw ApiException.refused(
                     "Client " + client.get().name() + " makes no backup until DR has its new key",
                     "Bring DR back, or accept the risk: holdfast key release");
         }

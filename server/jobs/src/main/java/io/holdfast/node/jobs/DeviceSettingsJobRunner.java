@@ -102,8 +102,7 @@ public final class DeviceSettingsJobRunner {
                                         && List.of("dry-run", "overwrite").contains(word);
                     };
             if (!supported) {
-                throw new ApiException(
-                        ApiException.Kind.USAGE,
+                throw ApiException.usage(
                         "Refused "
                                 + identifier
                                 + ": settings are read and replaced as a whole, and '"
@@ -277,8 +276,7 @@ public final class DeviceSettingsJobRunner {
             NodeRpcClients rpcClients, StateQueries queries, CatalogRow row)
             throws RemoteException {
         if (!row.record().optional().containsKey(TagRule.FIELD)) {
-            throw new ApiException(
-                    ApiException.Kind.REFUSED,
+            throw ApiException.refused(
                     "Backup " + row.piece() + " holds no settings of a device",
                     "Choose another one; see: holdfast backups");
         }

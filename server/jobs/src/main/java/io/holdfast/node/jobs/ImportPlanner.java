@@ -37,14 +37,11 @@ public final class ImportPlanner {
             UUID id,
             long nowMicros) {
         if (!ORIGIN_PATTERN.matcher(request.origin()).matches()) {
-            throw new ApiException(
-                    ApiException.Kind.USAGE,
-                    "The origin is malformed",
-                    "Write PROGRAM/ID, in letters, digits and hyphens");
+            throw ApiException.usage(
+                    "The origin is malformed", "Write PROGRAM/ID, in letters, digits and hyphens");
         }
         if (request.timeMicros() <= 0 || Moment.isToCome(request.timeMicros(), nowMicros)) {
-            throw new ApiException(
-                    ApiException.Kind.USAGE,
+            throw ApiException.usage(
                     "The backup's time, "
                             + Moment.of(request.timeMicros())
                             + ", is not between 1970 and now",
@@ -78,8 +75,7 @@ public final class ImportPlanner {
     public static ClientResource withSources(ClientResource client, List<String> paths) {
         if (client.sources().contains(ClientResource.SETTINGS)
                 || !paths.stream().allMatch(path -> path.startsWith("/"))) {
-            throw new ApiException(
-                    ApiException.Kind.USAGE,
+            throw ApiException.usage(
                     "Only files can be imported",
                     "Name absolute paths, and a client that is no device");
         }

@@ -91,8 +91,7 @@ public final class JobPlanner {
         try {
             return Grant.parseFrom(Base64.getUrlDecoder().decode(text));
         } catch (IllegalArgumentException | InvalidProtocolBufferException e) {
-            throw new ApiException(
-                    ApiException.Kind.USAGE,
+            throw ApiException.usage(
                     "The grant is malformed: " + e.getMessage(),
                     "Let the command line make it: holdfast restore --help");
         }
@@ -579,8 +578,7 @@ public final class JobPlanner {
     static Client clientOf(StateQueries queries, JobRecord job) {
         return queries.client(job.client())
                 .orElseThrow(() ->
-                        new ApiException(
-                                ApiException.Kind.NOT_FOUND,
+                        ApiException.notFound(
                                 "Client " + job.client() + " of job " + job.id() + " is gone",
                                 "Create the client again, or start another job"));
     }
@@ -590,8 +588,7 @@ public final class JobPlanner {
         if (grant != null) {
             var _ = parseGrant(grant);
         } else if (!row.client().equals(reader.id())) {
-            throw new ApiException(
-                    ApiException.Kind.REFUSED,
+            throw ApiException.refused(
                     "Backup "
                             + row.piece()
                             + " belongs to client "
@@ -609,8 +606,7 @@ public final class JobPlanner {
         return queries.client(row.client())
                 .map(queries::domainKey)
                 .orElseThrow(() ->
-                        new ApiException(
-                                ApiException.Kind.REFUSED,
+                        ApiException.refused(
                                 "Client "
                                         + row.clientName()
                                         + " of backup "

@@ -76,8 +76,7 @@ public final class NamedSourcePlanner {
                 && chosen.stream().noneMatch(path -> Source.isInFolder("/" + path))) {
             return chosen;
         }
-        throw new ApiException(
-                ApiException.Kind.USAGE,
+        throw ApiException.usage(
                 named.get() + " has no original location among the client's files",
                 "Restore its files to a new folder. Or restore it with its own method: "
                         + restoreCommand(row, named.get()));
@@ -88,8 +87,7 @@ public final class NamedSourcePlanner {
         if (readsDumpsOf(DISK_METHOD, source.method())
                 && (target.equals(source.what()) || DEVICE_OR_IMAGE.matcher(target).matches())
                 && !target.endsWith("/")) {
-            throw new ApiException(
-                    ApiException.Kind.USAGE,
+            throw ApiException.usage(
                     "%s would become a folder with the files of %s".formatted(target, source),
                     "For a device or image, write the target as disk://"
                             + target
@@ -206,8 +204,7 @@ public final class NamedSourcePlanner {
         Optional<String> source = sourceAt(row, path);
         String method = source.map(Source::parse).map(Source::method).orElse(Source.FILES);
         if (!readsDumpsOf(target.method(), method)) {
-            throw new ApiException(
-                    ApiException.Kind.USAGE,
+            throw ApiException.usage(
                     "%s of backup %s cannot be restored to %s: it is not a backup of that method"
                             .formatted(source.orElse(path), row.piece(), target),
                     source.map(_ ->
@@ -230,8 +227,7 @@ public final class NamedSourcePlanner {
                             .orElse("Name a folder as the target"));
         }
         if (!include.isEmpty()) {
-            throw new ApiException(
-                    ApiException.Kind.USAGE,
+            throw ApiException.usage(
                     source.orElse(path) + " is restored as a whole",
                     "Omit the paths to include, or name a folder as the target");
         }

@@ -335,8 +335,7 @@ public final class MethodPushService implements MethodApi, JobRunner.Preparation
             } else if (Source.several(own).size() > 1) {
                 log.accept(line(LogLine.Level.WARNING, problem));
             } else {
-                throw new ApiException(
-                        ApiException.Kind.REFUSED, problem, "See: holdfast method show " + method);
+                throw ApiException.refused(problem, "See: holdfast method show " + method);
             }
         }
     }
@@ -473,10 +472,8 @@ public final class MethodPushService implements MethodApi, JobRunner.Preparation
                             .encodeToString(PackageFileStore.readPart(file, place.offset()));
             return new Part(place.sha256(), Files.size(file), place.offset(), content);
         } catch (IOException e) {
-            throw new ApiException(
-                    ApiException.Kind.NOT_FOUND,
-                    "Node " + node + " has no package " + place.sha256(),
-                    "Ask another node");
+            throw ApiException.notFound(
+                    "Node " + node + " has no package " + place.sha256(), "Ask another node");
         }
     }
 
@@ -491,13 +488,11 @@ public final class MethodPushService implements MethodApi, JobRunner.Preparation
                     mirror.fileStore()
                             .receive(part.sha256(), part.bytes(), part.offset(), content));
         } catch (IllegalArgumentException | StoreException.Corrupt e) {
-            throw new ApiException(
-                    ApiException.Kind.USAGE,
+            throw ApiException.usage(
                     "Node " + node + " refuses a part of a package: " + e.getMessage(),
                     "Send the package again");
         } catch (IOException e) {
-            throw new ApiException(
-                    ApiException.Kind.FAILED,
+            throw ApiException.failed(
                     "Node " + node + " cannot save the package: " + ErrorText.of(e),
                     "Check its disk, then repeat it");
         }
@@ -510,8 +505,7 @@ public final class MethodPushService implements MethodApi, JobRunner.Preparation
         Endpoint address =
                 agentAddress(client)
                         .orElseThrow(() ->
-                                new ApiException(
-                                        ApiException.Kind.REFUSED,
+                                ApiException.refused(
                                         "Client "
                                                 + client.view().name()
                                                 + " has no agent that takes methods at site "
@@ -519,8 +513,7 @@ public final class MethodPushService implements MethodApi, JobRunner.Preparation
                                         "See: holdfast client list"));
         String name = push.name();
         if (name != null && !statements.rollouts().containsKey(name)) {
-            throw new ApiException(
-                    ApiException.Kind.NOT_FOUND,
+            throw ApiException.notFound(
                     "Node "
                             + node
                             + " knows no package of method '"

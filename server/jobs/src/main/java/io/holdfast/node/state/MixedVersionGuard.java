@@ -55,8 +55,7 @@ public final class MixedVersionGuard {
                     Optional<Release> runs =
                             Release.parse(version).filter(r -> r.compareTo(needed) < 0);
                     if (runs.isPresent()) {
-                        throw new ApiException(
-                                ApiException.Kind.REFUSED,
+                        throw ApiException.refused(
                                 "Refused %s: it needs %s on every node, and node %s runs %s"
                                         .formatted(subject, needed, node, runs.get()),
                                 "Finish the upgrade first: holdfast upgrade --check");

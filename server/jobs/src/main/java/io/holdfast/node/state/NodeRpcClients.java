@@ -314,8 +314,7 @@ public final class NodeRpcClients implements AutoCloseable {
             StateQueries queries, CatalogResource catalog, Site site) {
         return queries.addressAt(catalog.address(), site)
                 .orElseThrow(() ->
-                        new ApiException(
-                                ApiException.Kind.REFUSED,
+                        ApiException.refused(
                                 "Catalog "
                                         + catalog.name()
                                         + " at "
@@ -340,10 +339,8 @@ public final class NodeRpcClients implements AutoCloseable {
                 .filter(c -> c.name().equals(name))
                 .findFirst()
                 .orElseThrow(() ->
-                        new ApiException(
-                                ApiException.Kind.REFUSED,
-                                "There is no catalog '" + name + "'",
-                                "Create its resource again"));
+                        ApiException.refused(
+                                "There is no catalog '" + name + "'", "Create its resource again"));
     }
 
     /**
@@ -363,8 +360,7 @@ public final class NodeRpcClients implements AutoCloseable {
                     .fallbackRow(piece)
                     .orElseThrow(() -> responses.failures().values().iterator().next());
         }
-        throw new ApiException(
-                ApiException.Kind.NOT_FOUND,
+        throw ApiException.notFound(
                 "No catalog knows a backup " + piece,
                 "See the backups with: holdfast backups. Where a"
                         + " catalog has lost rows: holdfast catalog rebuild --help");

@@ -185,9 +185,7 @@ public final class PoolQueries {
     }
 
     private static ApiException refused(DeviceResource device, String reason, String advice) {
-        return new ApiException(
-                ApiException.Kind.REFUSED,
-                "Refused the storages of device '" + device.name() + "': " + reason,
-                advice);
+        return ApiException.refused(
+                "Refused the storages of device '" + device.name() + "': " + reason, advice);
     }
 }

@@ -166,8 +166,7 @@ public final class RaftClusterStateStore implements ClusterStateStore {
             trackWrite(command, written);
             return written;
         } catch (SubmitException.Unavailable e) {
-            throw new ApiException(
-                    ApiException.Kind.UNAVAILABLE,
+            throw ApiException.unavailable(
                     "Not written: " + e.getMessage(),
                     "Try again when a leader is elected; see: holdfast status");
         } catch (IOException e) {

@@ -161,8 +161,7 @@ public final class StateQueries {
     public Mbr mbr() {
         return state.mbr()
                 .orElseThrow(() ->
-                        new ApiException(
-                                ApiException.Kind.UNAVAILABLE,
+                        ApiException.unavailable(
                                 "This node has no MBR yet: it has not received the cluster state",
                                 "Wait until the active site has adopted it"));
     }
@@ -174,8 +173,7 @@ public final class StateQueries {
                 .filter(r -> r.resource().type() == Resource.Type.CLIENT)
                 .map(StateQueries::toClient)
                 .orElseThrow(() ->
-                        new ApiException(
-                                ApiException.Kind.NOT_FOUND,
+                        ApiException.notFound(
                                 "There is no client '" + nameOrId + "'",
                                 "See the clients with: holdfast client list"));
     }
@@ -320,8 +318,7 @@ public final class StateQueries {
         return state.resource(type, name)
                 .map(VersionedResource::resource)
                 .orElseThrow(() ->
-                        new ApiException(
-                                ApiException.Kind.REFUSED,
+                        ApiException.refused(
                                 "Client "
                                         + client.view().name()
                                         + " names the "
@@ -411,8 +408,7 @@ public final class StateQueries {
         return switch (resolution) {
             case AddressResolution.Resolved resolved -> resolved.identifier();
             case AddressResolution.Refused refused ->
-                    throw new ApiException(
-                            ApiException.Kind.REFUSED,
+                    throw ApiException.refused(
                             refused.message(),
                             "Add the mapping with: holdfast replication add --help");
         };

@@ -232,8 +232,7 @@ public final class RehearsalRunner implements AutoCloseable {
             }
             run.recordStep("sandbox removed", "");
         } catch (InterruptedException e) {
-            throw new ApiException(
-                    ApiException.Kind.UNAVAILABLE,
+            throw ApiException.unavailable(
                     "The rehearsal was stopped, its sandbox is removed: this node is stopping",
                     "Start it again when the node runs");
         } catch (IOException | CatalogException | RuntimeException e) {

@@ -50,8 +50,7 @@ final class ControllerSupport {
     static <T> T requireField(String field, @Nullable T value) {
         return Optional.ofNullable(value)
                 .orElseThrow(() ->
-                        new ApiException(
-                                ApiException.Kind.USAGE,
+                        ApiException.usage(
                                 "The field '" + field + "' is missing in the request.",
                                 "The API is described at /api/v1/openapi.yml."));
     }

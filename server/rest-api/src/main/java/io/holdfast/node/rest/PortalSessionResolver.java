@@ -17,10 +17,8 @@ public interface PortalSessionResolver {
 
                 @Override
                 public PortalApi portalApi(String session) {
-                    throw new ApiException(
-                            ApiException.Kind.UNAVAILABLE,
-                            "This node serves no portal",
-                            "Ask a node of local or DR");
+                    throw ApiException.unavailable(
+                            "This node serves no portal", "Ask a node of local or DR");
                 }
             };
 

@@ -46,8 +46,7 @@ class ResourcesController {
     Saved<ResourceView> put(HttpRequest<?> request, String id, @Body ResourceView resource) {
         UUID named = ControllerSupport.parseUuid("resource", id);
         if (!named.equals(ControllerSupport.requireField("id", resource.id()))) {
-            throw new ApiException(
-                    ApiException.Kind.USAGE,
+            throw ApiException.usage(
                     "The path names resource " + named + " and the body " + resource.id() + ".",
                     "Use one id in both.");
         }

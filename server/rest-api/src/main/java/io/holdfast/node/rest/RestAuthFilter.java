@@ -88,8 +88,7 @@ final class RestAuthFilter {
                 && rateLimitKey(request)
                         .filter(who -> !bodyLimiter.tryAcquire(who, bytes))
                         .isPresent()) {
-            throw new ApiException(
-                    ApiException.Kind.UNAVAILABLE,
+            throw ApiException.unavailable(
                     "You have sent this node more than "
                             + (RequestBodyLimiter.MAX_BYTES_PER_MINUTE >> 20)
                             + " MiB in a minute.",

@@ -70,8 +70,7 @@ final class RestErrorMapper {
         @SuppressWarnings("rawtypes") // required by Micronaut's interface
         public HttpResponse<ErrorView> handle(HttpRequest request, FormatException exception) {
             return HttpResponse.badRequest(
-                    new ApiException(
-                                    ApiException.Kind.USAGE,
+                    ApiException.usage(
                                     String.valueOf(exception.getMessage()),
                                     "Correct it and try again.")
                             .view());

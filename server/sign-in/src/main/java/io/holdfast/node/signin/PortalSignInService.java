@@ -99,10 +99,8 @@ public final class PortalSignInService implements PortalSessionResolver {
          */
         private UserSession requireSession() {
             if (sessions.accountStore.mbr().isEmpty()) {
-                throw new ApiException(
-                        ApiException.Kind.UNAVAILABLE,
-                        "This node has not received the cluster state yet",
-                        "Ask another one");
+                throw ApiException.unavailable(
+                        "This node has not received the cluster state yet", "Ask another one");
             }
             return findOwnerSession(cookie).orElseThrow(PortalSessionResolver::noSessionError);
         }

@@ -165,8 +165,7 @@ public record CommandPage(
         CommandFormSpec spec =
                 CommandFormSpec.find(words)
                         .orElseThrow(() ->
-                                new ApiException(
-                                        ApiException.Kind.NOT_FOUND,
+                                ApiException.notFound(
                                         "The console has no command " + words + ".",
                                         CommandFormSpec.excluded()
                                                 .getOrDefault(words, "See All commands.")));
@@ -180,8 +179,7 @@ public record CommandPage(
                 .findRequestedRun(request)
                 .filter(run -> run.spec().equals(spec))
                 .orElseThrow(() ->
-                        new ApiException(
-                                ApiException.Kind.NOT_FOUND,
+                        ApiException.notFound(
                                 "This node has no such output of yours.",
                                 "Output is kept for half an hour at most, by the node that ran the command. The audit log says what was changed."));
     }
@@ -194,8 +192,7 @@ public record CommandPage(
 
     private static HttpResponse<?> download(CommandRun run, boolean stderr) {
         if (!stderr && (run.isTruncated() || run.state() == CommandRun.State.RUNNING)) {
-            throw new ApiException(
-                    ApiException.Kind.REFUSED,
+            throw ApiException.refused(
                     "The console does not have all of this output.",
                     "Ask for less, or run it in a shell: " + run.commandLine());
         }

@@ -146,9 +146,6 @@ public record AlertChannelPage(
                 .findFirst()
                 .map(alert -> AlertResource.of(alert.toResource()).via())
                 .orElseThrow(() ->
-                        new ApiException(
-                                ApiException.Kind.NOT_FOUND,
-                                "There is no alert " + name + ".",
-                                "See Alerts."));
+                        ApiException.notFound("There is no alert " + name + ".", "See Alerts."));
     }
 }

@@ -37,8 +37,7 @@ class ApprovalPageController {
                     if (!request.field("cluster")
                             .strip()
                             .equalsIgnoreCase(request.status().name())) {
-                        throw new ApiException(
-                                ApiException.Kind.USAGE,
+                        throw ApiException.usage(
                                 "That is not the name of this cluster.",
                                 "Type " + request.status().name() + " to approve.");
                     }

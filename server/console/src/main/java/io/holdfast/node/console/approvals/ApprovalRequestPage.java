@@ -22,8 +22,7 @@ public record ApprovalRequestPage(ApprovalApi.Request request, @Nullable ApiExce
                         .orElseThrow(() ->
                                 error != null
                                         ? error
-                                        : new ApiException(
-                                                ApiException.Kind.NOT_FOUND,
+                                        : ApiException.notFound(
                                                 "There is no request " + id + " for you.",
                                                 "Older ones are in the audit log.")),
                 error);

@@ -59,10 +59,8 @@ public record ClientPage(
         HistoryView history = api.history(new HistoryApi.Period(name, requestedDays(filters)));
         Supplier<ApiException> notFound =
                 () ->
-                        new ApiException(
-                                ApiException.Kind.NOT_FOUND,
-                                "There is no client '" + name + "'",
-                                "See the list of clients.");
+                        ApiException.notFound(
+                                "There is no client '" + name + "'", "See the list of clients.");
         UUID id = history.clients().stream().findFirst().orElseThrow(notFound).id();
         var older =
                 new Requests.PieceFilter(

@@ -192,8 +192,7 @@ class DrPageController {
                         .filter(r -> r.id().equals(id))
                         .findFirst()
                         .orElseThrow(() ->
-                                new ApiException(
-                                        ApiException.Kind.NOT_FOUND,
+                                ApiException.notFound(
                                         "There is no report of a rehearsal " + id + ".",
                                         "See the page Disaster recovery.")));
     }

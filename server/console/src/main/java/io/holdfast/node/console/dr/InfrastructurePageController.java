@@ -52,8 +52,7 @@ class InfrastructurePageController {
                         ? cachedQuery(request, "gc", SLOW_QUERY_TTL, NodeApi::gc)
                         : new AnswerOrError<>(
                                 null,
-                                new ApiException(
-                                        ApiException.Kind.UNAVAILABLE,
+                                ApiException.unavailable(
                                         "Only the leader of the active site knows it, and none answers.",
                                         ""));
         AnswerOrError<List<ResourceView>> devices =

@@ -54,8 +54,7 @@ record BackupBrowser(ConsoleRequest request, RestorableClients clients, ReadGran
         return choices(client, day.isEmpty() ? null : endOfDayMicros(day), query())
                 .initialBackup()
                 .orElseThrow(() ->
-                        new ApiException(
-                                ApiException.Kind.NOT_FOUND,
+                        ApiException.notFound(
                                 "No catalog that answers lists a backup of "
                                         + client
                                         + (day.isEmpty() ? "." : " until " + day + "."),
@@ -68,8 +67,7 @@ record BackupBrowser(ConsoleRequest request, RestorableClients clients, ReadGran
         return choices(client, null, query().clean())
                 .preselected()
                 .orElseThrow(() ->
-                        new ApiException(
-                                ApiException.Kind.NOT_FOUND,
+                        ApiException.notFound(
                                 "No backup of " + client + " is clean.",
                                 "Choose one on its page under Clients."));
     }
@@ -129,10 +127,8 @@ record BackupBrowser(ConsoleRequest request, RestorableClients clients, ReadGran
     private List<EntryView> listEntries(PieceView piece, String path, String viaClient)
             throws IOException {
         if (!ClientResource.isIn(path, piece.root())) {
-            throw new ApiException(
-                    ApiException.Kind.NOT_FOUND,
-                    "This backup contains only " + piece.root() + ".",
-                    "Choose another backup.");
+            throw ApiException.notFound(
+                    "This backup contains only " + piece.root() + ".", "Choose another backup.");
         }
         Requests.Listing listing =
                 new Requests.Listing(

@@ -56,16 +56,13 @@ final class ReadGrantCache {
         }
         if (!request.httpRequest().getMethodName().equals("POST")
                 || request.field("passphrase").isEmpty()) {
-            throw new ApiException(
-                    ApiException.Kind.USAGE,
+            throw ApiException.usage(
                     reader + " has no key for the backups of " + piece.clientName() + ".",
                     "Type the cluster's passphrase.");
         }
         if (!passphrasePermits.tryAcquire()) {
-            throw new ApiException(
-                    ApiException.Kind.UNAVAILABLE,
-                    "This node is busy checking other passphrases.",
-                    "Type it again in a moment.");
+            throw ApiException.unavailable(
+                    "This node is busy checking other passphrases.", "Type it again in a moment.");
         }
         try {
             grant =

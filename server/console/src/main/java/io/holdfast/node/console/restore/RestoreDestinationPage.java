@@ -53,8 +53,7 @@ public record RestoreDestinationPage(
             case String other when other.equals("other") && !client.isEmpty() ->
                     new RestorePlan(selection, client, target, Overwrite.REFUSE);
             default ->
-                    throw new ApiException(
-                            ApiException.Kind.USAGE,
+                    throw ApiException.usage(
                             "No restore target was chosen.",
                             "Choose a place, or name the other client.");
         };

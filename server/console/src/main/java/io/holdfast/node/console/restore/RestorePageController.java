@@ -199,8 +199,7 @@ class RestorePageController {
         JobView job = request.api().job(id);
         UUID read = job.piece();
         if (read == null || job.identifiers().isEmpty() || job.jobKind() != JobKind.RESTORE) {
-            throw new ApiException(
-                    ApiException.Kind.NOT_FOUND,
+            throw ApiException.notFound(
                     "Job " + id + " is not a restore of one of your clients.",
                     "See it under Jobs.");
         }

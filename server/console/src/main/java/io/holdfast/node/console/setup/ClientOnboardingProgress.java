@@ -170,10 +170,7 @@ public record ClientOnboardingProgress(
                 .filter(r -> r.name().equals(name))
                 .findFirst()
                 .orElseThrow(() ->
-                        new ApiException(
-                                ApiException.Kind.NOT_FOUND,
-                                "There is no client " + name + ".",
-                                "See Clients."))
+                        ApiException.notFound("There is no client " + name + ".", "See Clients."))
                 .toResource();
     }
 

@@ -58,10 +58,7 @@ public record PolicyPage(
                         .filter(p -> named.isEmpty() || p.name().equals(named))
                         .findFirst();
         if (chosen.isEmpty() && !named.isEmpty()) {
-            throw new ApiException(
-                    ApiException.Kind.NOT_FOUND,
-                    "There is no policy " + named + ".",
-                    "See Policies.");
+            throw ApiException.notFound("There is no policy " + named + ".", "See Policies.");
         }
         if (chosen.isEmpty()) {
             return new PolicyPage(summaries, null, RetentionFields.of(Retention.FOREVER), null);

@@ -81,8 +81,7 @@ public record StandInPage(
         try {
             // Without an address, the command would give both agents a new secret.
             if (address.isEmpty()) {
-                throw new ApiException(
-                        ApiException.Kind.USAGE,
+                throw ApiException.usage(
                         "The stand-in needs an address.",
                         "Give the host name of a machine that the DR site can reach.");
             }
