@@ -245,12 +245,8 @@ final class CatalogChangeApplier {
 
     private static CatalogException.Corrupt contentMismatch(CatalogRow known, CatalogRow given) {
         return new CatalogException.Corrupt(
-                "Piece "
-                        + given.piece()
-                        + " is recorded with another content; recorded: "
-                        + known
-                        + "; given: "
-                        + given,
+                "Piece %s is recorded with another content; recorded: %s; given: %s"
+                        .formatted(given.piece(), known, given),
                 "Compare both with the PIECE frame in the storage, and keep the one that agrees");
     }
 

@@ -30,12 +30,8 @@ final class CatalogColumnLimits {
     static void check(String column, String text, int limit) throws CatalogException.Refused {
         if (text.length() > limit) {
             throw new CatalogException.Refused(
-                    "Refused a catalog row: "
-                            + column
-                            + " has "
-                            + text.length()
-                            + " characters, its limit is "
-                            + limit,
+                    "Refused a catalog row: %s has %s characters, its limit is %s"
+                            .formatted(column, text.length(), limit),
                     "Shorten it");
         }
     }

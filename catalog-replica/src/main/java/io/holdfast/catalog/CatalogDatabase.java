@@ -399,15 +399,8 @@ public final class CatalogDatabase implements AutoCloseable {
                         "Copy its pieces first, and then continue from there");
             }
             throw new CatalogException.Corrupt(
-                    "The outbox of catalog database "
-                            + databaseId
-                            + " has "
-                            + entries.size()
-                            + " entries in ("
-                            + after
-                            + ", "
-                            + upTo
-                            + "]",
+                    "The outbox of catalog database %s has %s entries in (%s, %s]"
+                            .formatted(databaseId, entries.size(), after, upTo),
                     "Stop its node, and rebuild it there: holdfast catalog rebuild --config node.yml --anew");
         }
         return entries;

@@ -20,16 +20,14 @@ public record CatalogDatabaseConfig(
     public CatalogDatabaseConfig {
         if (!jdbcUrl.startsWith(SQLITE_PREFIX) && !jdbcUrl.startsWith(MARIADB_PREFIX)) {
             throw new IllegalArgumentException(
-                    "Catalog database '"
-                            + jdbcUrl
-                            + "'; expected jdbc:sqlite:PATH or jdbc:mariadb://HOST:PORT/DATABASE");
+                    "Catalog database '%s'; expected jdbc:sqlite:PATH or jdbc:mariadb://HOST:PORT/DATABASE"
+                            .formatted(jdbcUrl));
         }
         if (jdbcUrl.startsWith(SQLITE_PREFIX)
                 && (!jdbcUrl.startsWith(SQLITE_PREFIX + "/") || jdbcUrl.indexOf('?') >= 0)) {
             throw new IllegalArgumentException(
-                    "Catalog database '"
-                            + jdbcUrl
-                            + "'; expected an absolute path without '?': settings are Holdfast's");
+                    "Catalog database '%s'; expected an absolute path without '?': settings are Holdfast's"
+                            .formatted(jdbcUrl));
         }
         if (connections < 2 || connections > 64) {
             throw new IllegalArgumentException(

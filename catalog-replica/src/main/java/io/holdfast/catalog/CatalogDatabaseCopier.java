@@ -112,11 +112,8 @@ public final class CatalogDatabaseCopier {
         for (String table : TABLES) {
             if (!table.equals("fence") && scanTable(target, table, _ -> {}).rows() > 0) {
                 throw new IOException(
-                        "Nothing was moved: "
-                                + to
-                                + " has rows in table "
-                                + table
-                                + ". Name an empty database.");
+                        "Nothing was moved: %s has rows in table %s. Name an empty database."
+                                .formatted(to, table));
             }
         }
     }

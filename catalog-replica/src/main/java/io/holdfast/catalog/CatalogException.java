@@ -26,12 +26,8 @@ public abstract sealed class CatalogException extends Exception {
 
         public StaleEpoch(UUID database, Epoch given, Epoch maxEpoch) {
             super(
-                    "Catalog database "
-                            + database
-                            + " has obeyed epoch "
-                            + maxEpoch
-                            + " and refuses epoch "
-                            + given,
+                    "Catalog database %s has obeyed epoch %s and refuses epoch %s"
+                            .formatted(database, maxEpoch, given),
                     "Find the active site (holdfast status) and send the request there");
             this.maxEpoch = maxEpoch;
         }
@@ -72,16 +68,8 @@ public abstract sealed class CatalogException extends Exception {
 
         public Parked(UUID origin, UUID piece, long seq, long appliedSeq, String why) {
             super(
-                    "Entry "
-                            + seq
-                            + " of catalog database "
-                            + origin
-                            + " waits for data piece "
-                            + piece
-                            + ": "
-                            + why
-                            + "; applied up to "
-                            + appliedSeq,
+                    "Entry %s of catalog database %s waits for data piece %s: %s; applied up to %s"
+                            .formatted(seq, origin, piece, why, appliedSeq),
                     "Ship the piece's chunks and manifest, then send the batch again");
             this.piece = piece;
             this.appliedSeq = appliedSeq;
@@ -112,10 +100,8 @@ public abstract sealed class CatalogException extends Exception {
     public static final class Unknown extends CatalogException {
         public Unknown(UUID database, Throwable cause) {
             super(
-                    "Catalog database "
-                            + database
-                            + " did not say whether it committed: "
-                            + cause.getMessage(),
+                    "Catalog database %s did not say whether it committed: %s"
+                            .formatted(database, cause.getMessage()),
                     "Repeat the request");
             initCause(cause);
         }

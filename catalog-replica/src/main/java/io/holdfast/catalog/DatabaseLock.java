@@ -40,10 +40,8 @@ final class DatabaseLock implements AutoCloseable {
         }
         if (!taken) {
             throw new IOException(
-                    "Could not open "
-                            + config
-                            + ": it is open already, here or in another process. Stop the server"
-                            + " that has it, or name another data folder");
+                    "Could not open %s: it is open already, here or in another process. Stop the server that has it, or name another data folder"
+                            .formatted(config));
         }
         return new DatabaseLock(channel);
     }

@@ -89,14 +89,8 @@ final class DurableCommitConfigCheck {
             String found = row.next() ? row.getString(1) : "not there";
             if (!wanted.equals(found)) {
                 throw new IOException(
-                        config
-                                + " would lose acknowledged rows: "
-                                + setting
-                                + " is "
-                                + found
-                                + ". Set it to "
-                                + wanted
-                                + " in the server's configuration");
+                        "%s would lose acknowledged rows: %s is %s. Set it to %s in the server's configuration"
+                                .formatted(config, setting, found, wanted));
             }
         }
     }

@@ -55,12 +55,8 @@ public final class OutboxApplyPlanner {
             }
             if (entry.epoch().compareTo(before.epoch()) < 0) {
                 return new Refuse(
-                        "entry "
-                                + entry.seq()
-                                + " of epoch "
-                                + entry.epoch()
-                                + " follows one of epoch "
-                                + before.epoch());
+                        "entry %s of epoch %s follows one of epoch %s"
+                                .formatted(entry.seq(), entry.epoch(), before.epoch()));
             }
         }
         long first = batch.getFirst().seq();

@@ -129,11 +129,8 @@ public final class SiteAckTracker {
             EnabledProtocolRules rules) {
         if (peerQuorum < 1 || 2 * peerQuorum <= peerMembers.size()) {
             throw new IllegalArgumentException(
-                    "quorum "
-                            + peerQuorum
-                            + " of "
-                            + peerMembers.size()
-                            + " members; expected more than half, so that any two quorums meet");
+                    "quorum %s of %s members; expected more than half, so that any two quorums meet"
+                            .formatted(peerQuorum, peerMembers.size()));
         }
         if (ownQuorum < 0 || ownQuorum > ownMembers.size()) {
             throw new IllegalArgumentException(

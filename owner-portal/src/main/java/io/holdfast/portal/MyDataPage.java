@@ -90,12 +90,8 @@ public record MyDataPage(List<Card> cards, Map<UUID, Row> jobs, int offset) {
         if (troubled > 0) {
             return cards.size() == 1
                     ? cards.getFirst().system().name() + " needs attention"
-                    : troubled
-                            + " of your "
-                            + cards.size()
-                            + " systems "
-                            + (troubled == 1 ? "needs" : "need")
-                            + " attention";
+                    : "%s of your %s systems %s attention"
+                            .formatted(troubled, cards.size(), troubled == 1 ? "needs" : "need");
         }
         if (activeCards().isEmpty()) {
             return "Your systems are no longer backed up";

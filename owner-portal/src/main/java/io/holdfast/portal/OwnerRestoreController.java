@@ -280,9 +280,8 @@ public class OwnerRestoreController {
             }
             // The whole backup may still be restorable to another system, through the stand-in.
             listingError =
-                    "Only the agent of "
-                            + c.system().name()
-                            + " can read the names of its files, and it does not answer.";
+                    "Only the agent of %s can read the names of its files, and it does not answer."
+                            .formatted(c.system().name());
         }
         return request.render(
                 "browse",

@@ -37,10 +37,8 @@ public final class PortalServer implements PortalRunner {
         TlsMaterial tls = TlsMaterial.load(config.identity());
         if (!tls.identity().role().equals(PeerIdentity.PORTAL)) {
             throw new IOException(
-                    config.identity()
-                            + " has the keys of "
-                            + tls.identity().subject()
-                            + ". A portal must have none but its own");
+                    "%s has the keys of %s. A portal must have none but its own"
+                            .formatted(config.identity(), tls.identity().subject()));
         }
         Instant expiry = tls.chain().getFirst().getNotAfter().toInstant();
         (expiry.isBefore(InstantSource.system().instant().plus(CERT_EXPIRY_WARNING))

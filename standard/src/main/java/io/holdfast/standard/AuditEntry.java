@@ -99,8 +99,7 @@ public record AuditEntry(
         return entry.get().previous().equals(previous)
                 ? Optional.empty()
                 : Optional.of(
-                        "entry "
-                                + number
-                                + " does not follow the one before it: one of the two was replaced");
+                        "entry %s does not follow the one before it: one of the two was replaced"
+                                .formatted(number));
     }
 }

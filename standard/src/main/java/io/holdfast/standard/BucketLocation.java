@@ -49,9 +49,8 @@ public record BucketLocation(String bucket, String prefix, String account) {
                         "prefix",
                         prefix,
                         0,
-                        "words of letters, digits, '_', '.' and '-' between slashes, at most "
-                                + MAX_PREFIX_LENGTH
-                                + " characters");
+                        "words of letters, digits, '_', '.' and '-' between slashes, at most %s characters"
+                                .formatted(MAX_PREFIX_LENGTH));
             }
         }
     }

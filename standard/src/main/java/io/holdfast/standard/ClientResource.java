@@ -108,11 +108,8 @@ public record ClientResource(
                     "client sources",
                     sources.size() + " paths",
                     0,
-                    "1 to "
-                            + MOST_SOURCES
-                            + ", of "
-                            + MAX_TOTAL_SOURCE_CHARS
-                            + " characters together");
+                    "1 to %s, of %s characters together"
+                            .formatted(MOST_SOURCES, MAX_TOTAL_SOURCE_CHARS));
         }
         tag.ifPresent(TagRule::requireTag);
         boolean device = sources.equals(List.of(SETTINGS));
@@ -123,9 +120,8 @@ public record ClientResource(
                     "client",
                     name,
                     0,
-                    "a device to have the one source "
-                            + SETTINGS
-                            + " and no rules for files, and no other client to have a tag");
+                    "a device to have the one source %s and no rules for files, and no other client to have a tag"
+                            .formatted(SETTINGS));
         }
         if (drAddress.isPresent() && drAddress.get().equals(address)) {
             throw new FormatException(

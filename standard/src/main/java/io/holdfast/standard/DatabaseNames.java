@@ -30,9 +30,8 @@ public final class DatabaseNames {
             case MARIADB, MYSQL ->
                     adviceUnless(
                             isMariaDb(name),
-                            "Write "
-                                    + kind.method()
-                                    + "://NAME, of at most 64 characters, without slashes, quotes, emoji or a space at the end");
+                            "Write %s://NAME, of at most 64 characters, without slashes, quotes, emoji or a space at the end"
+                                    .formatted(kind.method()));
             case POSTGRES ->
                     adviceUnless(
                             name.matches("\\P{Cntrl}+")

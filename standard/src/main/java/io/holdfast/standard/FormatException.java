@@ -11,14 +11,8 @@ public final class FormatException extends IllegalArgumentException {
 
     public FormatException(String subject, String text, int position, String expected) {
         super(
-                "Not a valid "
-                        + subject
-                        + ": '"
-                        + abbreviated(text)
-                        + "' at position "
-                        + position
-                        + "; expected "
-                        + expected);
+                "Not a valid %s: '%s' at position %s; expected %s"
+                        .formatted(subject, abbreviated(text), position, expected));
         this.text = text;
         this.position = position;
         this.expected = expected;

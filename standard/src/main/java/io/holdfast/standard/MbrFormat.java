@@ -187,11 +187,8 @@ public final class MbrFormat {
                     ERROR_SUBJECT,
                     text,
                     Math.max(0, body.indexOf(VERSION_KEY)),
-                    "version "
-                            + VERSION
-                            + ", not "
-                            + version.get().value().print()
-                            + "; upgrade this program to read it");
+                    "version %s, not %s; upgrade this program to read it"
+                            .formatted(VERSION, version.get().value().print()));
         }
     }
 

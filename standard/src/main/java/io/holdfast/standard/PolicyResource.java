@@ -136,11 +136,8 @@ public record PolicyResource(
                     "policy '" + name + "', info '" + RETENTION_DR + "'",
                     retentionDr.get().toString(),
                     0,
-                    "at least as long as '"
-                            + retention
-                            + "' at local, or '"
-                            + DR_MAY_EXPIRE_FIRST
-                            + "' set to true (--dr-may-expire-first)");
+                    "at least as long as '%s' at local, or '%s' set to true (--dr-may-expire-first)"
+                            .formatted(retention, DR_MAY_EXPIRE_FIRST));
         }
     }
 

@@ -62,10 +62,8 @@ public final class ResourceFormat {
         return typeOf(view.string())
                 .orElseThrow(() ->
                         view.refuse(
-                                "client, group, device, schedule, policy, catalog,"
-                                        + " replication, domain-key or rehearsal, not '"
-                                        + view.string()
-                                        + "'"));
+                                "client, group, device, schedule, policy, catalog, replication, domain-key or rehearsal, not '%s'"
+                                        .formatted(view.string())));
     }
 
     /** The type of a word such as {@code domain-key}. */

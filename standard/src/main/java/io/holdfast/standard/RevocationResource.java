@@ -25,9 +25,8 @@ public record RevocationResource(String name, String signed, String who, String 
                     "revocation",
                     name,
                     0,
-                    "a signed line of at most "
-                            + RevocationLine.MAX_CHARS
-                            + " and a reason of 1000 characters");
+                    "a signed line of at most %s and a reason of 1000 characters"
+                            .formatted(RevocationLine.MAX_CHARS));
         }
     }
 

@@ -53,9 +53,8 @@ final class RunSeries implements AutoCloseable {
         Path repeat =
                 Files.writeString(
                         folder.resolve("repeat.sh"),
-                        "#!/bin/sh\n# From the root of the checkout.\nexec "
-                                + spec.command()
-                                + "\n");
+                        "#!/bin/sh\n# From the root of the checkout.\nexec %s\n"
+                                .formatted(spec.command()));
         Files.setPosixFilePermissions(repeat, PosixFilePermissions.fromString("rwxr-xr-x"));
         progress.accept("== " + spec.command());
         boolean reuse = nextCluster.equals(Optional.of(spec.cluster()));

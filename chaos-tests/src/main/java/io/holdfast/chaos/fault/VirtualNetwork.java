@@ -76,9 +76,8 @@ public final class VirtualNetwork implements AutoCloseable {
         for (NetworkInterface one : Collections.list(NetworkInterface.getNetworkInterfaces())) {
             if (!one.isLoopback()) {
                 throw new FaultUnavailable(
-                        "this program must be started in a network namespace of its own, with"
-                                + " unshare --net; here is "
-                                + one.getName());
+                        "this program must be started in a network namespace of its own, with unshare --net; here is %s"
+                                .formatted(one.getName()));
             }
         }
         return setUpBridge(new VirtualNetwork(null));

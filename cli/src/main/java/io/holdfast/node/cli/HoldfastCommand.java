@@ -595,9 +595,8 @@ public final class HoldfastCommand implements Runnable, Terminal.Owner {
             default -> {
                 printError(
                         failedView(
-                                "This is a bug in holdfast: "
-                                        + ErrorText.of(e)
-                                        + ". For details, add --verbose."),
+                                "This is a bug in holdfast: %s. For details, add --verbose."
+                                        .formatted(ErrorText.of(e))),
                         out,
                         err,
                         json);

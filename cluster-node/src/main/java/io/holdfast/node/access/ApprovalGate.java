@@ -234,9 +234,8 @@ public final class ApprovalGate implements ApprovalApi {
                                     "",
                                     ApprovalReason.withoutDetails(
                                             "turn on two-person approval",
-                                            "Changes that destroy data or protection will need two approvers: at first "
-                                                    + caller().id()
-                                                    + " and whoever approves this.",
+                                            "Changes that destroy data or protection will need two approvers: at first %s and whoever approves this."
+                                                    .formatted(caller().id()),
                                             request.reason()))
                             : submit(
                                     ApprovalRequest.DISABLE_CALL,
@@ -381,10 +380,8 @@ public final class ApprovalGate implements ApprovalApi {
         } catch (ApiException e) {
             throw new ApiException(
                     ApiException.Kind.UNKNOWN,
-                    "Request "
-                            + done.id()
-                            + " was carried out, and may still be listed as waiting: "
-                            + e.getMessage(),
+                    "Request %s was carried out, and may still be listed as waiting: %s"
+                            .formatted(done.id(), e.getMessage()),
                     LIST_HINT,
                     null,
                     null,
@@ -399,9 +396,8 @@ public final class ApprovalGate implements ApprovalApi {
                 .filter(now -> !now.isCoveredBy(request.danger()))
                 .isPresent()) {
             throw refused(
-                    "the configuration has changed, and request "
-                            + request.id()
-                            + " would no longer do what it says",
+                    "the configuration has changed, and request %s would no longer do what it says"
+                            .formatted(request.id()),
                     "Reject it, and submit a new request");
         }
         Caller requester =

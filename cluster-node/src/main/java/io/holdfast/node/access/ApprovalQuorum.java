@@ -117,9 +117,8 @@ final class ApprovalQuorum {
         }
         if (isEnabled() == request.call().equals(ApprovalRequest.ENABLE_CALL)) {
             return Optional.of(
-                    "Two-person approval was turned "
-                            + (isEnabled() ? "on" : "off")
-                            + " in the meantime");
+                    "Two-person approval was turned %s in the meantime"
+                            .formatted(isEnabled() ? "on" : "off"));
         }
         return Optional.of("Nobody decided within " + REQUEST_TTL.toDays() + " days")
                 .filter(_ -> now.isAfter(request.requestedAt().plus(REQUEST_TTL)));

@@ -130,9 +130,8 @@ record ApprovalReason(String action, List<String> harm, List<String> details, St
         }
         if (request.unlistedOf() != null) {
             what.add(
-                    "all pieces of "
-                            + request.unlistedOf()
-                            + " that the active site does not list");
+                    "all pieces of %s that the active site does not list"
+                            .formatted(request.unlistedOf()));
         }
         return new ApprovalReason(
                 "expire " + String.join(", and ", what),
@@ -170,11 +169,8 @@ record ApprovalReason(String action, List<String> harm, List<String> details, St
                         .orElseGet(() -> "piece " + hold.piece().orElseThrow());
         return withoutDetails(
                 "release the legal hold on " + held,
-                "What "
-                        + hold.who()
-                        + " has held ("
-                        + sanitize(hold.reason())
-                        + ") may expire again.",
+                "What %s has held (%s) may expire again."
+                        .formatted(hold.who(), sanitize(hold.reason())),
                 request.reason());
     }
 
@@ -194,14 +190,11 @@ record ApprovalReason(String action, List<String> harm, List<String> details, St
                                     reference.revoked() ? "; that device was revoked since" : ""));
         }
         return new ApprovalReason(
-                "restore the settings of group "
-                        + terms.referenceGroup()
-                        + " to group "
-                        + terms.to(),
+                "restore the settings of group %s to group %s"
+                        .formatted(terms.referenceGroup(), terms.to()),
                 List.of(
-                        "The settings of up to "
-                                + Counts.of(terms.devices(), "device")
-                                + " are replaced; what no backup has of them is lost."),
+                        "The settings of up to %s are replaced; what no backup has of them is lost."
+                                .formatted(Counts.of(terms.devices(), "device"))),
                 details,
                 sanitize(reason));
     }

@@ -22,9 +22,8 @@ record Approver(String name, String key, Instant since) {
     static Approver of(Caller caller) {
         if (!(caller.signed() instanceof SignedRequest request)) {
             throw ApiException.forbidden(
-                    "Refused: two-person approval needs signatures, and this request of "
-                            + caller.id()
-                            + " has none",
+                    "Refused: two-person approval needs signatures, and this request of %s has none"
+                            .formatted(caller.id()),
                     "Use the command or the console, which sign; see docs/api.md");
         }
         X509Certificate own = request.chain().getFirst();

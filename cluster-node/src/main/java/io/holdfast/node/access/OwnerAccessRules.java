@@ -327,19 +327,14 @@ final class OwnerAccessRules {
                 && today.stream().filter(job -> job.row().isPresent()).count()
                         >= MAX_BACKUPS_PER_DAY) {
             throw busy(
-                    client.name()
-                            + " was backed up "
-                            + MAX_BACKUPS_PER_DAY
-                            + " times by its owners within a day",
+                    "%s was backed up %s times by its owners within a day"
+                            .formatted(client.name(), MAX_BACKUPS_PER_DAY),
                     "For more, ask the backup team");
         }
         if (today.size() >= MAX_JOBS_PER_DAY) {
             throw busy(
-                    "The owners of "
-                            + client.name()
-                            + " have started "
-                            + MAX_JOBS_PER_DAY
-                            + " jobs within a day",
+                    "The owners of %s have started %s jobs within a day"
+                            .formatted(client.name(), MAX_JOBS_PER_DAY),
                     "For more, ask the backup team");
         }
         return id;

@@ -60,9 +60,8 @@ final class RecordGrowthLimit {
                                         .sum()
                         > MAX_RESOURCE_BYTES) {
             throw limitExceeded(
-                    "the clients, groups and policies would take more than "
-                            + (MAX_RESOURCE_BYTES >> 20)
-                            + " MiB of the cluster state",
+                    "the clients, groups and policies would take more than %s MiB of the cluster state"
+                            .formatted(MAX_RESOURCE_BYTES >> 20),
                     "Remove what is not needed, or ask an administrator to add it");
         }
     }

@@ -80,11 +80,10 @@ final class ResourceEditDeriver {
                                             + key
                                             + (key.startsWith(ScopedViews.SLOT_PREFIX)
                                                     ? " changes"
-                                                    : " from '"
-                                                            + was.getOrDefault(key, "")
-                                                            + "' to '"
-                                                            + now.getOrDefault(key, "")
-                                                            + "'")));
+                                                    : " from '%s' to '%s'"
+                                                            .formatted(
+                                                                    was.getOrDefault(key, ""),
+                                                                    now.getOrDefault(key, "")))));
             changedKeys(old.map(Resource::optional).orElse(Map.of()), next.optional())
                     .forEach(key -> lines.add(what + key + " changes"));
         }

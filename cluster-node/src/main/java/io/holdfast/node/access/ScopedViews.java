@@ -169,11 +169,8 @@ final class ScopedViews {
                         : new Need(
                                 need.kind(),
                                 need.subject(),
-                                "An administrator has to attend to "
-                                        + need.subject()
-                                        + " ("
-                                        + need.kind()
-                                        + ")",
+                                "An administrator has to attend to %s (%s)"
+                                        .formatted(need.subject(), need.kind()),
                                 "holdfast status"));
     }
 

@@ -227,9 +227,8 @@ final class AuditDescriptions {
             default ->
                     event.ended(
                             Deed.Result.UNKNOWN,
-                            "broken off by "
-                                    + thrown.getClass().getSimpleName()
-                                    + "; see the node's log");
+                            "broken off by %s; see the node's log"
+                                    .formatted(thrown.getClass().getSimpleName()));
         };
     }
 

@@ -125,13 +125,8 @@ final class AuditService implements AuditApi {
         AuditChain chain = peers.state().auditChain();
         if (part < 0 || part > chain.newestPart()) {
             throw ApiException.notFound(
-                    "The audit log has no part "
-                            + part
-                            + " at node "
-                            + peers.nodeId()
-                            + ": it has "
-                            + chain.size()
-                            + " entries",
+                    "The audit log has no part %s at node %s: it has %s entries"
+                            .formatted(part, peers.nodeId(), chain.size()),
                     "See: holdfast audit list");
         }
         return verifiedLines(chain, part);
@@ -184,10 +179,8 @@ final class AuditService implements AuditApi {
         chain.missingEventsByNode()
                 .forEach((node, count) ->
                         problems.add(
-                                count
-                                        + " audit entries of node "
-                                        + node
-                                        + " are missing after a failover. They are added when a node that has them returns"));
+                                "%s audit entries of node %s are missing after a failover. They are added when a node that has them returns"
+                                        .formatted(count, node)));
         int bad = 0;
         synchronized (scanLock) {
             for (long part = 0; part <= chain.newestPart(); part++) {
@@ -203,10 +196,8 @@ final class AuditService implements AuditApi {
         }
         if (bad > MAX_PROBLEMS) {
             problems.add(
-                    (bad - MAX_PROBLEMS)
-                            + " more files of node "
-                            + peers.nodeId()
-                            + " are damaged or missing");
+                    "%s more files of node %s are damaged or missing"
+                            .formatted(bad - MAX_PROBLEMS, peers.nodeId()));
         }
         return new AuditProof(peers.nodeId(), true, chain.size(), chain.headHash(), problems);
     }
@@ -227,13 +218,8 @@ final class AuditService implements AuditApi {
                                 : containsHash(
                                         peers.clientFor(node).auditPart(part), chain.headHash()))) {
                     problems.add(
-                            "Nodes "
-                                    + node
-                                    + " and "
-                                    + peers.nodeId()
-                                    + " have different chains at entry "
-                                    + common
-                                    + ": one has not reconciled after a failover, or its state was changed");
+                            "Nodes %s and %s have different chains at entry %s: one has not reconciled after a failover, or its state was changed"
+                                    .formatted(node, peers.nodeId(), common));
                 }
                 return new AuditProof(node, true, proof.size(), proof.head(), problems);
             }
@@ -270,10 +256,8 @@ final class AuditService implements AuditApi {
                     deeds.carried());
         } catch (IOException e) {
             throw ApiException.unavailable(
-                    "Node "
-                            + peers.nodeId()
-                            + ", which leads, cannot write its copy of the audit log: "
-                            + ErrorText.of(e),
+                    "Node %s, which leads, cannot write its copy of the audit log: %s"
+                            .formatted(peers.nodeId(), ErrorText.of(e)),
                     "See: holdfast status");
         }
         return new AuditSize(peers.state().auditChain().size());

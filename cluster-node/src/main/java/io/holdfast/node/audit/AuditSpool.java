@@ -171,14 +171,12 @@ public final class AuditSpool implements Audit, AutoCloseable {
                         event.action(),
                         event.subject(),
                         event.result(),
-                        "the last at "
-                                + template.time().truncatedTo(ChronoUnit.SECONDS)
-                                + ", by "
-                                + event.who()
-                                + " from "
-                                + template.from()
-                                + ": "
-                                + event.detail()));
+                        "the last at %s, by %s from %s: %s"
+                                .formatted(
+                                        template.time().truncatedTo(ChronoUnit.SECONDS),
+                                        event.who(),
+                                        template.from(),
+                                        event.detail())));
     }
 
     private void enqueue(NotedDeed noted) {

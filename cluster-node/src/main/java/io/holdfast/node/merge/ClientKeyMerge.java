@@ -95,9 +95,8 @@ final class ClientKeyMerge {
     }
 
     static String missedRotationNote(Resource client) {
-        return "Client "
-                + client.name()
-                + " has missed a rotation of keys. Finish it: holdfast key rotate";
+        return "Client %s has missed a rotation of keys. Finish it: holdfast key rotate"
+                .formatted(client.name());
     }
 
     private static Map<String, String> keyFields(Resource client) {

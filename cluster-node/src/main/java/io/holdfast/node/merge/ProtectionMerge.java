@@ -80,11 +80,8 @@ final class ProtectionMerge {
         try {
             plan.add(
                     plan.putCommand(locked),
-                    "Locked policy "
-                            + locked.name()
-                            + " "
-                            + PolicyResource.of(locked).lockText()
-                            + ".");
+                    "Locked policy %s %s."
+                            .formatted(locked.name(), PolicyResource.of(locked).lockText()));
         } catch (FormatException e) {
             plan.addNote(
                     "NOT IN FORCE: the lock %s of policy %s, which does not fit its retention here. Change that, then: holdfast reconcile apply %s"

@@ -92,10 +92,8 @@ public final class ReturnMerger implements NodeSiteRpcHandler.ReportGate {
                     ProtectionMerge.plan(state.get(), theirs, report, isSigned).forEach(writer);
                 } catch (ApiException e) {
                     throw new SubmitException.Unavailable(
-                            "The merge of holds and keys is repeated: "
-                                    + e.getMessage()
-                                    + " "
-                                    + e.next(),
+                            "The merge of holds and keys is repeated: %s %s"
+                                    .formatted(e.getMessage(), e.next()),
                             e);
                 }
                 mergedLogs.add(logEnd);

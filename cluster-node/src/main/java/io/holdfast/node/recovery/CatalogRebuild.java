@@ -142,9 +142,8 @@ final class CatalogRebuild {
         if (!unverifiedClients.isEmpty()) {
             String clients = String.join(", ", unverifiedClients);
             report.addResult(
-                    "Not all backups of these clients were verified, since that takes long: "
-                            + clients
-                            + ". Once the node runs: holdfast verify",
+                    "Not all backups of these clients were verified, since that takes long: %s. Once the node runs: holdfast verify"
+                            .formatted(clients),
                     Map.of("unproven", clients));
         }
         rows.duplicatesWarning()
@@ -306,12 +305,10 @@ final class CatalogRebuild {
 
     /** Describes a backup, capitalized to start a sentence. */
     static String describe(CatalogRow row) {
-        return "Backup "
-                + row.piece()
-                + " of client "
-                + row.record().clientName()
-                + " ("
-                + Moment.of(row.record().backupTimeMicros())
-                + ")";
+        return "Backup %s of client %s (%s)"
+                .formatted(
+                        row.piece(),
+                        row.record().clientName(),
+                        Moment.of(row.record().backupTimeMicros()));
     }
 }

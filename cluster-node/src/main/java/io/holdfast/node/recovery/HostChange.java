@@ -32,12 +32,8 @@ record HostChange(String node, String host, RecoveryReport findings) {
                     .filter(runs -> runs.compareTo(MIN_RELEASE) < 0)
                     .isPresent()) {
                 throw refused(
-                        "that needs "
-                                + MIN_RELEASE
-                                + " on every node, and node "
-                                + other.node()
-                                + " runs "
-                                + other.version(),
+                        "that needs %s on every node, and node %s runs %s"
+                                .formatted(MIN_RELEASE, other.node(), other.version()),
                         "Finish the upgrade first: holdfast upgrade --check");
             }
         }
@@ -106,11 +102,8 @@ record HostChange(String node, String host, RecoveryReport findings) {
                                 .anyMatch(at -> at.host().equals(formerHost)))
                 .forEach(client ->
                         findings.addNextStep(
-                                "client "
-                                        + client.name()
-                                        + " is still dialled at "
-                                        + formerHost
-                                        + "; if it has moved too: holdfast client enrol --help"));
+                                "client %s is still dialled at %s; if it has moved too: holdfast client enrol --help"
+                                        .formatted(client.name(), formerHost)));
     }
 
     private void refuse(NodeMoveRules.Refusal refusal) {

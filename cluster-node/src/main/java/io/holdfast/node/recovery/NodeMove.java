@@ -181,11 +181,8 @@ final class NodeMove {
             List<NodeDescription> answers = others.describeRunning(List.of(peer));
             if (answers.isEmpty()) {
                 throw hostChange.refused(
-                        "node "
-                                + peer.id()
-                                + " does not answer at "
-                                + peer.site()
-                                + ", and must record the move",
+                        "node %s does not answer at %s, and must record the move"
+                                .formatted(peer.id(), peer.site()),
                         "Start it, and open its ports to this machine. If it is lost, recover from this node's store: holdfast recover --help");
             }
             hostChange.requirePossible(keys.mbr(), answers);
@@ -194,13 +191,10 @@ final class NodeMove {
                     || !leader.state().equals("ACTIVE")
                     || leader.epoch().filter(e -> e.compareTo(role.epoch()) >= 0).isEmpty()) {
                 throw hostChange.refused(
-                        "the other site must be active, and node "
-                                + peer.id()
-                                + " is "
-                                + leader.state(),
-                        "Start this node at its old address, and run: holdfast switchover --to "
-                                + leader.site().word()
-                                + ". If that address is gone: holdfast failover");
+                        "the other site must be active, and node %s is %s"
+                                .formatted(peer.id(), leader.state()),
+                        "Start this node at its old address, and run: holdfast switchover --to %s. If that address is gone: holdfast failover"
+                                .formatted(leader.site().word()));
             }
             ClusterState before = others.readState(leader).materialize();
             RecoveryCertIssuer issuer =

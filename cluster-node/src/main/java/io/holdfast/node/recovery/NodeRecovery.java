@@ -142,9 +142,8 @@ final class NodeRecovery {
                         unread.isEmpty()
                                 ? "There is no copy of the cluster state in " + store + "."
                                 : String.join(". ", unread) + ".",
-                        "Name the folder of a store of cluster "
-                                + keys.mbr().name()
-                                + ": it has the files STORE and RECORD."));
+                        "Name the folder of a store of cluster %s: it has the files STORE and RECORD."
+                                .formatted(keys.mbr().name())));
     }
 
     private static String resolveNodeId(Mbr mbr, RecoveryRunner.Request request) {
@@ -177,11 +176,10 @@ final class NodeRecovery {
         }
         if (here.isEmpty()) {
             throw ApiException.usage(
-                    "This machine has the address of no node"
-                            + named.map(id -> " " + id).orElse("")
-                            + "; the MBR lists "
-                            + MbrNodeBootstrap.describeNodes(all)
-                            + ".",
+                    "This machine has the address of no node%s; the MBR lists %s."
+                            .formatted(
+                                    named.map(id -> " " + id).orElse(""),
+                                    MbrNodeBootstrap.describeNodes(all)),
                     "Give it the lost node's address, or point that node's host name at it; behind NAT, say --node ID. To move the node here instead: --node ID --host HOST.");
         }
         return here.getFirst();
@@ -267,10 +265,8 @@ final class NodeRecovery {
         if (running.isPresent()) {
             throw RecoveryPlan.refused(
                     nodeId,
-                    "the cluster had come to epoch "
-                            + mbr.epoch()
-                            + ", and the nodes that run know only "
-                            + running.get(),
+                    "the cluster had come to epoch %s, and the nodes that run know only %s"
+                            .formatted(mbr.epoch(), running.get()),
                     "Stop them, recover from a store, and start them again afterwards.");
         }
         return plan;
@@ -301,11 +297,8 @@ final class NodeRecovery {
         ClusterState state = survivors.readState(candidate).materialize();
         hostChange.ifPresent(to -> to.requirePossible(state));
         confirm.accept(
-                "No site is active. Site "
-                        + candidate.site().word()
-                        + " takes over first, and node "
-                        + nodeId
-                        + " joins it.");
+                "No site is active. Site %s takes over first, and node %s joins it."
+                        .formatted(candidate.site().word(), nodeId));
         report.progress("Site " + candidate.site().word() + " takes over");
         FailoverView done =
                 newIssuer(state)
@@ -316,9 +309,8 @@ final class NodeRecovery {
                                                 new Requests.Failover(
                                                         true, request.operator(), reason(), null)));
         report.addResult(
-                "Site "
-                        + candidate.site().word()
-                        + " has taken over. What had not reached it: holdfast loss-ledger",
+                "Site %s has taken over. What had not reached it: holdfast loss-ledger"
+                        .formatted(candidate.site().word()),
                 Map.of());
         for (int i = 0; i < MAX_LEADER_POLLS; i++) {
             peerDescriptions =
@@ -333,11 +325,8 @@ final class NodeRecovery {
             Thread.sleep(LEADER_POLL_INTERVAL);
         }
         throw ApiException.unavailable(
-                "Site "
-                        + candidate.site().word()
-                        + " has taken over, and no node of it leads; node "
-                        + nodeId
-                        + " is not recovered yet.",
+                "Site %s has taken over, and no node of it leads; node %s is not recovered yet."
+                        .formatted(candidate.site().word(), nodeId),
                 "Repeat this command.");
     }
 
@@ -434,10 +423,8 @@ final class NodeRecovery {
                                                     StateCommand.ANY_VERSION)));
         } catch (ApiException e) {
             report.addProblem(
-                    "Operator "
-                            + request.operator()
-                            + " can work, and may not be listed in the cluster state. "
-                            + e.getMessage());
+                    "Operator %s can work, and may not be listed in the cluster state. %s"
+                            .formatted(request.operator(), e.getMessage()));
         }
     }
 
@@ -501,13 +488,8 @@ final class NodeRecovery {
                         .plus(config.collection().undelete())
                         .truncatedTo(ChronoUnit.SECONDS);
         report.addResult(
-                "It takes over above epoch "
-                        + promise
-                        + " once it runs. Holds, revocations and other changes made after "
-                        + from.written()
-                        + " are missing: make them again. Nothing expires before "
-                        + until
-                        + ".",
+                "It takes over above epoch %s once it runs. Holds, revocations and other changes made after %s are missing: make them again. Nothing expires before %s."
+                        .formatted(promise, from.written(), until),
                 Map.of(
                         "recordOf",
                         from.written().toString(),
@@ -651,9 +633,8 @@ final class NodeRecovery {
                 opened.put(key.domain(), keys.openDomain(key));
             } catch (WrongPassphrase | IOException e) {
                 report.addProblem(
-                        "This passphrase does not open key "
-                                + key.name()
-                                + ": its backups need their own clients' agents, or its own passphrase.");
+                        "This passphrase does not open key %s: its backups need their own clients' agents, or its own passphrase."
+                                .formatted(key.name()));
             }
         }
         return opened;
@@ -704,9 +685,8 @@ final class NodeRecovery {
     }
 
     private String reason() {
-        return "recovery of node "
-                + nodeId
-                + (request.reason().isEmpty() ? "" : ": " + request.reason());
+        return "recovery of node %s%s"
+                .formatted(nodeId, request.reason().isEmpty() ? "" : ": " + request.reason());
     }
 
     private UUID newId() {

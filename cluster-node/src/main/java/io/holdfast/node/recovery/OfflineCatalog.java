@@ -51,10 +51,8 @@ final class OfflineCatalog implements AutoCloseable {
         String owner = Files.getOwner(node.data()).getName();
         if (System.getProperty("user.name", "").equals("root") && !owner.equals("root")) {
             throw ApiException.usage(
-                    node.data()
-                            + " belongs to "
-                            + owner
-                            + ", who could not use what root writes there.",
+                    "%s belongs to %s, who could not use what root writes there."
+                            .formatted(node.data(), owner),
                     "Run this as that user: runuser -u " + owner + " -- ...");
         }
         int number = node.listen().catalog().orElseThrow();
@@ -66,11 +64,8 @@ final class OfflineCatalog implements AutoCloseable {
         } catch (IOException e) {
             portLock.close();
             throw ApiException.refused(
-                    "Nothing was done: "
-                            + node.listen().endpointAt(number)
-                            + " is not free here ("
-                            + ErrorText.of(e)
-                            + ").",
+                    "Nothing was done: %s is not free here (%s)."
+                            .formatted(node.listen().endpointAt(number), ErrorText.of(e)),
                     "Stop node " + node.node() + ", and run this on its machine.");
         }
     }
@@ -90,9 +85,8 @@ final class OfflineCatalog implements AutoCloseable {
                             report::addProblem);
             if (copy.isEmpty()) {
                 report.addProblem(
-                        "Store "
-                                + store
-                                + " has no copy of the cluster state: what failed jobs left is listed, too.");
+                        "Store %s has no copy of the cluster state: what failed jobs left is listed, too."
+                                .formatted(store));
             }
             if (fromScratch) {
                 setAside();
@@ -114,11 +108,8 @@ final class OfflineCatalog implements AutoCloseable {
         if (to.map(NodeConfig.MariaDb::url)
                 .equals(catalog.mariaDb().map(NodeConfig.MariaDb::url))) {
             throw ApiException.usage(
-                    "According to "
-                            + node.file()
-                            + ", catalog "
-                            + catalog.name()
-                            + " is in that database already.",
+                    "According to %s, catalog %s is in that database already."
+                            .formatted(node.file(), catalog.name()),
                     "Let the file name the database that has the rows: the move changes it.");
         }
         Path next = Path.of(node.file() + ".moved");

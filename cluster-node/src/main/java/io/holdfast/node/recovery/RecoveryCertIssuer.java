@@ -119,9 +119,8 @@ final class RecoveryCertIssuer {
             if (revocation.subjects().contains(subject)
                     && !ca.getNotBefore().toInstant().isAfter(revocation.until())) {
                 throw ApiException.failed(
-                        "This MBR is outdated: the keys were rotated at "
-                                + revocation.until()
-                                + ", which revoked its CA. Nothing was recovered.",
+                        "This MBR is outdated: the keys were rotated at %s, which revoked its CA. Nothing was recovered."
+                                .formatted(revocation.until()),
                         "Use the MBR that the store carries: give --store DIR and the current passphrase, without --mbr.");
             }
         }

@@ -82,9 +82,8 @@ final class RecoveryDryRun {
             Mbr now = tail.materialize().mbr().orElseThrow();
             if (keys.mbr().isOlderThan(now) && !keys.mbr().sites().equals(now.sites())) {
                 report.addProblem(
-                        "The cluster's nodes are "
-                                + MbrNodeBootstrap.describeNodes(now.others(""))
-                                + " now, and this MBR lists others. Keep a new copy of a node's mbr.json.");
+                        "The cluster's nodes are %s now, and this MBR lists others. Keep a new copy of a node's mbr.json."
+                                .formatted(MbrNodeBootstrap.describeNodes(now.others(""))));
             }
             report.progress("Taking over in the sandbox");
             String node = now.nodes(now.activeSite()).getFirst().id();
@@ -129,9 +128,8 @@ final class RecoveryDryRun {
             StateQueries queries = StateQueries.of(tail.materialize());
             if (!queries.mbr().has(Site.DR)) {
                 throw ApiException.usage(
-                        "Cluster "
-                                + queries.mbr().name()
-                                + " has one site: when that is lost, it can only be recovered from a store.",
+                        "Cluster %s has one site: when that is lost, it can only be recovered from a store."
+                                .formatted(queries.mbr().name()),
                         "Name it with --store.");
             }
             report.addResult(
@@ -206,13 +204,8 @@ final class RecoveryDryRun {
                 read += read(store, sample) ? 1 : 0;
             }
             report.addResult(
-                    "The passphrase opens "
-                            + openedBackups
-                            + " of them; "
-                            + read
-                            + " were read in full ("
-                            + Sizes.of(bytesRead)
-                            + ").",
+                    "The passphrase opens %s of them; %s were read in full (%s)."
+                            .formatted(openedBackups, read, Sizes.of(bytesRead)),
                     Map.of(
                             "recordOf",
                             copy.written().toString(),
@@ -247,10 +240,8 @@ final class RecoveryDryRun {
                         if (bytesRead / PROGRESS_STEP_BYTES
                                 != (bytesRead + more) / PROGRESS_STEP_BYTES) {
                             report.progress(
-                                    "Reading backup "
-                                            + sample.row().piece()
-                                            + ": "
-                                            + Sizes.of(bytesRead));
+                                    "Reading backup %s: %s"
+                                            .formatted(sample.row().piece(), Sizes.of(bytesRead)));
                         }
                         bytesRead += more;
                     });

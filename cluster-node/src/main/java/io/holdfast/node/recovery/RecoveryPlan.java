@@ -58,13 +58,8 @@ record RecoveryPlan(Strategy strategy, Optional<NodeDescription> peer) {
         answers.forEach(answer -> silent.remove(answer.node()));
         if (!silent.containsAll(lost)) {
             throw ApiException.usage(
-                    "--lost names "
-                            + lost
-                            + "; the other nodes of site "
-                            + site.word()
-                            + " that do not answer are "
-                            + silent
-                            + ".",
+                    "--lost names %s; the other nodes of site %s that do not answer are %s."
+                            .formatted(lost, site.word(), silent),
                     "Name only those.");
         }
         silent.removeAll(lost);
@@ -75,9 +70,8 @@ record RecoveryPlan(Strategy strategy, Optional<NodeDescription> peer) {
                     nodeId,
                     String.join(", ", silent)
                             + " of its site does not answer, and may have counted its lost vote in a failover",
-                    "Start it first; or, if it is lost, too, add --lost "
-                            + String.join(" --lost ", silent)
-                            + ".");
+                    "Start it first; or, if it is lost, too, add --lost %s."
+                            .formatted(String.join(" --lost ", silent)));
         }
         if (plan.strategy == Strategy.FAIL_OVER
                 && !Set.of("STANDBY", "AWAIT_CONFIRM").contains(plan.peer.orElseThrow().state())) {

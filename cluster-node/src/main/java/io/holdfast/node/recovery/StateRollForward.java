@@ -119,11 +119,8 @@ final class StateRollForward {
         List<VersionedResource> groups = state.resources(Resource.Type.GROUP);
         if (key.isEmpty() || groups.isEmpty()) {
             problems.accept(
-                    "Backup "
-                            + row.piece()
-                            + " cannot be restored: the saved cluster state has neither its client "
-                            + row.clientName()
-                            + " nor a key and a group for it.");
+                    "Backup %s cannot be restored: the saved cluster state has neither its client %s nor a key and a group for it."
+                            .formatted(row.piece(), row.clientName()));
             return;
         }
         String name = "found-" + row.client();
@@ -151,11 +148,8 @@ final class StateRollForward {
                         "recovery",
                         "the policy of client " + row.clientName() + " is not known"));
         problems.accept(
-                "Client "
-                        + row.clientName()
-                        + " is not in the saved cluster state: add it again. Its backups are held under the name "
-                        + name
-                        + ", and can be restored with the passphrase.");
+                "Client %s is not in the saved cluster state: add it again. Its backups are held under the name %s, and can be restored with the passphrase."
+                        .formatted(row.clientName(), name));
     }
 
     /** Applies a command, and reports a refusal as a problem. */

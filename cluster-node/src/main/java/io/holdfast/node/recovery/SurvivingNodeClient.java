@@ -95,21 +95,13 @@ final class SurvivingNodeClient implements AutoCloseable {
             if (e instanceof RemoteException.Refused refused
                     && refused.code() == ErrorDetail.Code.UNAUTHORIZED) {
                 throw ApiException.unavailable(
-                        "Cannot authenticate with node "
-                                + node.id()
-                                + " at "
-                                + node.site()
-                                + ": "
-                                + e.getMessage(),
+                        "Cannot authenticate with node %s at %s: %s"
+                                .formatted(node.id(), node.site(), e.getMessage()),
                         "If the keys were rotated since this MBR was copied, use that node's mbr.json and the current passphrase. Otherwise compare the clocks of both machines.");
             }
             throw ApiException.unavailable(
-                    "Something listens at "
-                            + node.site()
-                            + ", and does not answer as node "
-                            + node.id()
-                            + ": "
-                            + e.getMessage(),
+                    "Something listens at %s, and does not answer as node %s: %s"
+                            .formatted(node.site(), node.id(), e.getMessage()),
                     "Compare the clocks of both machines, see the log there, and repeat it.");
         }
     }

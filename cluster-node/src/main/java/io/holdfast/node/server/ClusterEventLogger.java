@@ -63,10 +63,8 @@ public final class ClusterEventLogger implements RaftHostEventListener {
             case StateChangeEvent.JobChanged e -> describeJob(queries, e.before(), e.after());
             case StateChangeEvent.ReplicationChanged e ->
                     Optional.of(
-                            "Replication is "
-                                    + e.after().mode()
-                                    + ", and was "
-                                    + e.before().mode());
+                            "Replication is %s, and was %s"
+                                    .formatted(e.after().mode(), e.before().mode()));
             case StateChangeEvent.Noted e -> Optional.of(describeAudit(queries, e.record()));
         };
     }

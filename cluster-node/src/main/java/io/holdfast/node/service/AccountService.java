@@ -240,9 +240,8 @@ public final class AccountService implements PeopleApi, AccountStore {
         if (all.expiryByMark().size() > UsedTokenMarks.MAX_PER_ACCOUNT) {
             throw refused(
                     account.name(),
-                    "more than "
-                            + UsedTokenMarks.MAX_PER_ACCOUNT
-                            + " of its sessions and codes are used up",
+                    "more than %s of its sessions and codes are used up"
+                            .formatted(UsedTokenMarks.MAX_PER_ACCOUNT),
                     "Give it a new key: holdfast user set " + account.name() + " --reset");
         }
         if (!all.equals(known)) {

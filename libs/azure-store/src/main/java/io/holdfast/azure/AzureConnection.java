@@ -199,9 +199,8 @@ final class AzureConnection {
                         case HttpTimeoutException _, TimeoutException _ ->
                                 server + " does not answer in time";
                         case CertificateException _ ->
-                                "the certificate of "
-                                        + server
-                                        + " is not trusted, has expired, or is for another name; --ca adds a private CA";
+                                "the certificate of %s is not trusted, has expired, or is for another name; --ca adds a private CA"
+                                        .formatted(server);
                         default -> why;
                     };
         }

@@ -80,9 +80,8 @@ public final class BrokenBackups {
                     "To give up %s, after the undo period: holdfast expire %s"
                             .formatted(
                                     ids.size() > MAX_LISTED_IDS
-                                            ? "the first "
-                                                    + MAX_LISTED_IDS
-                                                    + " (holdfast verify lists all)"
+                                            ? "the first %s (holdfast verify lists all)"
+                                                    .formatted(MAX_LISTED_IDS)
                                             : ids.size() > 1 ? "these backups" : "the backup",
                                     joinFirst(ids, MAX_LISTED_IDS, " ")));
         }

@@ -247,9 +247,8 @@ public final class KeySlot {
             return open(slot, PASSPHRASE_HEADER_BYTES, passphraseKey(passphrase, salt, cost));
         } catch (AEADBadTagException e) {
             throw new WrongPassphrase(
-                    "Wrong passphrase for the "
-                            + describe(content)
-                            + ", or its key slot was changed");
+                    "Wrong passphrase for the %s, or its key slot was changed"
+                            .formatted(describe(content)));
         } catch (GeneralSecurityException e) {
             throw new IllegalStateException("This JDK lacks AES-GCM", e);
         }

@@ -71,9 +71,8 @@ public record Keyring(
                     "keyring",
                     passphrases.size() + " passphrases",
                     0,
-                    "a master secret, and 1 to "
-                            + MAX_PASSPHRASES
-                            + " passphrases with plain names");
+                    "a master secret, and 1 to %s passphrases with plain names"
+                            .formatted(MAX_PASSPHRASES));
         }
     }
 

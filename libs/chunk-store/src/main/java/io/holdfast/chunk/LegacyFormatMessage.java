@@ -10,8 +10,7 @@ public final class LegacyFormatMessage {
 
     /** Returns the error message for a file or folder in format 1. {@code subject} starts the sentence. */
     public static String refusal(String subject) {
-        return subject
-                + " is of format 1, which this version of Holdfast can only import. Nothing was changed. "
-                + MIGRATION_ADVICE;
+        return "%s is of format 1, which this version of Holdfast can only import. Nothing was changed. %s"
+                .formatted(subject, MIGRATION_ADVICE);
     }
 }

@@ -239,10 +239,8 @@ public final class ManifestReader {
         if (node.getVersion() != ManifestWriter.VERSION) {
             throw corrupt(
                     id,
-                    "version "
-                            + node.getVersion()
-                            + " is unknown here; expected version "
-                            + ManifestWriter.VERSION);
+                    "version %s is unknown here; expected version %s"
+                            .formatted(node.getVersion(), ManifestWriter.VERSION));
         }
         try {
             ManifestChildRefs children = new ManifestChildRefs(opened.children(), node.getKeys());

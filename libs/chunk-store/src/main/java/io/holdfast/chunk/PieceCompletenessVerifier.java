@@ -47,11 +47,8 @@ public final class PieceCompletenessVerifier {
         }
         if (stored.kind(rootNumber) != FrameKind.NODE) {
             throw new StoreException.Corrupt(
-                    "Root "
-                            + root
-                            + " of a piece is a "
-                            + stored.kind(rootNumber)
-                            + ", not a NODE");
+                    "Root %s of a piece is a %s, not a NODE"
+                            .formatted(root, stored.kind(rootNumber)));
         }
         visit(rootNumber, root, stored, seen, waiting);
         while (!waiting.isEmpty() && missing.size() < MAX_REPORTED_MISSING) {

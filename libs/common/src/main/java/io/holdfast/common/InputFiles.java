@@ -17,10 +17,8 @@ public final class InputFiles {
     public static final class TooLarge extends IOException {
         private TooLarge(String name) {
             super(
-                    name
-                            + " has more than "
-                            + (MAX_BYTES >> 20)
-                            + " MiB. Check that it is the right file; if it is, split it.");
+                    "%s has more than %s MiB. Check that it is the right file; if it is, split it."
+                            .formatted(name, MAX_BYTES >> 20));
         }
     }
 

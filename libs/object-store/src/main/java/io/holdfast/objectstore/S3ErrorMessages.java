@@ -50,10 +50,8 @@ final class S3ErrorMessages {
                 && AmbientCredentials.usesWebIdentity()
                 && !(e instanceof AwsServiceException)) {
             if (e.getCause() instanceof FileSystemException token) {
-                return "the web identity token "
-                        + token.getFile()
-                        + " cannot be read: "
-                        + explainFileError(token);
+                return "the web identity token %s cannot be read: %s"
+                        .formatted(token.getFile(), explainFileError(token));
             }
             server += " or STS";
         }
@@ -70,9 +68,8 @@ final class S3ErrorMessages {
                         case InterruptedIOException _, ApiCallAttemptTimeoutException _ ->
                                 server + " does not answer in time";
                         case SSLException tls when isUntrusted(tls) ->
-                                "the certificate of "
-                                        + server
-                                        + " is not trusted, has expired, or is for another name; --ca adds a private CA";
+                                "the certificate of %s is not trusted, has expired, or is for another name; --ca adds a private CA"
+                                        .formatted(server);
                         case SSLException _ ->
                                 "TLS with " + server + " fails; perhaps it speaks http";
                         default -> null;

@@ -161,9 +161,8 @@ public final class ChildMain {
                 .findFirst()
                 .orElseThrow(() ->
                         new IOException(
-                                "Method "
-                                        + request.getMethod()
-                                        + " restores no other client's backup"));
+                                "Method %s restores no other client's backup"
+                                        .formatted(request.getMethod())));
     }
 
     private Failure.Builder toFailure(Throwable thrown) {
@@ -181,9 +180,8 @@ public final class ChildMain {
                 LoggerFactory.getLogger(ChildMain.class).error("a child's task failed", thrown);
                 yield failure.setMessage(
                         truncate(
-                                "The agent failed: "
-                                        + ErrorText.of(thrown)
-                                        + "; see its own log, then run the job again"));
+                                "The agent failed: %s; see its own log, then run the job again"
+                                        .formatted(ErrorText.of(thrown))));
             }
         };
     }

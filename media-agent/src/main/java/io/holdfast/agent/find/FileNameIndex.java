@@ -284,9 +284,8 @@ public final class FileNameIndex implements AutoCloseable {
         }
         if (Files.size(tempFile) > tempFile.toFile().getUsableSpace() / 4) {
             throw new JobFailed(
-                    "The index would take more than a fifth of the free space at "
-                            + file
-                            + "; free up space there");
+                    "The index would take more than a fifth of the free space at %s; free up space there"
+                            .formatted(file));
         }
     }
 

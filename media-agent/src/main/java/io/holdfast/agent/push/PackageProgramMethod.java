@@ -343,9 +343,8 @@ final class PackageProgramMethod implements StreamMethod {
         } catch (IOException e) {
             throw timedOut.getNow(false)
                     ? new JobFailed(
-                            manifest.title()
-                                    + " was killed: its package allows it "
-                                    + TimeSpan.of(limit))
+                            "%s was killed: its package allows it %s"
+                                    .formatted(manifest.title(), TimeSpan.of(limit)))
                     : e;
         } finally {
             timedOut.complete(false);

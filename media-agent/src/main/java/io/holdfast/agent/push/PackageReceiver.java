@@ -240,9 +240,8 @@ public final class PackageReceiver {
         Optional<Release> currentVersion = version(name).flatMap(Release::parse);
         if (currentVersion.filter(from -> rollout.isDowngrade(from, item.version())).isPresent()) {
             throw rejection(
-                    "this agent has "
-                            + currentVersion.get()
-                            + ", and no administrator has rolled that back");
+                    "this agent has %s, and no administrator has rolled that back"
+                            .formatted(currentVersion.get()));
         }
         if (!rollout.versionFor(client).equals(Optional.of(item.version()))) {
             throw rejection("that version is not meant for this client: " + rollout.plan());

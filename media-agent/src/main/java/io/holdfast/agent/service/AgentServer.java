@@ -197,12 +197,11 @@ public final class AgentServer implements AgentMain.Program {
         if (config.clusterId().isPresent()
                 && !config.clusterId().get().equals(identity.cluster())) {
             throw new IOException(
-                    "the certificate in "
-                            + config.identityDir()
-                            + " is of cluster "
-                            + identity.cluster()
-                            + ", and clusterId says "
-                            + config.clusterId().get());
+                    "the certificate in %s is of cluster %s, and clusterId says %s"
+                            .formatted(
+                                    config.identityDir(),
+                                    identity.cluster(),
+                                    config.clusterId().get()));
         }
         Files.createDirectories(config.dataDir());
         FileChannel lock = lockDataDir(config.dataDir());
@@ -303,9 +302,8 @@ public final class AgentServer implements AgentMain.Program {
         if (lock == null) {
             closeQuietly(channel);
             throw new IOException(
-                    "another agent uses the folder "
-                            + dataDir
-                            + "; stop it, or give each its own dataDir");
+                    "another agent uses the folder %s; stop it, or give each its own dataDir"
+                            .formatted(dataDir));
         }
         return channel;
     }

@@ -169,9 +169,8 @@ final class HookedBackupRunner {
         return outcome.setState(Outcome.State.COMPLETED_WITH_WARNINGS)
                 .setAfterFailed(true)
                 .setMessage(
-                        "The backup is complete, but program "
-                                + order.getRunAfter()
-                                + " failed after it; the job's log says why");
+                        "The backup is complete, but program %s failed after it; the job's log says why"
+                                .formatted(order.getRunAfter()));
     }
 
     /** Returns false, after logging a warning, if the hook fails. */

@@ -72,11 +72,8 @@ public final class JobStateStore {
                                 .setState(Outcome.State.FAILED)
                                 .setReason(EndReason.AGENT_STOPPED.word())
                                 .setMessage(
-                                        "The agent restarted while job "
-                                                + job
-                                                + " was running; what it sent is kept by the"
-                                                + " storage. Run the job again; a restore"
-                                                + " with --overwrite changed")
+                                        "The agent restarted while job %s was running; what it sent is kept by the storage. Run the job again; a restore with --overwrite changed"
+                                                .formatted(job))
                                 .build());
             } else {
                 Files.deleteIfExists(store.file(job, RUNNING_SUFFIX));
@@ -149,9 +146,8 @@ public final class JobStateStore {
                             Outcome.newBuilder()
                                     .setState(Outcome.State.FAILED)
                                     .setMessage(
-                                            "The agent's record of job "
-                                                    + job
-                                                    + " is damaged; look for its backup in the storage, or run the job again")
+                                            "The agent's record of job %s is damaged; look for its backup in the storage, or run the job again"
+                                                    .formatted(job))
                                     .build()));
         }
     }

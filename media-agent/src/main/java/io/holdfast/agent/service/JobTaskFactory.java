@@ -119,9 +119,8 @@ final class JobTaskFactory {
         if (!ticket.getDomain().equals(WireCodec.bytes(keys.domain()))) {
             String name = backupOrder.getFields().getClientName();
             throw RpcErrors.refused(
-                    "The agent of "
-                            + name
-                            + " has the key of another dedup domain than this backup is for",
+                    "The agent of %s has the key of another dedup domain than this backup is for"
+                            .formatted(name),
                     "If the client was moved just now, run the backup again; else: holdfast client enrol "
                             + name);
         }
@@ -186,11 +185,8 @@ final class JobTaskFactory {
     private static JobFailed storageFailure(Endpoint storage, RemoteException e) {
         if (e instanceof RemoteException.Unknown unknown && unknown.serverMessage().isPresent()) {
             return new JobFailed(
-                    "Storage "
-                            + storage
-                            + " is running, but failed the job. "
-                            + unknown.serverMessage().get()
-                            + ". Fix that, then run the job again");
+                    "Storage %s is running, but failed the job. %s. Fix that, then run the job again"
+                            .formatted(storage, unknown.serverMessage().get()));
         }
         return new JobFailed(
                 EndReason.STORAGE_UNREACHABLE,
@@ -316,15 +312,8 @@ final class JobTaskFactory {
     static void requireDirection(Identifier identifier, String method, String role) {
         if (!identifier.method().equals(method)) {
             throw RpcErrors.refused(
-                    "Refused "
-                            + identifier
-                            + ": the method of the "
-                            + role
-                            + " is "
-                            + method
-                            + ", not '"
-                            + identifier.method()
-                            + "'",
+                    "Refused %s: the method of the %s is %s, not '%s'"
+                            .formatted(identifier, role, method, identifier.method()),
                     "Correct the job request");
         }
     }
@@ -342,14 +331,8 @@ final class JobTaskFactory {
                         || named.host().equals(here.host());
         if (!samePort || !sameHost) {
             throw RpcErrors.refused(
-                    "Refused "
-                            + role
-                            + " "
-                            + identifier
-                            + ": it names the agent at "
-                            + named
-                            + ", and this one listens at "
-                            + here,
+                    "Refused %s %s: it names the agent at %s, and this one listens at %s"
+                            .formatted(role, identifier, named, here),
                     "Send the order to the agent that its " + role + " names");
         }
     }

@@ -393,9 +393,8 @@ public final class MediaAgentService extends MediaAgentGrpc.MediaAgentImplBase
                 log.error("job {} failed", job.id(), thrown);
                 yield outcome.setState(Outcome.State.FAILED)
                         .setMessage(
-                                "The agent failed: "
-                                        + ErrorText.of(thrown)
-                                        + "; see its own log, then run the job again");
+                                "The agent failed: %s; see its own log, then run the job again"
+                                        .formatted(ErrorText.of(thrown)));
             }
         };
     }

@@ -169,9 +169,8 @@ final class OwnerRestoreFolders {
         }
         if (!Files.notExists(target, LinkOption.NOFOLLOW_LINKS)) {
             throw JobFailed.refusal(
-                    "A copy needs a new folder, and "
-                            + target
-                            + " already exists; nothing was restored");
+                    "A copy needs a new folder, and %s already exists; nothing was restored"
+                            .formatted(target));
         }
         Optional<String> program = output.param("program");
         if (program.isPresent()) {
@@ -312,9 +311,8 @@ final class OwnerRestoreFolders {
         } catch (IOException e) {
             log.warn("Cannot delete the copy in {}: {}", copy.target(), e.getMessage());
             monitor.warn(
-                    "The copy in "
-                            + copy.target()
-                            + " could not be removed; the agent's own log says why");
+                    "The copy in %s could not be removed; the agent's own log says why"
+                            .formatted(copy.target()));
         }
     }
 

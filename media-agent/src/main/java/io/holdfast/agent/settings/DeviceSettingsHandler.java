@@ -107,10 +107,8 @@ public final class DeviceSettingsHandler {
             // device.
             if (!ordered.client().equals(keys.get().client())) {
                 throw new IOException(
-                        "This device is client "
-                                + keys.get().client()
-                                + ", not "
-                                + ordered.client());
+                        "This device is client %s, not %s"
+                                .formatted(keys.get().client(), ordered.client()));
             }
             UUID job = WireCodec.uuid(request.getJob(), "job id");
             reply.setPiece(SettingsPieceCodec.seal(tag, adapter.read(), ordered, job, keys.get()));

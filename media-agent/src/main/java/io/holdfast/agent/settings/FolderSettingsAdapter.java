@@ -111,10 +111,8 @@ record FolderSettingsAdapter(
                     || name.contains("\uFFFD")
                     || (depth == 0 && !attributes.isDirectory())) {
                 throw new IOException(
-                        path
-                                + " is not a setting: expected a folder with files, symlinks and folders, named in UTF-8, at most "
-                                + MAX_DEPTH
-                                + " deep");
+                        "%s is not a setting: expected a folder with files, symlinks and folders, named in UTF-8, at most %s deep"
+                                .formatted(path, MAX_DEPTH));
             }
             Setting.Builder setting = Setting.newBuilder().setName(name);
             if (attributes.isSymbolicLink()) {
@@ -168,9 +166,8 @@ record FolderSettingsAdapter(
         boolean exists = Files.exists(folder, NOFOLLOW_LINKS);
         if (exists && !Files.isDirectory(folder, NOFOLLOW_LINKS)) {
             throw new IOException(
-                    folder
-                            + " is not a folder; name the real one in "
-                            + SettingsAdapterFactory.FILE_NAME);
+                    "%s is not a folder; name the real one in %s"
+                            .formatted(folder, SettingsAdapterFactory.FILE_NAME));
         }
         Files.createDirectory(workDir(), PosixFilePermissions.asFileAttribute(permissions(0700)));
         try {

@@ -185,11 +185,8 @@ record HttpSettingsAdapter(
                 throw written == 0
                         ? e
                         : new RemoteException.Unknown(
-                                written
-                                        + " of "
-                                        + bodies.size()
-                                        + " settings are written. "
-                                        + e.getMessage(),
+                                "%s of %s settings are written. %s"
+                                        .formatted(written, bodies.size(), e.getMessage()),
                                 e);
             }
             written++;

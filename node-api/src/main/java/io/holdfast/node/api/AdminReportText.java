@@ -24,10 +24,8 @@ public final class AdminReportText {
         String backups =
                 total.due() == 0
                         ? "No backup was due"
-                        : total.percent()
-                                + " of "
-                                + Counts.of(total.due(), "backup")
-                                + " succeeded";
+                        : "%s of %s succeeded"
+                                .formatted(total.percent(), Counts.of(total.due(), "backup"));
         return marked == 0
                 ? backups
                 : backups
@@ -237,9 +235,8 @@ public final class AdminReportText {
                                         + "."));
         if (troubled.size() > maxClients) {
             lines.add(
-                    "And "
-                            + formatCount(troubled.size() - (long) maxClients)
-                            + " more. See: holdfast report");
+                    "And %s more. See: holdfast report"
+                            .formatted(formatCount(troubled.size() - (long) maxClients)));
         }
         return lines;
     }

@@ -15,10 +15,8 @@ public record CatalogOmissions(String type, Map<String, String> fields) {
     public Optional<String> warning() {
         return nonZeroCount("leftOut")
                 .map(count ->
-                        "The backup is incomplete: its job left out "
-                                + count
-                                + " of its files and folders, which may be among those asked for"
-                                + jobHint());
+                        "The backup is incomplete: its job left out %s of its files and folders, which may be among those asked for%s"
+                                .formatted(count, jobHint()));
     }
 
     /** Returns a note if the job had other warnings. WAL jobs are exempt: their warnings only say how they ended. */

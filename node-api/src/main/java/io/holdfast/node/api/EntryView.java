@@ -67,10 +67,8 @@ public record EntryView(
     /** The marker entry that ends a truncated list. */
     public static EntryView more(int listed) {
         String text =
-                "Only the first "
-                        + listed
-                        + " entries are listed. To see more, name a folder, or what is below it:"
-                        + " holdfast ls BACKUP PATH";
+                "Only the first %s entries are listed. To see more, name a folder, or what is below it: holdfast ls BACKUP PATH"
+                        .formatted(listed);
         return new EntryView(text, "more", 0, 0, 0, 0, 0, null);
     }
 

@@ -104,12 +104,10 @@ public record ReconcileView(
             if (setting.type().equals(Resource.Type.REVOCATION.word())
                     && setting.classification().equals("ADDITIVE")) {
                 throw ApiException.refused(
-                        "The returned site has revoked "
-                                + setting.resource()
-                                + ", and that is not in force here; nothing was signed.",
-                        "Apply it: holdfast reconcile apply "
-                                + setting.item()
-                                + ". If that site was compromised: holdfast reconcile sign --drop-revocations");
+                        "The returned site has revoked %s, and that is not in force here; nothing was signed."
+                                .formatted(setting.resource()),
+                        "Apply it: holdfast reconcile apply %s. If that site was compromised: holdfast reconcile sign --drop-revocations"
+                                .formatted(setting.item()));
             }
         }
     }

@@ -56,11 +56,10 @@ public record Recoverability(List<String> parts) {
                 + describeSites(client)
                 + (restore == null
                         ? " The time for a full restore has not been measured recently."
-                        : " A full restore takes about *"
-                                + formatDuration(restore.seconds())
-                                + "*, measured "
-                                + formatDay(restore.measured(), now, dates)
-                                + ".");
+                        : " A full restore takes about *%s*, measured %s."
+                                .formatted(
+                                        formatDuration(restore.seconds()),
+                                        formatDay(restore.measured(), now, dates)));
     }
 
     private static String describeSites(HistoryView.Client client) {
@@ -83,9 +82,8 @@ public record Recoverability(List<String> parts) {
         }
         return atOneSite >= client.points()
                 ? ", at *one site only*."
-                : "; *the newest is at one site only*, "
-                        + Counts.of(client.points() - Math.max(1, atOneSite), "backup")
-                        + " at both.";
+                : "; *the newest is at one site only*, %s at both."
+                        .formatted(Counts.of(client.points() - Math.max(1, atOneSite), "backup"));
     }
 
     private static String formatDay(Moment at, ZonedDateTime now, Dates dates) {

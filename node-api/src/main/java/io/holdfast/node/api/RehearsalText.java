@@ -111,11 +111,8 @@ public final class RehearsalText {
                             page,
                             "          %s; %d bytes, %d hashes verified, %s",
                             s.how().equals("RESTORED")
-                                    ? "restored by agent "
-                                            + orDash(s.agent())
-                                            + ", "
-                                            + s.files()
-                                            + " files read back and discarded"
+                                    ? "restored by agent %s, %s files read back and discarded"
+                                            .formatted(orDash(s.agent()), s.files())
                                     : "no agent with its key: encrypted chunks and manifest checked",
                             s.bytes(),
                             s.hashes(),

@@ -238,15 +238,8 @@ public final class RestClient {
             return Optional.of(request);
         }
         throw ApiException.refused(
-                "Refused "
-                        + method
-                        + " "
-                        + path
-                        + " of "
-                        + caller.get()
-                        + ": node "
-                        + identity.id()
-                        + " must forward it, and only forwards requests signed by an operator.",
+                "Refused %s %s of %s: node %s must forward it, and only forwards requests signed by an operator."
+                        .formatted(method, path, caller.get(), identity.id()),
                 "Send it to https://" + node + ", or use the holdfast command, which signs.");
     }
 
@@ -279,11 +272,8 @@ public final class RestClient {
             // do not.
             throw apiError(
                     ApiException.Kind.UNAVAILABLE,
-                    "Node "
-                            + node
-                            + " and this command do not trust each other ("
-                            + e.getMessage()
-                            + "); nothing was done.",
+                    "Node %s and this command do not trust each other (%s); nothing was done."
+                            .formatted(node, e.getMessage()),
                     "Check that the context belongs to an operator of this cluster, and has not expired.",
                     e);
         } catch (HttpTimeoutException e) {
@@ -358,11 +348,8 @@ public final class RestClient {
             boolean certain = !write || response.statusCode() < 500;
             return apiError(
                     certain ? ApiException.Kind.FAILED : ApiException.Kind.UNKNOWN,
-                    "Node "
-                            + node
-                            + " answered HTTP "
-                            + response.statusCode()
-                            + " without a reason.",
+                    "Node %s answered HTTP %s without a reason."
+                            .formatted(node, response.statusCode()),
                     "See that node's log.",
                     e);
         }

@@ -72,9 +72,8 @@ public final class JobStatsStore implements AutoCloseable {
                     TextFiles.firstLine(InputFiles.read(server.passwordFile())));
         } catch (FileSystemException e) {
             throw new IOException(
-                    "The portal cannot read "
-                            + server.passwordFile()
-                            + ". Write the password of its database there",
+                    "The portal cannot read %s. Write the password of its database there"
+                            .formatted(server.passwordFile()),
                     e);
         }
     }

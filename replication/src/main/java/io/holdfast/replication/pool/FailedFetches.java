@@ -23,9 +23,8 @@ final class FailedFetches {
         LOST(true, "lacks chunks of %s, that neither the others nor the other site can supply. %s"),
         NO_SPACE(
                 true,
-                "has no space for its share of %s"
-                        + FREE_SPACE_ADVICE
-                        + ", or revoke the client. %s"),
+                "has no space for its share of %%s%s, or revoke the client. %%s"
+                        .formatted(FREE_SPACE_ADVICE)),
         UNLISTED(false, "lacks chunks of %s, which no catalog lists. Nothing waits for it. %s"),
         EXPIRING(
                 false,

@@ -194,9 +194,8 @@ final class RebalancePassRunner {
         if (pool.isJoining(self) && cursors.isEmpty()) {
             return RebalanceResult.failed(
                     mark,
-                    "cannot fetch its share: none of "
-                            + String.join(", ", pool.map().nodes())
-                            + " answers. Start one of them, if need be with a new store");
+                    "cannot fetch its share: none of %s answers. Start one of them, if need be with a new store"
+                            .formatted(String.join(", ", pool.map().nodes())));
         }
         if (rescan) {
             completeNodes.clear();

@@ -149,10 +149,8 @@ final class ClusterStateMachine extends BaseStateMachine {
         SnapshotFile.Content content = SnapshotFile.read(latest.getFile().getPath());
         if (content.index() < applied.index()) {
             throw new IOException(
-                    "Snapshot "
-                            + latest.getFile().getPath()
-                            + " is older than the state in memory, "
-                            + applied.index());
+                    "Snapshot %s is older than the state in memory, %s"
+                            .formatted(latest.getFile().getPath(), applied.index()));
         }
         applied = new View(content.state(), content.term(), content.index());
         synchronized (lock) {
@@ -187,11 +185,8 @@ final class ClusterStateMachine extends BaseStateMachine {
             ByteString stamped = entry.withTime(host.nowMicros()).toBytes();
             if (stamped.size() > MAX_ENTRY_BYTES) {
                 throw new IllegalArgumentException(
-                        "Refused a command of "
-                                + stamped.size()
-                                + " bytes; at most "
-                                + MAX_ENTRY_BYTES
-                                + " fit into an entry.");
+                        "Refused a command of %s bytes; at most %s fit into an entry."
+                                .formatted(stamped.size(), MAX_ENTRY_BYTES));
             }
             return TransactionContext.newBuilder()
                     .setStateMachine(this)
@@ -228,14 +223,9 @@ final class ClusterStateMachine extends BaseStateMachine {
                                                     logged.getTerm())))));
         } catch (RuntimeException e) {
             host.reportFatal(
-                    "Entry "
-                            + logged.getTerm()
-                            + ":"
-                            + logged.getIndex()
-                            + " of lineage "
-                            + lineage
-                            + " cannot be applied: "
-                            + e.getMessage(),
+                    "Entry %s:%s of lineage %s cannot be applied: %s"
+                            .formatted(
+                                    logged.getTerm(), logged.getIndex(), lineage, e.getMessage()),
                     e);
             throw e; // stops the updater: nothing after this entry is applied
         }
@@ -361,11 +351,8 @@ final class ClusterStateMachine extends BaseStateMachine {
     @Override
     public void notifyLogFailed(Throwable cause, RaftProtos.@Nullable LogEntryProto entry) {
         host.reportFatal(
-                "The Raft log of lineage "
-                        + lineage
-                        + " failed: "
-                        + cause.getMessage()
-                        + ". Free space, or replace the disk, then start this node again.",
+                "The Raft log of lineage %s failed: %s. Free space, or replace the disk, then start this node again."
+                        .formatted(lineage, cause.getMessage()),
                 cause);
     }
 

@@ -85,14 +85,8 @@ final class MembershipChanger {
                 LOG.debug("{}: members of {} not changed to {}", ratis.self(), lineage, next, e);
                 if (!ratis.isOpen(lineage) || System.nanoTime() - deadline >= 0) {
                     throw new IOException(
-                            "The members of lineage "
-                                    + lineage
-                                    + " could not be changed from "
-                                    + current
-                                    + " to "
-                                    + next
-                                    + ": "
-                                    + e.getMessage(),
+                            "The members of lineage %s could not be changed from %s to %s: %s"
+                                    .formatted(lineage, current, next, e.getMessage()),
                             e);
                 }
             }
@@ -143,12 +137,8 @@ final class MembershipChanger {
                         .findFirst()
                         .orElseThrow(() ->
                                 new IOException(
-                                        "Node "
-                                                + node
-                                                + " is no voter of lineage "
-                                                + lineage
-                                                + ": "
-                                                + ratis.members(lineage)));
+                                        "Node %s is no voter of lineage %s: %s"
+                                                .formatted(node, lineage, ratis.members(lineage))));
         requireResponsive(lineage, target);
         // Ratis refuses a transfer unless the target has the highest priority; once it has, the
         // leader hands over by itself as soon as the target has caught up.
@@ -179,12 +169,11 @@ final class MembershipChanger {
         // Ratis would wait forever on a transfer to a member that has no appender.
         if (silentMillis.isEmpty() || silentMillis.get() > settings.electionMin().toMillis()) {
             throw new IOException(
-                    "Node "
-                            + member.nodeId()
-                            + " has not answered"
-                            + silentMillis.map(ms -> " for " + ms + " ms").orElse(" yet")
-                            + "; it is not given the lead of lineage "
-                            + lineage);
+                    "Node %s has not answered%s; it is not given the lead of lineage %s"
+                            .formatted(
+                                    member.nodeId(),
+                                    silentMillis.map(ms -> " for " + ms + " ms").orElse(" yet"),
+                                    lineage));
         }
     }
 

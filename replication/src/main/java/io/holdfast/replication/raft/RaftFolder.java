@@ -73,10 +73,8 @@ final class RaftFolder {
                 if (hasFileWithPrefix(current, "log_")
                         || hasFileWithPrefix(lineage.resolve("sm"), "snapshot")) {
                     throw new IOException(
-                            "Lineage folder "
-                                    + lineage
-                                    + " has lost its file current/raft-meta. Start this node with"
-                                    + " an empty Raft folder, as a new member.");
+                            "Lineage folder %s has lost its file current/raft-meta. Start this node with an empty Raft folder, as a new member."
+                                    .formatted(lineage));
                 }
                 archive(lineage);
             }

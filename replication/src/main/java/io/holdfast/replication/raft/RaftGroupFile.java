@@ -20,11 +20,8 @@ final class RaftGroupFile {
             return LineageProtoCodec.fromProto(LineageSpec.parseFrom(Files.readAllBytes(file)));
         } catch (IOException | IllegalArgumentException e) {
             throw new IOException(
-                    "The file "
-                            + file
-                            + " is damaged: "
-                            + ErrorText.of(e)
-                            + ". Start this node with an empty Raft folder, as a new member.",
+                    "The file %s is damaged: %s. Start this node with an empty Raft folder, as a new member."
+                            .formatted(file, ErrorText.of(e)),
                     e);
         }
     }

@@ -190,10 +190,8 @@ public final class RaftHost implements AutoCloseable {
                 reopenWithMembers(started, spec);
             } else if (file.equals(folder.createdSpec(spec.lineage()))) {
                 throw new IOException(
-                        "The folder "
-                                + folder.lineageFolder(spec.lineage())
-                                + " has disappeared. Restore it, or start this node with an"
-                                + " empty Raft folder, as a new member.");
+                        "The folder %s has disappeared. Restore it, or start this node with an empty Raft folder, as a new member."
+                                .formatted(folder.lineageFolder(spec.lineage())));
             } else {
                 addGroup(spec, true);
             }

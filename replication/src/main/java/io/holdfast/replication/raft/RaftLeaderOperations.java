@@ -103,12 +103,10 @@ final class RaftLeaderOperations {
     private SubmitException outcomeUnknown(UUID lineage, IOException e) {
         ratis.closeClient(lineage);
         return new SubmitException.OutcomeUnknown(
-                "No answer from the cluster within "
-                        + settings.submitTimeout().toMillis()
-                        + " ms (leader "
-                        + ratis.leader(lineage).orElse("unknown")
-                        + "). The command may have been done, or may still be. Ask again with the"
-                        + " same operation id.",
+                "No answer from the cluster within %s ms (leader %s). The command may have been done, or may still be. Ask again with the same operation id."
+                        .formatted(
+                                settings.submitTimeout().toMillis(),
+                                ratis.leader(lineage).orElse("unknown")),
                 e);
     }
 

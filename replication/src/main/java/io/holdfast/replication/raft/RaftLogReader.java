@@ -67,13 +67,8 @@ final class RaftLogReader {
             RatisNode.sleepBeforeRetry();
         }
         throw new IOException(
-                "The log of lineage "
-                        + lineage
-                        + " ends after "
-                        + entries.size()
-                        + " entries, before "
-                        + lastIndex
-                        + ".");
+                "The log of lineage %s ends after %s entries, before %s."
+                        .formatted(lineage, entries.size(), lastIndex));
     }
 
     /** The entries {@code from} to {@code to}, both included; ends early at one that the log lacks. */

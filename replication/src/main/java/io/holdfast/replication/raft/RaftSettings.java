@@ -47,11 +47,8 @@ public record RaftSettings(
     public RaftSettings {
         if (electionMin.compareTo(electionMax) >= 0 || electionMin.toMillis() < 50) {
             throw new IllegalArgumentException(
-                    "election timeouts "
-                            + electionMin
-                            + " to "
-                            + electionMax
-                            + "; expected at least 50 ms, and the first below the second");
+                    "election timeouts %s to %s; expected at least 50 ms, and the first below the second"
+                            .formatted(electionMin, electionMax));
         }
     }
 }

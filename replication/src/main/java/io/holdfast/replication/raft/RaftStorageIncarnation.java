@@ -29,21 +29,15 @@ public final class RaftStorageIncarnation {
                 return UUID.fromString(text);
             } catch (IllegalArgumentException e) {
                 throw new IOException(
-                        "Not a valid incarnation in "
-                                + file
-                                + ": '"
-                                + text
-                                + "'; expected a UUID. Restore the file, or start with an empty"
-                                + " folder as a new member.",
+                        "Not a valid incarnation in %s: '%s'; expected a UUID. Restore the file, or start with an empty folder as a new member."
+                                .formatted(file, text),
                         e);
             }
         }
         if (Files.isDirectory(folder.resolve(RaftFolder.LINEAGES_DIR))) {
             throw new IOException(
-                    "The incarnation file "
-                            + file
-                            + " is missing beside Raft data. Restore the file, or start with an"
-                            + " empty folder as a new member.");
+                    "The incarnation file %s is missing beside Raft data. Restore the file, or start with an empty folder as a new member."
+                            .formatted(file));
         }
         UUID incarnation = random.get();
         Files.createDirectories(folder);

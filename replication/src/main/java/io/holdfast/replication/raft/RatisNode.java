@@ -151,11 +151,8 @@ final class RatisNode {
             probe.bind(new InetSocketAddress(host, port));
         } catch (IOException e) {
             throw new IOException(
-                    "Cannot listen at "
-                            + Endpoint.of(host, port)
-                            + " for Raft: "
-                            + e.getMessage()
-                            + ". Free the port, or configure another address.",
+                    "Cannot listen at %s for Raft: %s. Free the port, or configure another address."
+                            .formatted(Endpoint.of(host, port), e.getMessage()),
                     e);
         }
     }

@@ -60,13 +60,8 @@ final class SnapshotFile {
         int version = in.getInt();
         if (version != VERSION) {
             throw new IOException(
-                    "Snapshot "
-                            + file
-                            + " has version "
-                            + version
-                            + "; this program knows "
-                            + VERSION
-                            + ". Start a newer version of Holdfast on this node.");
+                    "Snapshot %s has version %s; this program knows %s. Start a newer version of Holdfast on this node."
+                            .formatted(file, version, VERSION));
         }
         long term = in.getLong();
         long index = in.getLong();
@@ -84,10 +79,7 @@ final class SnapshotFile {
 
     private static IOException damagedError(Path file, String detail) {
         return new IOException(
-                "Snapshot "
-                        + file
-                        + " is damaged: "
-                        + detail
-                        + ". Start this node with an empty Raft folder, as a new member.");
+                "Snapshot %s is damaged: %s. Start this node with an empty Raft folder, as a new member."
+                        .formatted(file, detail));
     }
 }

@@ -173,9 +173,8 @@ public class RaftSiteRpcHandler implements SiteRpcHandler {
                 };
         if (!report) {
             throw new IllegalArgumentException(
-                    "A returned site hands over reports, not "
-                            + part.command().getClass().getSimpleName()
-                            + ".");
+                    "A returned site hands over reports, not %s."
+                            .formatted(part.command().getClass().getSimpleName()));
         }
         CommittedWrite written =
                 RaftHost.await(

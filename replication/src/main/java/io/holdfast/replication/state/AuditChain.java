@@ -91,11 +91,8 @@ public final class AuditChain {
         return previous.equals(partHash(part))
                 ? Optional.empty()
                 : Optional.of(
-                        "entries "
-                                + (part * AuditEntry.PART + 1)
-                                + " to "
-                                + number
-                                + " are not those that the record proves");
+                        "entries %s to %s are not those that the record proves"
+                                .formatted(part * AuditEntry.PART + 1, number));
     }
 
     /** Whether an event was appended by its own node or, if {@code carried}, by any node. */

@@ -493,11 +493,8 @@ public final class ClusterState {
             return Optional.of(
                     refused(
                             Code.STALE_EPOCH,
-                            "Refused a command of epoch "
-                                    + entry.epoch()
-                                    + ": the cluster is in epoch "
-                                    + sections.site.epoch
-                                    + ".",
+                            "Refused a command of epoch %s: the cluster is in epoch %s."
+                                    .formatted(entry.epoch(), sections.site.epoch),
                             "Ask a node of site " + sections.site.epoch.site().word() + "."));
         }
         boolean changesEpoch =
@@ -554,11 +551,8 @@ public final class ClusterState {
             return Optional.of(
                     refused(
                             Code.FUTURE_EPOCH,
-                            "Refused a command of epoch "
-                                    + entry.epoch()
-                                    + ": this lineage ended in epoch "
-                                    + sections.site.epoch
-                                    + ".",
+                            "Refused a command of epoch %s: this lineage ended in epoch %s."
+                                    .formatted(entry.epoch(), sections.site.epoch),
                             "Use the lineage of the newer epoch."));
         }
         return Optional.empty();
@@ -570,13 +564,9 @@ public final class ClusterState {
 
     /** Returns the message that refuses a switchover while a divergence report is unsigned. */
     public static String unsignedReportMessage(DivergenceReport report) {
-        return "Refused: what site "
-                + report.epoch().site().word()
-                + " had changed in lineage "
-                + report.lineage()
-                + " beyond the fork ("
-                + report.resources().size()
-                + " resources) is not signed.";
+        return "Refused: what site %s had changed in lineage %s beyond the fork (%s resources) is not signed."
+                .formatted(
+                        report.epoch().site().word(), report.lineage(), report.resources().size());
     }
 
     @Override
@@ -591,15 +581,12 @@ public final class ClusterState {
 
     @Override
     public String toString() {
-        return "ClusterState{epoch "
-                + sections.site.epoch
-                + ", "
-                + sections.resources.byId.size()
-                + " resources, "
-                + sections.jobs.byId.size()
-                + " jobs, "
-                + sections.site.replicationStatus.mode()
-                + "}";
+        return "ClusterState{epoch %s, %s resources, %s jobs, %s}"
+                .formatted(
+                        sections.site.epoch,
+                        sections.resources.byId.size(),
+                        sections.jobs.byId.size(),
+                        sections.site.replicationStatus.mode());
     }
 
     /** Callers must not modify the sections. */

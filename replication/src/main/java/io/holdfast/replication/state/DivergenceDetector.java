@@ -278,12 +278,11 @@ public final class DivergenceDetector {
                                     time,
                                     entry.epoch(),
                                     c.who(),
-                                    "was to end "
-                                            + c.pieces().size()
-                                            + " data pieces and "
-                                            + c.hold().stream().count()
-                                            + " holds: "
-                                            + c.reason(),
+                                    "was to end %s data pieces and %s holds: %s"
+                                            .formatted(
+                                                    c.pieces().size(),
+                                                    c.hold().stream().count(),
+                                                    c.reason()),
                                     ""));
             case StateCommand.TakeBack c ->
                     notes.add(
@@ -291,10 +290,8 @@ public final class DivergenceDetector {
                                     time,
                                     entry.epoch(),
                                     c.who(),
-                                    "took back the end of "
-                                            + c.ids().size()
-                                            + " pieces and holds: "
-                                            + c.reason(),
+                                    "took back the end of %s pieces and holds: %s"
+                                            .formatted(c.ids().size(), c.reason()),
                                     ""));
             case StateCommand.HoldAdd c ->
                     notes.add(

@@ -68,9 +68,8 @@ final class DivergenceSection extends ClusterStateSection {
     private CommandReply refuseUnknownUpload(UUID report) {
         return refused(
                 Code.CONFLICT,
-                "Refused: report "
-                        + report
-                        + " was not begun here, or another one has replaced it.",
+                "Refused: report %s was not begun here, or another one has replaced it."
+                        .formatted(report),
                 "Begin the report again.");
     }
 
@@ -89,15 +88,12 @@ final class DivergenceSection extends ClusterStateSection {
                 || parts.receivedBytes() + command.data().size() > parts.totalBytes()) {
             return refused(
                     Code.CORRUPT,
-                    "Refused piece "
-                            + command.sequence()
-                            + " of report "
-                            + command.report()
-                            + ": "
-                            + parts.chunks().size()
-                            + " was expected, of "
-                            + parts.totalBytes()
-                            + " bytes in all.",
+                    "Refused piece %s of report %s: %s was expected, of %s bytes in all."
+                            .formatted(
+                                    command.sequence(),
+                                    command.report(),
+                                    parts.chunks().size(),
+                                    parts.totalBytes()),
                     "Begin the report again.");
         }
         uploads =
@@ -120,13 +116,8 @@ final class DivergenceSection extends ClusterStateSection {
             sections.keepChangesOnRefusal = true;
             return refused(
                     Code.CORRUPT,
-                    "Refused report "
-                            + command.report()
-                            + ": its "
-                            + bytes.size()
-                            + " bytes do not match the announced hash of "
-                            + parts.totalBytes()
-                            + " bytes.",
+                    "Refused report %s: its %s bytes do not match the announced hash of %s bytes."
+                            .formatted(command.report(), bytes.size(), parts.totalBytes()),
                     "Begin the report again.");
         }
         DivergenceReport report = DivergenceReport.parse(bytes).withTime(nowMicros);
@@ -144,13 +135,11 @@ final class DivergenceSection extends ClusterStateSection {
                 "report return",
                 nowMicros,
                 "system",
-                "site "
-                        + report.epoch().site().word()
-                        + " returned: "
-                        + report.resources().size()
-                        + " resources and "
-                        + report.jobs().size()
-                        + " jobs differ",
+                "site %s returned: %s resources and %s jobs differ"
+                        .formatted(
+                                report.epoch().site().word(),
+                                report.resources().size(),
+                                report.jobs().size()),
                 report.lineage().toString());
         return new Done(0);
     }

@@ -206,12 +206,14 @@ final class JobSection extends ClusterStateSection {
         }
         return refused(
                 Code.CONFLICT,
-                "Refused: job "
-                        + id
-                        + " is "
-                        + job.get().state()
-                        + job.get().continuedBy().map(by -> " and goes on as job " + by).orElse("")
-                        + ".",
+                "Refused: job %s is %s%s."
+                        .formatted(
+                                id,
+                                job.get().state(),
+                                job.get()
+                                        .continuedBy()
+                                        .map(by -> " and goes on as job " + by)
+                                        .orElse("")),
                 "Only a backup that is CHECKPOINTED is gone on with, once.");
     }
 
@@ -325,15 +327,12 @@ final class JobSection extends ClusterStateSection {
                     ? new Done(0)
                     : refused(
                             Code.CONFLICT,
-                            "Job "
-                                    + theirs.id()
-                                    + " has different pieces at the two sites: "
-                                    + ours.get().pieceHeader()
-                                    + " here, "
-                                    + theirs.pieceHeader()
-                                    + " in lineage "
-                                    + command.fromLineage()
-                                    + ". One of them is corrupt.",
+                            "Job %s has different pieces at the two sites: %s here, %s in lineage %s. One of them is corrupt."
+                                    .formatted(
+                                            theirs.id(),
+                                            ours.get().pieceHeader(),
+                                            theirs.pieceHeader(),
+                                            command.fromLineage()),
                             "Verify both pieces.");
         }
         Optional<CommandReply> drains =
@@ -369,9 +368,8 @@ final class JobSection extends ClusterStateSection {
                                     Optional.empty(),
                                     Optional.empty(),
                                     JobTotals.NONE,
-                                    "Interrupted by the change to epoch "
-                                            + newEpoch
-                                            + "; run it again.",
+                                    "Interrupted by the change to epoch %s; run it again."
+                                            .formatted(newEpoch),
                                     Optional.empty()),
                             nowMicros));
         }

@@ -104,9 +104,8 @@ final class MbrRevisionRules {
         return alone == 0
                 ? Optional.empty()
                 : refuse(
-                        "site dr alone keeps "
-                                + alone
-                                + (alone == 1 ? " data piece" : " data pieces"),
+                        "site dr alone keeps %s%s"
+                                .formatted(alone, alone == 1 ? " data piece" : " data pieces"),
                         "Let them expire first; see: holdfast retention show --pieces");
     }
 

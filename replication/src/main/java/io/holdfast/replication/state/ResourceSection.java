@@ -178,13 +178,11 @@ final class ResourceSection extends ClusterStateSection {
         if (old.isPresent() && old.get().resource().type() != resource.type()) {
             return refused(
                     Code.CONFLICT,
-                    "Refused: resource "
-                            + resource.id()
-                            + " is a "
-                            + old.get().resource().type().word()
-                            + ", not a "
-                            + resource.type().word()
-                            + ".",
+                    "Refused: resource %s is a %s, not a %s."
+                            .formatted(
+                                    resource.id(),
+                                    old.get().resource().type().word(),
+                                    resource.type().word()),
                     "Give the new resource an id of its own.");
         }
         String named = nameKey(resource.type(), resource.name());
@@ -192,13 +190,8 @@ final class ResourceSection extends ClusterStateSection {
         if (holder.isPresent() && !holder.get().equals(resource.id())) {
             return refused(
                     Code.NAME_TAKEN,
-                    "Refused: another "
-                            + resource.type().word()
-                            + " is named '"
-                            + resource.name()
-                            + "' ("
-                            + holder.get()
-                            + ").",
+                    "Refused: another %s is named '%s' (%s)."
+                            .formatted(resource.type().word(), resource.name(), holder.get()),
                     "Choose another name, or change that one.");
         }
         Optional<String> missing =
@@ -206,13 +199,8 @@ final class ResourceSection extends ClusterStateSection {
         if (missing.isPresent()) {
             return refused(
                     Code.CONFLICT,
-                    "Refused: "
-                            + resource.type().word()
-                            + " '"
-                            + resource.name()
-                            + "' names "
-                            + missing.get()
-                            + ", which does not exist.",
+                    "Refused: %s '%s' names %s, which does not exist."
+                            .formatted(resource.type().word(), resource.name(), missing.get()),
                     "Make that first, or name another one.");
         }
         Optional<String> locked =
@@ -310,9 +298,8 @@ final class ResourceSection extends ClusterStateSection {
                                         + why
                                         + ".",
                                 resource.type() == Resource.Type.CLIENT
-                                        ? "Retire it: holdfast client retire "
-                                                + resource.name()
-                                                + "."
+                                        ? "Retire it: holdfast client retire %s."
+                                                .formatted(resource.name())
                                         : "Change first what needs it."));
     }
 
@@ -323,9 +310,8 @@ final class ResourceSection extends ClusterStateSection {
     private Refused refuseRevocationChange(VersionedResource revocation) {
         return refused(
                 Code.CONFLICT,
-                "Refused: the revocation of "
-                        + revocation.resource().name()
-                        + " is never changed or taken back.",
+                "Refused: the revocation of %s is never changed or taken back."
+                        .formatted(revocation.resource().name()),
                 "Enrol anew whom it names; see: holdfast client enrol --help.");
     }
 
@@ -353,10 +339,9 @@ final class ResourceSection extends ClusterStateSection {
                         + id
                         + (actual == 0
                                 ? " does not exist, version " + expected + " was expected."
-                                : " is at version "
-                                        + actual
-                                        + ", not "
-                                        + (expected == 0 ? "new." : expected + ".")),
+                                : " is at version %s, not %s"
+                                        .formatted(
+                                                actual, expected == 0 ? "new." : expected + ".")),
                 "Read it again and repeat the change.");
     }
 }

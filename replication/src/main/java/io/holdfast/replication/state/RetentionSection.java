@@ -176,21 +176,17 @@ final class RetentionSection extends ClusterStateSection {
                 .map(hold ->
                         refused(
                                 Code.CONFLICT,
-                                "Refused to expire piece "
-                                        + expiring.piece()
-                                        + ": hold "
-                                        + hold.id()
-                                        + " of "
-                                        + hold.who()
-                                        + " names it ("
-                                        + hold.reason()
-                                        + ").",
+                                "Refused to expire piece %s: hold %s of %s names it (%s)."
+                                        .formatted(
+                                                expiring.piece(),
+                                                hold.id(),
+                                                hold.who(),
+                                                hold.reason()),
                                 pendingExpiries
                                         .get(hold.id())
                                         .map(e ->
-                                                "It is released, and ends at "
-                                                        + Micros.toInstant(e.dueMicros())
-                                                        + ": try again then.")
+                                                "It is released, and ends at %s: try again then."
+                                                        .formatted(Micros.toInstant(e.dueMicros())))
                                         .orElse(
                                                 "Release it first: holdfast hold release "
                                                         + hold.id())));
@@ -233,9 +229,8 @@ final class RetentionSection extends ClusterStateSection {
         if (pendingExpiries.size() + next.size() > ClusterState.MAX_PENDING_EXPIRIES) {
             return refused(
                     Code.CONFLICT,
-                    "Refused: "
-                            + ClusterState.MAX_PENDING_EXPIRIES
-                            + " pieces and holds are about to end already.",
+                    "Refused: %s pieces and holds are about to end already."
+                            .formatted(ClusterState.MAX_PENDING_EXPIRIES),
                     "Wait until some have ended; see: holdfast undelete");
         }
         for (PendingExpiry ending : next) {
@@ -285,9 +280,8 @@ final class RetentionSection extends ClusterStateSection {
             if (keeper.isPresent() && keeper.equals(sections.view().mbr().flatMap(Mbr::leaving))) {
                 return refused(
                         Code.CONFLICT,
-                        "Refused to leave piece "
-                                + expiring.piece()
-                                + " to a site that is being removed.",
+                        "Refused to leave piece %s to a site that is being removed."
+                                .formatted(expiring.piece()),
                         "It stays at site local.");
             }
             if (keeper.isPresent()) {
@@ -300,13 +294,11 @@ final class RetentionSection extends ClusterStateSection {
                                 .isPresent()) {
                     return refused(
                             Code.CONFLICT,
-                            "Refused to expire piece "
-                                    + expiring.piece()
-                                    + " at site "
-                                    + keeper.get().peer().word()
-                                    + " alone: it is not DR_PROTECTED, so site "
-                                    + keeper.get().word()
-                                    + " may not have it.",
+                            "Refused to expire piece %s at site %s alone: it is not DR_PROTECTED, so site %s may not have it."
+                                    .formatted(
+                                            expiring.piece(),
+                                            keeper.get().peer().word(),
+                                            keeper.get().word()),
                             "Wait until it is; see: holdfast pieces");
                 }
             } else if (next.isPresent() && expiries.containsKey(expiring.piece())) {
@@ -316,13 +308,11 @@ final class RetentionSection extends ClusterStateSection {
         if (expiries.size() - known + command.pieces().size() > ClusterState.MAX_EXPIRIES) {
             return refused(
                     Code.CONFLICT,
-                    "Refused to expire "
-                            + command.pieces().size()
-                            + " pieces: "
-                            + expiries.size()
-                            + " expired ones are not gone from both sites yet, at most "
-                            + ClusterState.MAX_EXPIRIES
-                            + " may wait.",
+                    "Refused to expire %s pieces: %s expired ones are not gone from both sites yet, at most %s may wait."
+                            .formatted(
+                                    command.pieces().size(),
+                                    expiries.size(),
+                                    ClusterState.MAX_EXPIRIES),
                     "See what holds up the collection: holdfast gc status");
         }
         if (kept > 0
@@ -330,11 +320,8 @@ final class RetentionSection extends ClusterStateSection {
                         > ClusterState.MAX_KEPT_ELSEWHERE) {
             return refused(
                     Code.CONFLICT,
-                    "Refused to expire "
-                            + kept
-                            + " pieces at one site: at most "
-                            + ClusterState.MAX_KEPT_ELSEWHERE
-                            + " may be kept by the other alone.",
+                    "Refused to expire %s pieces at one site: at most %s may be kept by the other alone."
+                            .formatted(kept, ClusterState.MAX_KEPT_ELSEWHERE),
                     "They stay at both sites until others end; see: holdfast retention show");
         }
         int count = 0;

@@ -35,9 +35,8 @@ final class SeedSnapshotSection extends ClusterStateSection {
         if (sections.site.epoch.n() > 0) {
             return refused(
                     Code.CONFLICT,
-                    "Refused a seed: this lineage has its state, in epoch "
-                            + sections.site.epoch
-                            + ".",
+                    "Refused a seed: this lineage has its state, in epoch %s."
+                            .formatted(sections.site.epoch),
                     "Seed a new lineage.");
         }
         partialSeed =
@@ -59,17 +58,13 @@ final class SeedSnapshotSection extends ClusterStateSection {
                 || seed.receivedBytes() + command.data().size() > seed.totalBytes()) {
             return refused(
                     Code.CORRUPT,
-                    "Refused piece "
-                            + command.sequence()
-                            + " of seed "
-                            + command.seed()
-                            + ": "
-                            + seed.chunks().size()
-                            + " was expected, of at most "
-                            + StateCommand.MAX_CHUNK_BYTES
-                            + " bytes and "
-                            + seed.totalBytes()
-                            + " in all.",
+                    "Refused piece %s of seed %s: %s was expected, of at most %s bytes and %s in all."
+                            .formatted(
+                                    command.sequence(),
+                                    command.seed(),
+                                    seed.chunks().size(),
+                                    StateCommand.MAX_CHUNK_BYTES,
+                                    seed.totalBytes()),
                     "Begin the seed again.");
         }
         partialSeed = seed.withChunk(command.data());
@@ -99,13 +94,8 @@ final class SeedSnapshotSection extends ClusterStateSection {
             partialSeed = null;
             return refused(
                     Code.CORRUPT,
-                    "Refused seed "
-                            + command.seed()
-                            + ": its "
-                            + bytes.size()
-                            + " bytes do not match the announced hash of "
-                            + seed.totalBytes()
-                            + " bytes.",
+                    "Refused seed %s: its %s bytes do not match the announced hash of %s bytes."
+                            .formatted(command.seed(), bytes.size(), seed.totalBytes()),
                     "Begin the seed again.");
         }
         ClusterState seedState =
@@ -125,13 +115,8 @@ final class SeedSnapshotSection extends ClusterStateSection {
         if (order < 0 || order == 0 && !completesSwitchover) {
             return refused(
                     Code.STALE_EPOCH,
-                    "Refused seed "
-                            + command.seed()
-                            + " for epoch "
-                            + command.change().epoch()
-                            + ": its state is in epoch "
-                            + seedState.epoch()
-                            + ".",
+                    "Refused seed %s for epoch %s: its state is in epoch %s."
+                            .formatted(command.seed(), command.change().epoch(), seedState.epoch()),
                     "Take a higher epoch.");
         }
         install(seedState, command.change(), nowMicros, index, completesSwitchover);

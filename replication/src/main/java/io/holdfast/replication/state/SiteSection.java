@@ -173,11 +173,8 @@ final class SiteSection extends ClusterStateSection {
         if (old != null && !old.cluster().equals(command.mbr().cluster())) {
             return refused(
                     Code.CONFLICT,
-                    "Refused MBR of cluster "
-                            + command.mbr().cluster()
-                            + ": this is cluster "
-                            + old.cluster()
-                            + ".",
+                    "Refused MBR of cluster %s: this is cluster %s."
+                            .formatted(command.mbr().cluster(), old.cluster()),
                     "Send it to its own cluster.");
         }
         if (old != null && (old.revision() > 1 || command.mbr().revision() > 1)) {
@@ -222,11 +219,8 @@ final class SiteSection extends ClusterStateSection {
         if (command.epoch().compareTo(epoch) <= 0) {
             return refused(
                     Code.STALE_EPOCH,
-                    "Refused a change to epoch "
-                            + command.epoch()
-                            + ": the cluster is in epoch "
-                            + epoch
-                            + ".",
+                    "Refused a change to epoch %s: the cluster is in epoch %s."
+                            .formatted(command.epoch(), epoch),
                     "Take a higher epoch.");
         }
         boolean same =
@@ -237,18 +231,14 @@ final class SiteSection extends ClusterStateSection {
         } else if (!same && epoch.n() > 0 && !isDrainedFor(command.epoch().site())) {
             return refused(
                     Code.CONFLICT,
-                    "Refused the planned move to epoch "
-                            + command.epoch()
-                            + ": the record is not drained for site "
-                            + command.epoch().site().word()
-                            + " any more; "
-                            + sections.view().openJobs().size()
-                            + " jobs are open, "
-                            + sections.view().awaitedPieces().size()
-                            + " pieces are not at the other site.",
-                    "Take it back with 'holdfast failover --force' at site "
-                            + epoch.site().word()
-                            + ", then run switchover again.");
+                    "Refused the planned move to epoch %s: the record is not drained for site %s any more; %s jobs are open, %s pieces are not at the other site."
+                            .formatted(
+                                    command.epoch(),
+                                    command.epoch().site().word(),
+                                    sections.view().openJobs().size(),
+                                    sections.view().awaitedPieces().size()),
+                    "Take it back with 'holdfast failover --force' at site %s, then run switchover again."
+                            .formatted(epoch.site().word()));
         }
         if (pendingSwitchover == null && epoch.n() > 0 && command.epoch().site() != epoch.site()) {
             forcedFailoverMicros = nowMicros;
@@ -386,11 +376,8 @@ final class SiteSection extends ClusterStateSection {
                 || replicationStatus.mode() == ReplicationStatus.Mode.CATCHUP) {
             return refused(
                     Code.CONFLICT,
-                    "Refused: site "
-                            + command.site().word()
-                            + " is there, replication is "
-                            + replicationStatus.mode()
-                            + ".",
+                    "Refused: site %s is there, replication is %s."
+                            .formatted(command.site().word(), replicationStatus.mode()),
                     "Only a site that is lost is abandoned.");
         }
         abandonedSite =
@@ -412,11 +399,8 @@ final class SiteSection extends ClusterStateSection {
         return Optional.of(
                 refused(
                         Code.DRAINING,
-                        "Refused "
-                                + what
-                                + ": a switchover to site "
-                                + drain.target().word()
-                                + " is under way.",
+                        "Refused %s: a switchover to site %s is under way."
+                                .formatted(what, drain.target().word()),
                         "Start it again after the switchover."));
     }
 

@@ -63,11 +63,8 @@ final class StorageFailoverSection extends ClusterStateSection {
                     ? new Done(0)
                     : refused(
                             Code.CONFLICT,
-                            "Refused: storage "
-                                    + command.storage()
-                                    + " is served at site "
-                                    + before.get().servedAt().word()
-                                    + " already.",
+                            "Refused: storage %s is served at site %s already."
+                                    .formatted(command.storage(), before.get().servedAt().word()),
                             "Bring it home first: holdfast storage failback " + command.storage());
         }
         List<UUID> lost = new ArrayList<>(before.map(FailedOverStorage::lost).orElse(List.of()));
@@ -86,12 +83,9 @@ final class StorageFailoverSection extends ClusterStateSection {
         recordNote(
                 nowMicros,
                 command.who(),
-                "storage lost, served at site "
-                        + command.servedAt().word()
-                        + ", "
-                        + command.lost().size()
-                        + " pieces lost: "
-                        + command.reason(),
+                "storage lost, served at site %s, %s pieces lost: %s"
+                        .formatted(
+                                command.servedAt().word(), command.lost().size(), command.reason()),
                 key);
         return new Done(0);
     }

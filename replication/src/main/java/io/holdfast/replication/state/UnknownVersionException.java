@@ -7,12 +7,7 @@ package io.holdfast.replication.state;
 public final class UnknownVersionException extends RuntimeException {
     public UnknownVersionException(String what, String found, String supported) {
         super(
-                "Cannot read "
-                        + what
-                        + " of version "
-                        + found
-                        + "; this program knows "
-                        + supported
-                        + ". Start a newer version of Holdfast on this node.");
+                "Cannot read %s of version %s; this program knows %s. Start a newer version of Holdfast on this node."
+                        .formatted(what, found, supported));
     }
 }

@@ -128,9 +128,8 @@ final class DrillCommand implements Callable<Integer> {
             if (!nodesWithBucket(topology).isEmpty()
                     && Files.notExists(DrillS3Server.serverJar(checkoutPath()))) {
                 throw new IllegalArgumentException(
-                        "There is no S3 server at "
-                                + DrillS3Server.serverJar(checkoutPath())
-                                + ". Run this drill in a checkout, whose build fetches it.");
+                        "There is no S3 server at %s. Run this drill in a checkout, whose build fetches it."
+                                .formatted(DrillS3Server.serverJar(checkoutPath())));
             }
         } catch (IllegalArgumentException e) {
             return reportNotStarted(ExitCode.USAGE, String.valueOf(e.getMessage()), out, err);
@@ -174,9 +173,8 @@ final class DrillCommand implements Callable<Integer> {
         Path folder = given == null ? Path.of(home) : given;
         if (!Files.isDirectory(folder)) {
             throw new IllegalArgumentException(
-                    "No such folder: "
-                            + folder.toAbsolutePath()
-                            + ". Name a folder to try it with, or none for this checkout.");
+                    "No such folder: %s. Name a folder to try it with, or none for this checkout."
+                            .formatted(folder.toAbsolutePath()));
         }
         return folder;
     }
@@ -215,11 +213,8 @@ final class DrillCommand implements Callable<Integer> {
                 () -> {
                     console.println();
                     console.println(
-                            "Interrupted: all processes were ended. Logs: "
-                                    + logs
-                                    + "; remove "
-                                    + workspace.root()
-                                    + " when done.");
+                            "Interrupted: all processes were ended. Logs: %s; remove %s when done."
+                                    .formatted(logs, workspace.root()));
                     console.flush();
                 });
     }
@@ -298,11 +293,8 @@ final class DrillCommand implements Callable<Integer> {
         }
         if (!report.hasPassed()) {
             console.println(
-                    "Kept for you to look at: "
-                            + workspace.root()
-                            + " (logs in "
-                            + processes.logFolder()
-                            + ")");
+                    "Kept for you to look at: %s (logs in %s)"
+                            .formatted(workspace.root(), processes.logFolder()));
         }
         if (keepRunning) {
             printKeptClusterHelp(console, workspace, processes);

@@ -52,12 +52,8 @@ final class DrillJobRunner {
     private JobView recordBackup(String label, JobView job) throws DrillFailed {
         if (!job.state().succeeded()) {
             throw new DrillFailed(
-                    "backup of "
-                            + job.clientName()
-                            + " ended as "
-                            + job.state()
-                            + ": "
-                            + job.message());
+                    "backup of %s ended as %s: %s"
+                            .formatted(job.clientName(), job.state(), job.message()));
         }
         JobView.Progress p = job.progress();
         DrillReport.Backup backup =

@@ -33,10 +33,8 @@ record DrillSurvivorScenario(
                                         DrillTopology.OTHER_CLIENT + " is not in the status"));
         if (!other.state().equals("SUSPENDED") || other.reason() == null) {
             throw new DrillFailed(
-                    DrillTopology.OTHER_CLIENT
-                            + " is "
-                            + other.state()
-                            + " in DR mode, not SUSPENDED");
+                    "%s is %s in DR mode, not SUSPENDED"
+                            .formatted(DrillTopology.OTHER_CLIENT, other.state()));
         }
         progress.printDetail(other.name() + " is " + other.state() + ": " + other.reason());
         try {

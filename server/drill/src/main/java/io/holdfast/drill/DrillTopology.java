@@ -64,9 +64,8 @@ public record DrillTopology(
                             profile, List.of("l1", "l2"), List.of("d1", "d2"), List.of("w1"));
             default ->
                     throw new IllegalArgumentException(
-                            "Unknown profile '"
-                                    + profile
-                                    + "'; expected p2-small, p2, p3-small or p3");
+                            "Unknown profile '%s'; expected p2-small, p2, p3-small or p3"
+                                    .formatted(profile));
         };
     }
 
@@ -132,9 +131,8 @@ public record DrillTopology(
         }
         if (!taken.isEmpty()) {
             throw new DrillFailed(
-                    "The drill needs loopback addresses that are in use: "
-                            + String.join(", ", taken)
-                            + "; is another drill running, or one that was kept with --keep?");
+                    "The drill needs loopback addresses that are in use: %s; is another drill running, or one that was kept with --keep?"
+                            .formatted(String.join(", ", taken)));
         }
     }
 

@@ -93,11 +93,8 @@ final class DrillWorkspace {
         Path base = TempFolders.base();
         if (base.startsWith(source)) {
             throw new DrillFailed(
-                    "The temporary folder "
-                            + base
-                            + " lies inside "
-                            + source
-                            + ", which is only read; set TMPDIR to a folder outside of it");
+                    "The temporary folder %s lies inside %s, which is only read; set TMPDIR to a folder outside of it"
+                            .formatted(base, source));
         }
         requireSpace(base, size, keepFiles);
         return new DrillWorkspace(Files.createTempDirectory(base, "holdfast-drill-"), keepFiles);
@@ -114,16 +111,13 @@ final class DrillWorkspace {
         long free = Files.getFileStore(folder).getUsableSpace();
         if (free < needed) {
             throw new DrillFailed(
-                    "A drill on "
-                            + UnitFormat.bytes(size.bytes())
-                            + " needs about "
-                            + UnitFormat.bytes(needed)
-                            + " in "
-                            + folder
-                            + (keepFiles ? " with --keep" : "")
-                            + ", and "
-                            + UnitFormat.bytes(free)
-                            + " are free; set TMPDIR to a larger disk or give a smaller folder");
+                    "A drill on %s needs about %s in %s%s, and %s are free; set TMPDIR to a larger disk or give a smaller folder"
+                            .formatted(
+                                    UnitFormat.bytes(size.bytes()),
+                                    UnitFormat.bytes(needed),
+                                    folder,
+                                    keepFiles ? " with --keep" : "",
+                                    UnitFormat.bytes(free)));
         }
     }
 

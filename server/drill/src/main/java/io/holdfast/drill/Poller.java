@@ -64,12 +64,8 @@ final class Poller {
             }
             if (nowSeconds() > deadline) {
                 throw new DrillFailed(
-                        "waited "
-                                + UnitFormat.seconds(timeoutSeconds)
-                                + " for "
-                                + description
-                                + "; last seen: "
-                                + last);
+                        "waited %s for %s; last seen: %s"
+                                .formatted(UnitFormat.seconds(timeoutSeconds), description, last));
             }
             pause();
         }
@@ -90,12 +86,11 @@ final class Poller {
             }
             if (nowSeconds() > deadline) {
                 throw new DrillFailed(
-                        "waited "
-                                + UnitFormat.seconds(timeoutSeconds)
-                                + " for "
-                                + description
-                                + "; last seen: "
-                                + formatter.describe(now));
+                        "waited %s for %s; last seen: %s"
+                                .formatted(
+                                        UnitFormat.seconds(timeoutSeconds),
+                                        description,
+                                        formatter.describe(now)));
             }
             pause();
         }

@@ -162,12 +162,11 @@ final class SiteLossDrill {
         progress.printCommand("export HOLDFAST_CONTEXT=" + cli.contextFile());
         s3Server.startAndAttach();
         progress.beginPhase(
-                "start "
-                        + topology.local().size()
-                        + " + "
-                        + topology.dr().size()
-                        + (topology.hasAutomaticFailover() ? " + 1" : "")
-                        + " servers, each a process");
+                "start %s + %s%s servers, each a process"
+                        .formatted(
+                                topology.local().size(),
+                                topology.dr().size(),
+                                topology.hasAutomaticFailover() ? " + 1" : ""));
         for (String node : allServers()) {
             progress.printCommand(launcher.startServer(node));
         }
@@ -344,9 +343,8 @@ final class SiteLossDrill {
         long oldestChangeNanos = System.nanoTime();
         JobView alone =
                 jobs.backup(
-                        "incremental backup of "
-                                + DrillTopology.CRITICAL_CLIENT
-                                + ", DR out of reach",
+                        "incremental backup of %s, DR out of reach"
+                                .formatted(DrillTopology.CRITICAL_CLIENT),
                         DrillTopology.CRITICAL_CLIENT,
                         false);
         unprotectedBackup = DrillJobRunner.requirePiece(alone);
@@ -361,10 +359,8 @@ final class SiteLossDrill {
                         30,
                         s -> s.unprotectedPieces() > 0 && s.rpoSeconds() > 0);
         progress.printDetail(
-                "shown UNPROTECTED; replication "
-                        + status.replication()
-                        + ", RPO at risk for "
-                        + UnitFormat.seconds(status.rpoSeconds()));
+                "shown UNPROTECTED; replication %s, RPO at risk for %s"
+                        .formatted(status.replication(), UnitFormat.seconds(status.rpoSeconds())));
         JobView unfinished = startLargeBackup();
         progress.beginPhase("SIGKILL for every local process");
         List<String> local = pool.withStorageNodes(topology.localProcesses());
@@ -374,11 +370,11 @@ final class SiteLossDrill {
         // No change is made after the kill, so this interval is an upper bound of the RPO.
         report.recordRpo(Poller.secondsSince(oldestChangeNanos));
         progress.printDetail(
-                "the unfinished job had "
-                        + UnitFormat.plural(unfinished.progress().chunksDurable(), "durable chunk")
-                        + " ("
-                        + UnitFormat.bytes(unfinished.progress().bytesDurable())
-                        + ")");
+                "the unfinished job had %s (%s)"
+                        .formatted(
+                                UnitFormat.plural(
+                                        unfinished.progress().chunksDurable(), "durable chunk"),
+                                UnitFormat.bytes(unfinished.progress().bytesDurable())));
         report.addEvent(
                 0, "local site lost: " + UnitFormat.plural(local.size(), "process") + " killed");
         workspace.hide(criticalDataFolder(), "local-" + DrillTopology.CRITICAL_CLIENT);
@@ -513,11 +509,10 @@ final class SiteLossDrill {
         StoreDifference difference =
                 StoreDifference.between(pool.storeFolders(), launcher.storeFolder(firstDrNode()));
         progress.printDetail(
-                "local lacks "
-                        + UnitFormat.bytes(difference.missingAtFirst())
-                        + " of DR's frames, DR lacks "
-                        + UnitFormat.bytes(difference.missingAtSecond())
-                        + " of local's");
+                "local lacks %s of DR's frames, DR lacks %s of local's"
+                        .formatted(
+                                UnitFormat.bytes(difference.missingAtFirst()),
+                                UnitFormat.bytes(difference.missingAtSecond())));
         progress.beginPhase("start the local site as new processes");
         for (String node : pool.withStorageNodes(topology.local())) {
             progress.printCommand(launcher.startServer(node));
@@ -535,9 +530,8 @@ final class SiteLossDrill {
                         if (member.site().equals("local") && member.reachable()) {
                             if (member.role().equals("ACTIVE")) {
                                 throw new DrillFailed(
-                                        member.node()
-                                                + " came back as ACTIVE in epoch "
-                                                + member.epoch());
+                                        "%s came back as ACTIVE in epoch %s"
+                                                .formatted(member.node(), member.epoch()));
                             }
                             roles.add(member.role());
                         }
@@ -561,14 +555,12 @@ final class SiteLossDrill {
         report.recordFailback(difference.missingAtFirst(), reconciled.bytesMoved());
         for (ReconcileView.Merged merged : reconciled.merged()) {
             progress.printDetail(
-                    "merged: backup "
-                            + merged.piece()
-                            + " of "
-                            + merged.clientName()
-                            + ", "
-                            + UnitFormat.bytes(merged.sizeBytes())
-                            + ", backed up "
-                            + merged.backupTime().iso());
+                    "merged: backup %s of %s, %s, backed up %s"
+                            .formatted(
+                                    merged.piece(),
+                                    merged.clientName(),
+                                    UnitFormat.bytes(merged.sizeBytes()),
+                                    merged.backupTime().iso()));
         }
         reconciled.aborted().forEach(job -> progress.printDetail("aborted: unfinished job " + job));
         if (topology.hasAutomaticFailover()) {
@@ -579,40 +571,33 @@ final class SiteLossDrill {
                             p.piece().equals(unprotectedBackup)
                                     && p.protection() == Protection.DR_PROTECTED)) {
                 throw new DrillFailed(
-                        "backup "
-                                + unprotectedBackup
-                                + " was acknowledged at local and is not at DR");
+                        "backup %s was acknowledged at local and is not at DR"
+                                .formatted(unprotectedBackup));
             }
             progress.printDetail(
                     "backup " + unprotectedBackup + " came back with its site: at both sites now");
         } else if (reconciled.merged().stream()
                 .noneMatch(m -> m.piece().equals(unprotectedBackup))) {
             throw new DrillFailed(
-                    "backup "
-                            + unprotectedBackup
-                            + " was acknowledged at local and was not merged");
+                    "backup %s was acknowledged at local and was not merged"
+                            .formatted(unprotectedBackup));
         }
         progress.printDetail(
-                "moved "
-                        + UnitFormat.bytes(reconciled.bytesMoved())
-                        + " to local, "
-                        + UnitFormat.bytes(difference.missingAtFirst())
-                        + " were missing");
+                "moved %s to local, %s were missing"
+                        .formatted(
+                                UnitFormat.bytes(reconciled.bytesMoved()),
+                                UnitFormat.bytes(difference.missingAtFirst())));
         if (reconciled.bytesMoved() > difference.missingAtFirst()) {
             throw new DrillFailed(
-                    "catch-up moved "
-                            + reconciled.bytesMoved()
-                            + " bytes, only "
-                            + difference.missingAtFirst()
-                            + " were missing");
+                    "catch-up moved %s bytes, only %s were missing"
+                            .formatted(reconciled.bytesMoved(), difference.missingAtFirst()));
         }
         StoreDifference after =
                 StoreDifference.between(pool.storeFolders(), launcher.storeFolder(firstDrNode()));
         if (after.missingAtFirst() > 0) {
             throw new DrillFailed(
-                    "local is said to have caught up and still lacks "
-                            + after.missingAtFirst()
-                            + " bytes of DR's frames");
+                    "local is said to have caught up and still lacks %s bytes of DR's frames"
+                            .formatted(after.missingAtFirst()));
         }
         progress.printDetail("compared again: local lacks nothing that DR has");
         TimedFailover.showLedger(cli.lossLedger(), progress, report);

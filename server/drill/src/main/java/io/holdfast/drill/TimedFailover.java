@@ -161,9 +161,8 @@ final class TimedFailover {
                         + UnitFormat.seconds(sinceCommand)
                         + (topology.hasAutomaticFailover()
                                 ? " after the kill"
-                                : " after the command, "
-                                        + UnitFormat.seconds(sinceKill)
-                                        + " after the kill"));
+                                : " after the command, %s after the kill"
+                                        .formatted(UnitFormat.seconds(sinceKill))));
     }
 
     /** Prints the loss ledger, and adds it to the report. */

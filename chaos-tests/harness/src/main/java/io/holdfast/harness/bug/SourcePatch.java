@@ -58,11 +58,8 @@ record SourcePatch(String module, String file, String original, String replaceme
         String source = Files.readString(Files.exists(copy) ? copy : path);
         if (!source.contains(original)) {
             throw new IOException(
-                    "The planted bug no longer fits "
-                            + path
-                            + ", which lacks: "
-                            + original
-                            + " Update PlantedBug.");
+                    "The planted bug no longer fits %s, which lacks: %s Update PlantedBug."
+                            .formatted(path, original));
         }
         return Files.writeString(copy, source.replace(original, replacement));
     }

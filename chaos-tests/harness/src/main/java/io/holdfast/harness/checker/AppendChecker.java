@@ -38,12 +38,8 @@ public final class AppendChecker {
                                 if (!isPrefix(
                                         elements(read.text("value")), list, appends, writes)) {
                                     findings.addViolation(
-                                            read
-                                                    + " of "
-                                                    + key
-                                                    + " is no prefix of the final list "
-                                                    + list
-                                                    + ".");
+                                            "%s of %s is no prefix of the final list %s."
+                                                    .formatted(read, key, list));
                                 }
                             }
                         }));
@@ -70,20 +66,14 @@ public final class AppendChecker {
             Operation append = appends.get(element);
             if (append == null || append.outcome() == Outcome.FAILED) {
                 findings.addViolation(
-                        "List "
-                                + key
-                                + " has element "
-                                + element
-                                + ", which was refused or never sent.");
+                        "List %s has element %s, which was refused or never sent."
+                                .formatted(key, element));
                 continue;
             }
             if (append.isOk() && append.end() < latestStart) {
                 findings.addViolation(
-                        "In list "
-                                + key
-                                + ", "
-                                + append
-                                + " follows an append that began after it had ended.");
+                        "In list %s, %s follows an append that began after it had ended."
+                                .formatted(key, append));
             }
             latestStart = Math.max(latestStart, append.start());
         }

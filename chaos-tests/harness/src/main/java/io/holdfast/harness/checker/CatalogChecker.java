@@ -39,26 +39,16 @@ public final class CatalogChecker {
                         String size = sizes.get(piece);
                         if (size != null && !size.equals(backup.text("bytes"))) {
                             findings.addViolation(
-                                    read
-                                            + " has "
-                                            + size
-                                            + " bytes for "
-                                            + backup
-                                            + ", not "
-                                            + backup.text("bytes")
-                                            + ".");
+                                    "%s has %s bytes for %s, not %s."
+                                            .formatted(read, size, backup, backup.text("bytes")));
                         }
                         boolean due =
                                 read.flag("last")
                                         || (!refilling && set.isProtectedAt(piece, read.start()));
                         if (size == null && due && !set.mayBeExpiredAt(piece, read.end())) {
                             findings.addViolation(
-                                    read
-                                            + " of site "
-                                            + read.text("site")
-                                            + " lacks "
-                                            + backup
-                                            + ".");
+                                    "%s of site %s lacks %s."
+                                            .formatted(read, read.text("site"), backup));
                         }
                     });
             if (read.flag("last")) {

@@ -35,12 +35,8 @@ public final class EpochChecker {
             Operation before = newest.put(health.node(), health);
             if (before != null && epoch(health).compareTo(epoch(before)) < 0) {
                 findings.addViolation(
-                        health
-                                + " is in epoch "
-                                + epoch(health)
-                                + ", after "
-                                + epoch(before)
-                                + ".");
+                        "%s is in epoch %s, after %s."
+                                .formatted(health, epoch(health), epoch(before)));
             }
         }
 
@@ -63,10 +59,8 @@ public final class EpochChecker {
                         && (!forced.contains(act.text("epoch"))
                                 || act.text("level").equals("PROTECTED"))) {
                     findings.addViolation(
-                            act
-                                    + " is of epoch "
-                                    + epoch(act)
-                                    + ", and began after a higher one was active.");
+                            "%s is of epoch %s, and began after a higher one was active."
+                                    .formatted(act, epoch(act)));
                 }
             }
         }
@@ -101,12 +95,8 @@ public final class EpochChecker {
             } else if (health.start() - since.computeIfAbsent(health.node(), _ -> health.end())
                     > MAX_STEP_DOWN_MICROS) {
                 findings.addViolation(
-                        health
-                                + " still shows site "
-                                + health.text("site")
-                                + " active in epoch "
-                                + epoch(health)
-                                + ".");
+                        "%s still shows site %s active in epoch %s."
+                                .formatted(health, health.text("site"), epoch(health)));
             }
         }
     }

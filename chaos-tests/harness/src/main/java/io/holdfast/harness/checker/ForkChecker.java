@@ -57,15 +57,13 @@ public final class ForkChecker {
                             if (!value.equals(valueOf(newest))
                                     && !valuesOfUnknownWrites(ops).contains(value)) {
                                 findings.addViolation(
-                                        "Resource "
-                                                + key
-                                                + " ends as '"
-                                                + value
-                                                + "', not as '"
-                                                + valueOf(newest)
-                                                + "'"
-                                                + newest.map(write -> " of " + write).orElse("")
-                                                + ".");
+                                        "Resource %s ends as '%s', not as '%s'%s."
+                                                .formatted(
+                                                        key,
+                                                        value,
+                                                        valueOf(newest),
+                                                        newest.map(write -> " of " + write)
+                                                                .orElse("")));
                             }
                         }));
         return findings.toResult(
@@ -98,12 +96,8 @@ public final class ForkChecker {
         if (reported.isPresent()) {
             if (!possible.contains(reported.get())) {
                 findings.addViolation(
-                        report
-                                + " shows "
-                                + key
-                                + " as '"
-                                + reported.get()
-                                + "', which the old site did not end with.");
+                        "%s shows %s as '%s', which the old site did not end with."
+                                .formatted(report, key, reported.get()));
             }
         } else if (newest.isPresent()
                 && !(possible.contains("") && mayBeAbsentAtFork(ops, newest.get(), writes))) {

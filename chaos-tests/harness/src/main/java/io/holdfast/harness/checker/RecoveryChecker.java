@@ -20,9 +20,8 @@ public final class RecoveryChecker {
             if (one.writeRto().orElse(Double.MAX_VALUE) > limit
                     || one.restoreRto().orElse(Double.MAX_VALUE) > limit) {
                 findings.addViolation(
-                        "No write, or no restore, succeeded within a minute of the end of "
-                                + one.fault()
-                                + ".");
+                        "No write, or no restore, succeeded within a minute of the end of %s."
+                                .formatted(one.fault()));
             }
         }
         findings.requireEvidence(

@@ -50,18 +50,12 @@ public final class RegisterChecker {
                             case VALID -> {}
                             case UNKNOWN ->
                                     findings.addDoubt(
-                                            "Register "
-                                                    + key
-                                                    + " has too many unknown writes to decide.");
+                                            "Register %s has too many unknown writes to decide."
+                                                    .formatted(key));
                             case INVALID ->
                                     findings.addViolation(
-                                            "Register "
-                                                    + key
-                                                    + " is not linearizable. It ends at version "
-                                                    + end.version()
-                                                    + " with value '"
-                                                    + end.value()
-                                                    + "'.");
+                                            "Register %s is not linearizable. It ends at version %s with value '%s'."
+                                                    .formatted(key, end.version(), end.value()));
                         }
                     });
                 });
@@ -73,10 +67,8 @@ public final class RegisterChecker {
                                 && byKey.getOrDefault(key, List.of()).stream()
                                         .noneMatch(write -> couldProduce(write, read))) {
                             findings.addViolation(
-                                    read
-                                            + " of "
-                                            + key
-                                            + " shows a value or version that was refused, or never written.");
+                                    "%s of %s shows a value or version that was refused, or never written."
+                                            .formatted(read, key));
                         }
                     }
                 });

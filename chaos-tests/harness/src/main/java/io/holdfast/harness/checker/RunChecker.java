@@ -23,10 +23,8 @@ public final class RunChecker {
         }
         return findings.toResult(
                 "faults",
-                faults.stream().filter(Operation::isOk).count()
-                        + " of "
-                        + faults.size()
-                        + " had an effect");
+                "%s of %s had an effect"
+                        .formatted(faults.stream().filter(Operation::isOk).count(), faults.size()));
     }
 
     /** Checks that the cluster recovers from every fault, and that a process exits only where that is its documented reaction. */
@@ -48,12 +46,8 @@ public final class RunChecker {
             if (Operation.ofType(history, OperationType.FAULT).stream()
                     .noneMatch(fault -> explainsExit(fault, exit))) {
                 findings.addViolation(
-                        exit
-                                + " with code "
-                                + exit.number("code")
-                                + "; see logs/"
-                                + exit.text("log")
-                                + ".");
+                        "%s with code %s; see logs/%s."
+                                .formatted(exit, exit.number("code"), exit.text("log")));
             }
         }
         findings.requireEvidence(recoveries, "recovery");

@@ -16,12 +16,8 @@ public record FaultChoice(Fault fault, Optional<String> target) {
         Fault fault = Names.parse(Fault.class, parts[0]);
         if (parts.length == 2 && !fault.targets().contains(parts[1])) {
             throw new IllegalArgumentException(
-                    "'"
-                            + parts[1]
-                            + "' is no target of "
-                            + parts[0]
-                            + "; choose from "
-                            + String.join(", ", fault.targets()));
+                    "'%s' is no target of %s; choose from %s"
+                            .formatted(parts[1], parts[0], String.join(", ", fault.targets())));
         }
         return new FaultChoice(fault, parts.length == 2 ? Optional.of(parts[1]) : Optional.empty());
     }

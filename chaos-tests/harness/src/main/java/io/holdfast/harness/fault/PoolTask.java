@@ -146,9 +146,8 @@ interface PoolTask {
             for (VerificationView.Store store : context.backups().verify(request).stores()) {
                 Await.require(
                         !store.whole() || store.bytes() > 0,
-                        "the interrupted verification calls "
-                                + store.endpoint()
-                                + " whole without reading it");
+                        "the interrupted verification calls %s whole without reading it"
+                                .formatted(store.endpoint()));
             }
         }
     }

@@ -98,9 +98,8 @@ record ProcessFaults(RunContext context, Targets targets) {
         } catch (OperationFailed e) {
             // Before the start of its certificates' validity, a node completes no handshake.
             return jump.isNegative() && !isResponsive(node) && backend().isAlive(node)
-                    ? "the node, set back by "
-                            + jump.negated().toMinutes()
-                            + " min, accepted no connection"
+                    ? "the node, set back by %s min, accepted no connection"
+                            .formatted(jump.negated().toMinutes())
                     : "";
         }
     }

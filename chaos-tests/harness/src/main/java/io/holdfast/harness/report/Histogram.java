@@ -17,9 +17,8 @@ final class Histogram {
     static String render(String title, double[] seconds) {
         double[] sorted = Arrays.stream(seconds).sorted().toArray();
         if (sorted.length == 0) {
-            return "<figure><figcaption><b>"
-                    + title
-                    + "</b><br>not measured in this run</figcaption></figure>";
+            return "<figure><figcaption><b>%s</b><br>not measured in this run</figcaption></figure>"
+                    .formatted(title);
         }
         int[] counts = new int[BIN_BOUNDS_SECONDS.size() + 1];
         for (double value : sorted) {

@@ -44,14 +44,7 @@ final class Svg {
     }
 
     String render(String label) {
-        return "<svg viewBox=\"0 0 "
-                + width
-                + " "
-                + height
-                + "\" role=\"img\" aria-label=\""
-                + escape(label)
-                + "\">"
-                + shapes
-                + "</svg>";
+        return "<svg viewBox=\"0 0 %s %s\" role=\"img\" aria-label=\"%s\">%s</svg>"
+                .formatted(width, height, escape(label), shapes);
     }
 }

@@ -197,11 +197,8 @@ public final class AccountSupport {
             return leaf;
         } catch (GeneralSecurityException e) {
             throw CliException.refused(
-                    "This issuer did not issue "
-                            + account.name()
-                            + " the certificate listed in the cluster state: "
-                            + e.getMessage()
-                            + ".",
+                    "This issuer did not issue %s the certificate listed in the cluster state: %s."
+                            .formatted(account.name(), e.getMessage()),
                     "The node that answered may be compromised. See: holdfast node revoke --help");
         }
     }
@@ -327,10 +324,8 @@ public final class AccountSupport {
             } catch (ApiException e) {
                 throw new ApiException(
                         e.kind(),
-                        "User "
-                                + old.name()
-                                + " is changed, but the old certificate may still be valid: "
-                                + e.getMessage(),
+                        "User %s is changed, but the old certificate may still be valid: %s"
+                                .formatted(old.name(), e.getMessage()),
                         "Repeat this command.",
                         null,
                         null,

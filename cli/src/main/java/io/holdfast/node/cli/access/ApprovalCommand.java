@@ -59,12 +59,8 @@ public final class ApprovalCommand {
         if (request.state() != ApprovalApi.State.WAITING) {
             return text + request.outcome() + "\n";
         }
-        return text
-                + "It has "
-                + request.signed().size()
-                + " of 2 signatures, and expires at "
-                + CliFormat.time(request.until())
-                + ".\n";
+        return "%sIt has %s of 2 signatures, and expires at %s.\n"
+                .formatted(text, request.signed().size(), CliFormat.time(request.until()));
     }
 
     private static String describeWithNextStep(Request request) {

@@ -142,10 +142,8 @@ public final class AuditCommand {
             try (CommandOutput.Progress progress = output.progress()) {
                 while (next != null && entries.size() < limit) {
                     progress.show(
-                            entries.size()
-                                    + " found, "
-                                    + CliFormat.count(next - 1)
-                                    + " entries to go");
+                            "%s found, %s entries to go"
+                                    .formatted(entries.size(), CliFormat.count(next - 1)));
                     AuditPage more =
                             api.audit(
                                     new AuditFilter(
@@ -283,12 +281,8 @@ public final class AuditCommand {
                     new Verdict(flaw.isEmpty(), found.head(), List.of(), flaw.stream().toList()),
                     flaw.map(why -> "The export is NOT INTACT: " + why)
                             .orElse(
-                                    "The export has entries "
-                                            + found.first()
-                                            + " to "
-                                            + found.last()
-                                            + ", all unchanged.\nHead: "
-                                            + found.head()));
+                                    "The export has entries %s to %s, all unchanged.\nHead: %s"
+                                            .formatted(found.first(), found.last(), found.head())));
             return flaw.isEmpty() ? ExitCode.DONE : ExitCode.FAILED;
         }
 
@@ -309,9 +303,8 @@ public final class AuditCommand {
             return has
                     ? Optional.empty()
                     : Optional.of(
-                            "The cluster's log has no entry "
-                                    + head
-                                    + ". One of the two was rewritten, or a failover left that entry behind");
+                            "The cluster's log has no entry %s. One of the two was rewritten, or a failover left that entry behind"
+                                    .formatted(head));
         }
     }
 
@@ -360,10 +353,8 @@ public final class AuditCommand {
                     if (place == 0 || number == firstEntry) {
                         requireWritten(out);
                         progress.show(
-                                "Entry "
-                                        + CliFormat.count(number)
-                                        + " of "
-                                        + CliFormat.count(last));
+                                "Entry %s of %s"
+                                        .formatted(CliFormat.count(number), CliFormat.count(last)));
                         part = node.getKey().auditPart(AuditEntry.partOf(number));
                     }
                     line = part.get(place);
@@ -385,11 +376,8 @@ public final class AuditCommand {
                                     + AuditEntry.hashOf(line));
             if (node.getValue().waiting() > 0) {
                 output.note(
-                        "Not included: "
-                                + node.getValue().waiting()
-                                + " queued on node "
-                                + node.getValue().node()
-                                + "; see: holdfast audit list");
+                        "Not included: %s queued on node %s; see: holdfast audit list"
+                                .formatted(node.getValue().waiting(), node.getValue().node()));
             }
             return ExitCode.DONE;
         }

@@ -139,11 +139,8 @@ public final class CertificatesCommand extends ApiCommand {
                                                 Pem.certificates(certificate.chain()), validity)));
                     } catch (CertificateException e) {
                         throw CliException.refused(
-                                "No node was renewed. A node claiming to be "
-                                        + certificate.holder()
-                                        + " requested more privileges than it has: "
-                                        + e.getMessage()
-                                        + ".",
+                                "No node was renewed. A node claiming to be %s requested more privileges than it has: %s."
+                                        .formatted(certificate.holder(), e.getMessage()),
                                 "It, or the node that answered, is compromised. See: holdfast node revoke --help");
                     }
                 }
@@ -175,9 +172,8 @@ public final class CertificatesCommand extends ApiCommand {
                             + "\n"
                             + (missing.isEmpty()
                                     ? ""
-                                    : "Did not answer: "
-                                            + String.join(", ", missing)
-                                            + ". Repeat this when they are back.\n"));
+                                    : "Did not answer: %s. Repeat this when they are back.\n"
+                                            .formatted(String.join(", ", missing))));
             return missing.isEmpty() ? ExitCode.DONE : ExitCode.FAILED;
         }
 

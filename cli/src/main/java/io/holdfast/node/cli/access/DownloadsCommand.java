@@ -75,9 +75,8 @@ public final class DownloadsCommand extends ApiCommand {
                 new Downloads(allowed),
                 allowed.isEmpty()
                         ? "Downloads are off for all clients."
-                        : "Downloads are on for "
-                                + String.join(", ", allowed)
-                                + ". They pass through the backup server unencrypted.");
+                        : "Downloads are on for %s. They pass through the backup server unencrypted."
+                                .formatted(String.join(", ", allowed)));
         return ExitCode.DONE;
     }
 

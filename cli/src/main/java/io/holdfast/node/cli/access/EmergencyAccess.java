@@ -40,11 +40,8 @@ public record EmergencyAccess(NodeConfig node, Path home, CertificateAuthority m
         Path home = node.file().resolveSibling("");
         if (!Files.isDirectory(ClusterFolderLayout.memberCaFolder(home))) {
             throw CliException.failed(
-                    "Node "
-                            + node.node()
-                            + " has no encrypted issuer in "
-                            + ClusterFolderLayout.memberCaFolder(home)
-                            + ": it is a witness, or was made before version 0.2.",
+                    "Node %s has no encrypted issuer in %s: it is a witness, or was made before version 0.2."
+                            .formatted(node.node(), ClusterFolderLayout.memberCaFolder(home)),
                     "Use another node, or copy the folder ca there from any operator or node.");
         }
         return new EmergencyAccess(

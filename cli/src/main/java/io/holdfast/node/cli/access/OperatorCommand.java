@@ -172,13 +172,8 @@ public final class OperatorCommand {
             result.put("context", file.toString());
             output.printSaved(
                     saved.with(result),
-                    "Operator "
-                            + name
-                            + " is created. Give this folder to that person, and delete it here: "
-                            + home
-                            + "\nIn it: export HOLDFAST_CONTEXT=\"$PWD/"
-                            + file.getFileName()
-                            + "\"\n");
+                    "Operator %s is created. Give this folder to that person, and delete it here: %s\nIn it: export HOLDFAST_CONTEXT=\"$PWD/%s\"\n"
+                            .formatted(name, home, file.getFileName()));
             return ExitCode.DONE;
         }
     }

@@ -286,9 +286,8 @@ public final class PortalCommand implements Callable<Integer> {
                             confirmation.reason());
             output.printSaved(
                     cluster.write(api -> api.deleteResource(portal.id())),
-                    "Portal "
-                            + name
-                            + " is revoked. If it was compromised, so are the passwords typed there: holdfast user set NAME --reset");
+                    "Portal %s is revoked. If it was compromised, so are the passwords typed there: holdfast user set NAME --reset"
+                            .formatted(name));
             return ExitCode.DONE;
         }
     }

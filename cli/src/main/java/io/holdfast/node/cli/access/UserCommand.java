@@ -104,11 +104,8 @@ public final class UserCommand {
                             provider.sealAccount(account, person, fresh.secrets(), claimed, random);
                     result.put("claim", claimed.print());
                     text +=
-                            " once the provider sends this as the user's claim "
-                                    + provider.keyClaim()
-                                    + ". It is shown only now:\n\n  "
-                                    + claimed.print()
-                                    + "\n\n";
+                            " once the provider sends this as the user's claim %s. It is shown only now:\n\n  %s\n\n"
+                                    .formatted(provider.keyClaim(), claimed.print());
                 }
             } else if (passwordFile != null) {
                 String password = AccountSupport.readSecret(passwordFile);
@@ -129,11 +126,10 @@ public final class UserCommand {
                                 random);
                 result.put("link", token.invitationLink(signInUrl));
                 text =
-                        "Give this link to that person alone, to choose a password. It works once, within "
-                                + TimeSpan.of(validity.duration())
-                                + ":\n\n  "
-                                + token.invitationLink(signInUrl)
-                                + "\n\n";
+                        "Give this link to that person alone, to choose a password. It works once, within %s:\n\n  %s\n\n"
+                                .formatted(
+                                        TimeSpan.of(validity.duration()),
+                                        token.invitationLink(signInUrl));
             }
             Saved<AccountView> saved = write.apply(account);
             result.put("rights", saved.result().rights());
@@ -330,9 +326,8 @@ public final class UserCommand {
                             + " is removed."
                             + (createdByUser.isEmpty()
                                     ? ""
-                                    : " Created by that user and still valid: "
-                                            + String.join(", ", createdByUser)
-                                            + "."));
+                                    : " Created by that user and still valid: %s."
+                                            .formatted(String.join(", ", createdByUser))));
             return ExitCode.DONE;
         }
     }

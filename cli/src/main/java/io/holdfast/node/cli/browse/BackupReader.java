@@ -178,9 +178,8 @@ final class BackupReader implements Closeable {
                         entry -> {
                             if (entries.size() == MAX_LISTED_ENTRIES) {
                                 throw CliException.failed(
-                                        "That is more than "
-                                                + CliFormat.count(MAX_LISTED_ENTRIES)
-                                                + " entries.",
+                                        "That is more than %s entries."
+                                                .formatted(CliFormat.count(MAX_LISTED_ENTRIES)),
                                         "Name a folder below it, or see: holdfast mount --help");
                             }
                             entries.add(toEntryView(entry));
@@ -218,9 +217,8 @@ final class BackupReader implements Closeable {
                 key = source.unlock(header.domain(), passphrase());
             } catch (WrongPassphrase e) {
                 throw CliException.failed(
-                        "The passphrase does not open the backups of client "
-                                + header.record().clientName()
-                                + "; nothing was read.",
+                        "The passphrase does not open the backups of client %s; nothing was read."
+                                .formatted(header.record().clientName()),
                         "Use a current passphrase of the cluster.");
             }
             recoveryKeysByDomain.put(header.domain(), key);

@@ -188,9 +188,8 @@ public final class BackupsCommand extends ApiCommand {
         output.result(
                 pieces,
                 table.isEmpty()
-                        ? "No backups"
-                                + (client == null ? "" : " of " + client)
-                                + " yet. Create one: holdfast backup CLIENT"
+                        ? "No backups%s yet. Create one: holdfast backup CLIENT"
+                                .formatted(client == null ? "" : " of " + client)
                         : table.toString());
     }
 }

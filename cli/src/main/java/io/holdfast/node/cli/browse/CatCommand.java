@@ -140,10 +140,8 @@ public final class CatCommand extends BackupReadCommand {
         requireFile(file, choice.absolutePath());
         if (file.size() > MAX_JSON_BYTES) {
             throw CliException.usage(
-                    choice.absolutePath()
-                            + " is larger than "
-                            + CliFormat.bytes(MAX_JSON_BYTES)
-                            + ", too large for JSON.",
+                    "%s is larger than %s, too large for JSON."
+                            .formatted(choice.absolutePath(), CliFormat.bytes(MAX_JSON_BYTES)),
                     "Omit --json.");
         }
         ByteBuffer content = ByteBuffer.allocate((int) file.size());
@@ -160,10 +158,8 @@ public final class CatCommand extends BackupReadCommand {
             case FILE -> {}
             case SYMLINK ->
                     throw CliException.usage(
-                            path
-                                    + " is a symbolic link to "
-                                    + PathEscaper.of(entry.linkTarget())
-                                    + ".",
+                            "%s is a symbolic link to %s."
+                                    .formatted(path, PathEscaper.of(entry.linkTarget())),
                             "Name the file that it points to.");
             default ->
                     throw CliException.usage(
@@ -191,14 +187,12 @@ public final class CatCommand extends BackupReadCommand {
         long stripped = writer.write(piece, top, name, skipped::add);
         skipped.forEach(path ->
                 output.note(
-                        "Skipped "
-                                + PathEscaper.of(path)
-                                + ": this format cannot hold a file of its type."));
+                        "Skipped %s: this format cannot hold a file of its type."
+                                .formatted(PathEscaper.of(path))));
         if (stripped > 0) {
             output.note(
-                    "The archive lacks the extended attributes, ACLs or flags of "
-                            + Counts.of(stripped, "file")
-                            + ". To keep them, see: holdfast extract --help");
+                    "The archive lacks the extended attributes, ACLs or flags of %s. To keep them, see: holdfast extract --help"
+                            .formatted(Counts.of(stripped, "file")));
         }
         return skipped.isEmpty() ? ExitCode.DONE : ExitCode.INCOMPLETE;
     }

@@ -58,10 +58,8 @@ final class ClusterBackups implements BackupSource {
                                                 .header()));
         if (!header.record().piece().equals(backup.piece())) {
             throw new StoreException.Corrupt(
-                    "The node has sent the header of backup "
-                            + header.record().piece()
-                            + " for "
-                            + backup.piece());
+                    "The node has sent the header of backup %s for %s"
+                            .formatted(header.record().piece(), backup.piece()));
         }
         return header;
     }

@@ -86,18 +86,14 @@ public final class DiffCommand extends BackupReadCommand {
                         : select(backups.source(), from);
         if (!older.absolutePath().equals(newer.absolutePath())) {
             throw CliException.usage(
-                    "One backup is of "
-                            + older.piece().dataPiece()
-                            + ", the other of "
-                            + newer.piece().dataPiece()
-                            + ".",
+                    "One backup is of %s, the other of %s."
+                            .formatted(older.piece().dataPiece(), newer.piece().dataPiece()),
                     "Name a path that both have: CLIENT:/PATH.");
         }
         if (older.piece().piece().equals(newer.piece().piece())) {
             throw CliException.failed(
-                    "There is nothing to compare: both are the backup of "
-                            + describe(newer.piece())
-                            + ".",
+                    "There is nothing to compare: both are the backup of %s."
+                            .formatted(describe(newer.piece())),
                     "Give an earlier time or another id with --from.");
         }
         output.note("From " + describe(older.piece()) + " to " + describe(newer.piece()) + ".");
@@ -149,11 +145,8 @@ public final class DiffCommand extends BackupReadCommand {
                         .toList();
         if (earlier.isEmpty()) {
             throw CliException.failed(
-                    "Client "
-                            + newer.piece().clientName()
-                            + " has no backup before "
-                            + describe(newer.piece())
-                            + ".",
+                    "Client %s has no backup before %s."
+                            .formatted(newer.piece().clientName(), describe(newer.piece())),
                     "See: holdfast backups --client " + newer.piece().clientName());
         }
         return BackupSelection.newest(

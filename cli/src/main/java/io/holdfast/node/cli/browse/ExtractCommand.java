@@ -128,14 +128,12 @@ public final class ExtractCommand extends BackupReadCommand {
                                 folder,
                                 done.kept() == 0
                                         ? ""
-                                        : "; "
-                                                + CliFormat.count(done.kept())
-                                                + " kept as they were",
+                                        : "; %s kept as they were"
+                                                .formatted(CliFormat.count(done.kept())),
                                 done.errors() == 0
                                         ? ""
-                                        : "; "
-                                                + Counts.of(done.errors(), "error")
-                                                + ", listed above"));
+                                        : "; %s, listed above"
+                                                .formatted(Counts.of(done.errors(), "error"))));
         return done.errors() > 0
                 ? ExitCode.FAILED
                 : done.warnings() + omissions > 0 ? ExitCode.INCOMPLETE : ExitCode.DONE;

@@ -83,11 +83,10 @@ public final class MountCommand extends BackupReadCommand {
                     warnings.forEach(output::note);
                     if (warnOfOmissions(backup, piece, List.of(), output) + warnings.size() > 0) {
                         output.note(
-                                "That is the backup of "
-                                        + backup.clientName()
-                                        + " of "
-                                        + CliFormat.time(backup.backupTime())
-                                        + ".");
+                                "That is the backup of %s of %s."
+                                        .formatted(
+                                                backup.clientName(),
+                                                CliFormat.time(backup.backupTime())));
                     }
                     return piece;
                 };

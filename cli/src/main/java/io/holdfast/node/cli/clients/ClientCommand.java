@@ -354,13 +354,8 @@ public final class ClientCommand {
         taken.retainAll(addresses(added));
         if (!other.retired() && !taken.isEmpty()) {
             throw CliException.failed(
-                    "Address "
-                            + taken.iterator().next()
-                            + " is already used by client "
-                            + other.name()
-                            + "; "
-                            + added.name()
-                            + " was not added.",
+                    "Address %s is already used by client %s; %s was not added."
+                            .formatted(taken.iterator().next(), other.name(), added.name()),
                     "Give each agent an address of its own; see: holdfast client list.");
         }
     }

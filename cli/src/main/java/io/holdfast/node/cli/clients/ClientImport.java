@@ -170,9 +170,8 @@ final class ClientImport {
                                                 "that already existed is unchanged. ",
                                                 "that already existed are unchanged. "))
                         + (invites
-                                ? "Each join command is a secret, and works once, until "
-                                        + result.join().getFirst().until()
-                                        + ".\n"
+                                ? "Each join command is a secret, and works once, until %s.\n"
+                                        .formatted(result.join().getFirst().until())
                                 : "Start each agent on its machine: holdfast agent --config FOLDER/agent.json\n");
         output.note(summary + output.protectionLine(saved).strip());
         if (output.isJson()) {
@@ -281,12 +280,11 @@ final class ClientImport {
                                     : enrol(batch, progress);
                 } catch (ApiException | IOException | CliException e) {
                     progress.note(
-                            describeAdded()
-                                    + ". Repeat this for the others. Any from "
-                                    + batch.getFirst().name()
-                                    + " to "
-                                    + batch.getLast().name()
-                                    + " that are then reported as existing need: holdfast client enrol NAME");
+                            "%s. Repeat this for the others. Any from %s to %s that are then reported as existing need: holdfast client enrol NAME"
+                                    .formatted(
+                                            describeAdded(),
+                                            batch.getFirst().name(),
+                                            batch.getLast().name()));
                     if (output.isJson() && !result.added().isEmpty()) {
                         output.result(result, "");
                     }

@@ -217,11 +217,12 @@ public final class NodeCommand {
                             .reissue(file);
             output.result(
                     written.stream().map(Path::toString).toList(),
-                    "Node "
-                            + node
-                            + " has new keys. Copy these folders to its machine, and start it again:\n  "
-                            + String.join("\n  ", written.stream().map(Path::toString).toList())
-                            + "\n");
+                    "Node %s has new keys. Copy these folders to its machine, and start it again:\n  %s\n"
+                            .formatted(
+                                    node,
+                                    String.join(
+                                            "\n  ",
+                                            written.stream().map(Path::toString).toList())));
             return ExitCode.DONE;
         }
     }

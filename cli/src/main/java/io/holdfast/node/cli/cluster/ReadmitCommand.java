@@ -111,9 +111,8 @@ public final class ReadmitCommand extends ApiCommand {
                         + "\n"
                         + (lostNodes.isEmpty()
                                 ? ""
-                                : "Then readmit "
-                                        + String.join(", ", lostNodes)
-                                        + " before it is started.\n"));
+                                : "Then readmit %s before it is started.\n"
+                                        .formatted(String.join(", ", lostNodes))));
         return ExitCode.DONE;
     }
 
@@ -140,24 +139,17 @@ public final class ReadmitCommand extends ApiCommand {
                 if (!one.answered() && !lostNodes.contains(id)) {
                     throw refusal(
                             config,
-                            "node "
-                                    + id
-                                    + " of its site does not answer, and may have counted the lost vote in a failover",
-                            "Start node "
-                                    + id
-                                    + " first; or, if its disk is lost, too, add --lost "
-                                    + id
-                                    + ".");
+                            "node %s of its site does not answer, and may have counted the lost vote in a failover"
+                                    .formatted(id),
+                            "Start node %s first; or, if its disk is lost, too, add --lost %s."
+                                    .formatted(id, id));
                 }
             }
         }
         if (!unknown.isEmpty()) {
             throw CliException.usage(
-                    "--lost "
-                            + String.join(", ", unknown)
-                            + ": the context lists no such other node of site "
-                            + config.site().word()
-                            + ".",
+                    "--lost %s: the context lists no such other node of site %s."
+                            .formatted(String.join(", ", unknown), config.site().word()),
                     "See: holdfast status");
         }
     }

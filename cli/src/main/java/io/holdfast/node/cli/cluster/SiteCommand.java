@@ -133,10 +133,8 @@ public final class SiteCommand {
             for (String host : names) {
                 if (new InetSocketAddress(host, 0).isUnresolved()) {
                     output.note(
-                            "! This machine cannot resolve "
-                                    + host
-                                    + ". Every node must be able to; if it is mistyped: holdfast site remove "
-                                    + added.word());
+                            "! This machine cannot resolve %s. Every node must be able to; if it is mistyped: holdfast site remove %s"
+                                    .formatted(host, added.word()));
                 }
             }
             CertificateAuthority issuer = caOptions.open(cluster);
@@ -222,9 +220,8 @@ public final class SiteCommand {
                     "site removed: " + confirmation.reason());
             StringBuilder text =
                     new StringBuilder(
-                            "Site "
-                                    + removed.word()
-                                    + " is removed, and its certificates are revoked. Stop it there:\n");
+                            "Site %s is removed, and its certificates are revoked. Stop it there:\n"
+                                    .formatted(removed.word()));
             nodes.forEach(
                     n -> text.append("  systemctl disable --now holdfast-server@" + n + "\n"));
             output.printSaved(saved.with(SitesView.of(saved.result())), text.toString());
@@ -253,9 +250,8 @@ public final class SiteCommand {
             Site lost = Site.ofWord(site);
             confirmation.require(
                     cluster.context().name(),
-                    "Data that only site "
-                            + lost.word()
-                            + " may still reference will no longer be kept.",
+                    "Data that only site %s may still reference will no longer be kept."
+                            .formatted(lost.word()),
                     output);
             Saved<GcView> saved =
                     cluster.write(api ->

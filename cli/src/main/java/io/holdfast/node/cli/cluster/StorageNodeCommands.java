@@ -76,9 +76,8 @@ final class StorageNodeCommands {
                 throws IOException, ConfigException {
             if (!role.equals(NodeConfig.STORAGE)) {
                 throw CliException.usage(
-                        "A node of role "
-                                + role
-                                + " cannot be added: these nodes form a site's quorum.",
+                        "A node of role %s cannot be added: these nodes form a site's quorum."
+                                .formatted(role),
                         "Use --role storage; or see: holdfast site add --help");
             }
             Site at = Site.ofWord(site);
@@ -142,12 +141,8 @@ final class StorageNodeCommands {
                     "node removed: " + confirmation.reason());
             output.printSaved(
                     saved.with(new Changed(node, member.site(), List.of())),
-                    "Node "
-                            + node
-                            + " is removed, and its certificates are revoked. Stop it there:\n"
-                            + "  systemctl disable --now holdfast-server@"
-                            + node
-                            + "\n");
+                    "Node %s is removed, and its certificates are revoked. Stop it there:\n  systemctl disable --now holdfast-server@%s\n"
+                            .formatted(node, node));
             return ExitCode.DONE;
         }
     }

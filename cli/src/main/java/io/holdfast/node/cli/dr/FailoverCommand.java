@@ -122,14 +122,11 @@ public final class FailoverCommand extends ApiCommand {
         if (refused) {
             throw new ApiException(
                     ApiException.Kind.REFUSED,
-                    "Failover at "
-                            + preflight.node()
-                            + " refused: "
-                            + String.join("; ", preflight.refusals()),
+                    "Failover at %s refused: %s"
+                            .formatted(preflight.node(), String.join("; ", preflight.refusals())),
                     preflight.verdict() == PreflightView.Verdict.NEEDS_FORCE
-                            ? "Use holdfast switchover --to "
-                                    + to.word()
-                                    + " while both sites are up; --force only when you know that the active site is lost."
+                            ? "Use holdfast switchover --to %s while both sites are up; --force only when you know that the active site is lost."
+                                    .formatted(to.word())
                             : "See holdfast status.",
                     preflight.epoch(),
                     preflight.role(),

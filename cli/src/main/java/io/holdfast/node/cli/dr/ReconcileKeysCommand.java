@@ -99,8 +99,7 @@ final class ReconcileKeysCommand extends KeyCommand.WithPassphrase {
         output.printSaved(
                 cluster.write(api -> api.change(new Requests.Changes(resealed, List.of())))
                         .with(names),
-                "Added: "
-                        + String.join(", ", names)
-                        + ". Now apply the clients in the report, for their secrets: holdfast reconcile");
+                "Added: %s. Now apply the clients in the report, for their secrets: holdfast reconcile"
+                        .formatted(String.join(", ", names)));
     }
 }

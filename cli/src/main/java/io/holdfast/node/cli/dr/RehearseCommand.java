@@ -199,11 +199,8 @@ public final class RehearseCommand extends ApiCommand {
                                             old.map(ResourceView::version).orElse(-1L))));
             output.printSaved(
                     stored,
-                    "Rehearsals start at '"
-                            + cron
-                            + "' ("
-                            + zone
-                            + "). See: holdfast rehearse list");
+                    "Rehearsals start at '%s' (%s). See: holdfast rehearse list"
+                            .formatted(cron, zone));
             return ExitCode.DONE;
         }
 

@@ -81,11 +81,8 @@ public final class SwitchoverCommand extends ApiCommand {
                         site.word(), "", "", operation, drainSeconds, barrierSeconds);
         confirmation.require(
                 cluster.context().name(),
-                "Site "
-                        + site.word()
-                        + " becomes the active one; jobs that run longer than "
-                        + drainSeconds
-                        + " s are checkpointed.",
+                "Site %s becomes the active one; jobs that run longer than %s s are checkpointed."
+                        .formatted(site.word(), drainSeconds),
                 output);
         Requests.Switchover request =
                 new Requests.Switchover(
@@ -115,9 +112,8 @@ public final class SwitchoverCommand extends ApiCommand {
                         .noneMatch(ClusterClient.NodeHealth::answered)) {
             if (System.nanoTime() - began > MAX_API_WAIT.toNanos()) {
                 output.note(
-                        "Site "
-                                + site.word()
-                                + " is active, but its API does not answer here. See: holdfast status");
+                        "Site %s is active, but its API does not answer here. See: holdfast status"
+                                .formatted(site.word()));
                 return;
             }
             LockSupport.parkNanos(POLL_INTERVAL.toNanos());

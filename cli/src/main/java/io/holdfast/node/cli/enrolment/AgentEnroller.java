@@ -73,9 +73,8 @@ public final class AgentEnroller {
                     key.domain(), DomainKeySupport.opener(cluster, passphrase).open(key));
         } catch (WrongPassphrase e) {
             throw CliException.failed(
-                    "The passphrase does not open domain key "
-                            + domainKey.name()
-                            + "; no client was added or moved.",
+                    "The passphrase does not open domain key %s; no client was added or moved."
+                            .formatted(domainKey.name()),
                     "Use a current passphrase of the cluster.");
         } finally {
             Arrays.fill(passphrase, '\0');
@@ -145,11 +144,8 @@ public final class AgentEnroller {
                     client, key.domain(), keys.open(key), former, rotate, new SecureRandom());
         } catch (WrongPassphrase e) {
             throw CliException.failed(
-                    "The passphrase does not open domain key "
-                            + domainKey.name()
-                            + "; "
-                            + consequence
-                            + ".",
+                    "The passphrase does not open domain key %s; %s."
+                            .formatted(domainKey.name(), consequence),
                     "Use a current passphrase of the cluster.");
         }
     }

@@ -139,11 +139,8 @@ public final class DedupDomainAssigner {
                     && (ClientResource.of(other).domainKey().equals(name)
                             || DedupDomainMoveFields.hasLeft(other, domain))) {
                 throw CliException.failed(
-                        "Key "
-                                + name
-                                + " would not be private: client "
-                                + other.name()
-                                + " has or had it. Nothing was changed.",
+                        "Key %s would not be private: client %s has or had it. Nothing was changed."
+                                .formatted(name, other.name()),
                         "Create another with 'holdfast key add NAME', and name it with --domain-key.");
             }
         }
@@ -223,9 +220,8 @@ public final class DedupDomainAssigner {
         String name = client.name();
         List<String> lines = new ArrayList<>();
         lines.add(
-                "The next backup of "
-                        + name
-                        + " is sent in full, unless it has backups in that domain already. Its older backups stay restorable.");
+                "The next backup of %s is sent in full, unless it has backups in that domain already. Its older backups stay restorable."
+                        .formatted(name));
         lines.add(
                 "Its agents get the new key when a node next reaches them. One that is older than 0.3 makes no backup until it is upgraded or enrolled again.");
         for (Site site :
@@ -239,10 +235,8 @@ public final class DedupDomainAssigner {
                                     key.key()))
                     .isEmpty()) {
                 lines.add(
-                        "Its agent at "
-                                + site.word()
-                                + " has not joined, or is revoked. Join commands printed earlier have the old key; for new ones: holdfast client enrol "
-                                + name);
+                        "Its agent at %s has not joined, or is revoked. Join commands printed earlier have the old key; for new ones: holdfast client enrol %s"
+                                .formatted(site.word(), name));
             }
         }
         return lines;

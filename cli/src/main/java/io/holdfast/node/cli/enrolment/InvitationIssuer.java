@@ -220,9 +220,8 @@ public final class InvitationIssuer {
         if (devicesByStorage().containsKey(address)) {
             throw CliException.failed(
                     "A storage listens at " + address + "; nothing was done.",
-                    "Give the agent another port, as in "
-                            + Endpoint.of(address.host(), address.requirePort() + 1)
-                            + ".");
+                    "Give the agent another port, as in %s."
+                            .formatted(Endpoint.of(address.host(), address.requirePort() + 1)));
         }
     }
 

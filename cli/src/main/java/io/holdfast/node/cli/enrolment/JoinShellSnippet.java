@@ -43,9 +43,8 @@ public record JoinShellSnippet(
         return "f=$(mktemp) && { "
                 + token.endpoints().stream()
                         .map(endpoint ->
-                                "curl -fsSgkm9 --noproxy '*' -o \"$f\" '"
-                                        + url(token, endpoint)
-                                        + "'")
+                                "curl -fsSgkm9 --noproxy '*' -o \"$f\" '%s'"
+                                        .formatted(url(token, endpoint)))
                         .collect(Collectors.joining(" || "))
                 + " || ! echo 'Line used or expired (410), or port closed. If it has worked here before, all is done."
                 + " Else after 410, get a new one: holdfast client enrol NAME'; } && echo \""
@@ -101,12 +100,7 @@ public record JoinShellSnippet(
 
     /** Returns the command with instructions for the user. */
     public String text() {
-        return "Paste this on "
-                + where
-                + ". It is a secret, and works once, until "
-                + until
-                + ":\n\n  "
-                + line
-                + "\n\n";
+        return "Paste this on %s. It is a secret, and works once, until %s:\n\n  %s\n\n"
+                .formatted(where, until, line);
     }
 }

@@ -122,12 +122,8 @@ final class Format1Configuration {
             clientsWithOldPolicy.add(client.id());
         } else {
             output.note(
-                    "Client "
-                            + old.name()
-                            + " keeps the policy that it has here. For its old one: holdfast client set "
-                            + old.name()
-                            + " --group "
-                            + group);
+                    "Client %s keeps the policy that it has here. For its old one: holdfast client set %s --group %s"
+                            .formatted(old.name(), old.name(), group));
         }
     }
 
@@ -160,13 +156,8 @@ final class Format1Configuration {
                         .orElse(name);
         if (!chosen.equals(name)) {
             output.note(
-                    "There is no "
-                            + type.word()
-                            + " "
-                            + name
-                            + " here; "
-                            + chosen
-                            + " takes its place.");
+                    "There is no %s %s here; %s takes its place."
+                            .formatted(type.word(), name, chosen));
         }
         return chosen;
     }

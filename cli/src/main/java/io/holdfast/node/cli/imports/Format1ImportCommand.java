@@ -60,11 +60,8 @@ final class Format1ImportCommand extends ImportCommand.Base {
                         configuration.findClient(backup.client(), backup.clientName()).orElse(null);
                 if (client == null) {
                     importer.warn(
-                            "Backup "
-                                    + backup.piece()
-                                    + " was not imported: add a client "
-                                    + backup.clientName()
-                                    + ", and run this again.");
+                            "Backup %s was not imported: add a client %s, and run this again."
+                                    .formatted(backup.piece(), backup.clientName()));
                     continue;
                 }
                 importer.importBackup(
@@ -88,9 +85,8 @@ final class Format1ImportCommand extends ImportCommand.Base {
                     .placeHolds(old.holds(), newIds)
                     .forEach(hold ->
                             importer.warn(
-                                    "The hold '"
-                                            + hold.reason()
-                                            + "' was not placed, because what it names was not imported."));
+                                    "The hold '%s' was not placed, because what it names was not imported."
+                                            .formatted(hold.reason())));
             old.warnings().forEach(importer::warn);
             return importer.finish(
                     "Old agents cannot talk to this cluster, and status counts no backup of a client until its new agent has made one. For each client's join command: holdfast client enrol NAME");
@@ -107,9 +103,8 @@ final class Format1ImportCommand extends ImportCommand.Base {
             return PassphraseSpellings.open(passphrase, old::backups);
         } catch (WrongPassphrase e) {
             throw CliException.failed(
-                    "The passphrase does not open the cluster in "
-                            + folder
-                            + "; nothing was imported.",
+                    "The passphrase does not open the cluster in %s; nothing was imported."
+                            .formatted(folder),
                     "Give its own with --old-passphrase-file.");
         } finally {
             Arrays.fill(passphrase, '\0');

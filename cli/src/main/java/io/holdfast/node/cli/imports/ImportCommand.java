@@ -130,11 +130,8 @@ public final class ImportCommand {
                 var _ = importer.importBackup(owner, backup, Duration.ofDays(keepDays), null);
             }
             return importer.finish(
-                    "In "
-                            + Counts.of(keepDays, "day")
-                            + ", the policy of "
-                            + owner.name()
-                            + " expires those that are too old for it. To keep them, see: holdfast retention set --help");
+                    "In %s, the policy of %s expires those that are too old for it. To keep them, see: holdfast retention set --help"
+                            .formatted(Counts.of(keepDays, "day"), owner.name()));
         }
     }
 
@@ -191,9 +188,8 @@ public final class ImportCommand {
             }
             if (host == null ? hosts.size() > 1 : !hosts.contains(host)) {
                 throw CliException.usage(
-                        "The repository has backups of "
-                                + String.join(", ", hosts)
-                                + "; nothing was imported.",
+                        "The repository has backups of %s; nothing was imported."
+                                .formatted(String.join(", ", hosts)),
                         "Choose one with --host.");
             }
             return all.stream()

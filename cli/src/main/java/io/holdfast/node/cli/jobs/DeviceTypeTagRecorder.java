@@ -75,9 +75,8 @@ final class DeviceTypeTagRecorder {
         if (!job.state().hasEnded()) {
             throw CliException.refused(
                     "Group restore " + job.id() + " has not ended; nothing was changed.",
-                    "Wait for it, and read its tags: holdfast group restores "
-                            + job.id()
-                            + " --wait");
+                    "Wait for it, and read its tags: holdfast group restores %s --wait"
+                            .formatted(job.id()));
         }
         Map<UUID, String> reportedTags =
                 job.devices().stream()

@@ -200,9 +200,8 @@ public final class GroupRestoreCommand extends ApiCommand {
                 .filter(ReferenceBackup::revoked)
                 .forEach(one ->
                         output.note(
-                                "! Reference device "
-                                        + one.client()
-                                        + " was revoked after this backup."));
+                                "! Reference device %s was revoked after this backup."
+                                        .formatted(one.client())));
         Saved<GroupRestore> started =
                 cluster.write(api -> api.startGroupRestore(new GroupStart(id, reason)));
         output.note(
@@ -294,11 +293,8 @@ public final class GroupRestoreCommand extends ApiCommand {
     /** Suggests a new backup only without {@code --at}, since it could not match an earlier time. */
     static CliException noBackupError(String referenceDevice, @Nullable String at) {
         return CliException.failed(
-                "Reference device "
-                        + referenceDevice
-                        + " has no backup"
-                        + (at == null ? "" : " of that time or before")
-                        + "; nothing was started.",
+                "Reference device %s has no backup%s; nothing was started."
+                        .formatted(referenceDevice, at == null ? "" : " of that time or before"),
                 at == null
                         ? "Back it up: holdfast backup " + referenceDevice
                         : "Name a later time, or omit --at. See its backups: holdfast backups --client "
@@ -323,9 +319,8 @@ public final class GroupRestoreCommand extends ApiCommand {
             if (sign <= 0 || reference < 0) {
                 throw CliException.usage(
                         "'" + match + "' is not a valid rule; nothing was started.",
-                        "Write PATTERN=CLIENT, with one of these: "
-                                + String.join(", ", names)
-                                + ".");
+                        "Write PATTERN=CLIENT, with one of these: %s."
+                                .formatted(String.join(", ", names)));
             }
             typed.add(new TagRule(match.substring(0, sign), true, reference));
         }

@@ -162,9 +162,8 @@ public final class GroupRestoresCommand extends ApiCommand {
                 if (System.nanoTime() - lastContact > NO_LEADER_TIMEOUT.toNanos()) {
                     throw new ApiException(
                             ApiException.Kind.UNKNOWN,
-                            "The outcome of group restore "
-                                    + id
-                                    + " is not known: no active site reports it.",
+                            "The outcome of group restore %s is not known: no active site reports it."
+                                    .formatted(id),
                             "It continues when one is active, also after a failover. " + later);
                 }
                 JobCommandSupport.sleepBeforePoll(began);

@@ -85,11 +85,8 @@ public final class JobCommand {
             Identifier target = Identifier.parse(outputIdentifier);
             if (!input.method().equals("READ") || !target.method().equals("WRITE")) {
                 throw CliException.usage(
-                        "A job reads its input and writes its output; this one would "
-                                + input.method()
-                                + " and "
-                                + target.method()
-                                + ".",
+                        "A job reads its input and writes its output; this one would %s and %s."
+                                .formatted(input.method(), target.method()),
                         "Expected HOST:PORT?READ...?LOCATION and HOST:PORT?WRITE...?LOCATION.");
             }
             UUID id = JobCommandSupport.newId();
@@ -132,11 +129,8 @@ public final class JobCommand {
                 if (!List.of("files", "snap", "source:").contains(name)
                         && !(name.equals("one-file-system") && client.rules().oneFileSystem())) {
                     throw CliException.usage(
-                            "A backup of client "
-                                    + client.name()
-                                    + " does not support the parameter '"
-                                    + name
-                                    + "'; nothing was started.",
+                            "A backup of client %s does not support the parameter '%s'; nothing was started."
+                                    .formatted(client.name(), name),
                             "Write HOST:PORT?READ?FOLDER, with snap, device:NAME or IP:HOST at most. All else is the client's: holdfast client set --help.");
                 }
             }
@@ -153,9 +147,8 @@ public final class JobCommand {
             }
             if (!several.equals(client.parts())) {
                 throw CliException.failed(
-                        "These are not the sources that client "
-                                + client.name()
-                                + " has now; nothing was started.",
+                        "These are not the sources that client %s has now; nothing was started."
+                                .formatted(client.name()),
                         "See: holdfast client show " + client.name() + ".");
             }
             return null;
@@ -186,9 +179,8 @@ public final class JobCommand {
             if (named.isEmpty()
                     && !place.params().stream().allMatch(p -> name(p).equals("files"))) {
                 throw CliException.usage(
-                        "A restore of files does not support the parameter '"
-                                + name(place.params().getLast())
-                                + "'; nothing was started.",
+                        "A restore of files does not support the parameter '%s'; nothing was started."
+                                .formatted(name(place.params().getLast())),
                         "Write HOST:PORT?WRITE?FOLDER, with any of from:PATH, include:PATH, overwrite, dry-run and numeric-owners.");
             }
             String from =
@@ -217,11 +209,8 @@ public final class JobCommand {
                     .filter(Objects::nonNull)
                     .noneMatch(at -> Identifier.parse(at).endpoint().equals(input.endpoint()))) {
                 throw CliException.failed(
-                        "Backup "
-                                + piece.piece()
-                                + " is not kept at "
-                                + input.endpoint()
-                                + "; nothing was started.",
+                        "Backup %s is not kept at %s; nothing was started."
+                                .formatted(piece.piece(), input.endpoint()),
                         "It is at " + piece.location().logical() + ".");
             }
         }

@@ -48,11 +48,8 @@ public final class ReadGrantIssuer {
         }
         needed.ifPresent(grant ->
                 output.note(
-                        "Client "
-                                + reader
-                                + " gets the key to all of this backup of "
-                                + grant.piece().clientName()
-                                + ", whatever part you choose."));
+                        "Client %s gets the key to all of this backup of %s, whatever part you choose."
+                                .formatted(reader, grant.piece().clientName())));
         return needed.isEmpty()
                 ? null
                 : needed.get()

@@ -289,8 +289,7 @@ public final class RestoreCommand extends ApiCommand {
                 .reduce((_, newer) -> newer)
                 .ifPresent(e ->
                         output.note(
-                                "A newer backup, of "
-                                        + CliFormat.time(e.started())
-                                        + ", was made at the lost site. See: holdfast loss-ledger"));
+                                "A newer backup, of %s, was made at the lost site. See: holdfast loss-ledger"
+                                        .formatted(CliFormat.time(e.started()))));
     }
 }

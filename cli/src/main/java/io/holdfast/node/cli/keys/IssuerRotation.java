@@ -96,9 +96,8 @@ final class IssuerRotation {
     static void requireNoMissingNodes(List<String> missing) {
         if (!missing.isEmpty()) {
             throw CliException.refused(
-                    "The CA is not replaced: that needs every node, and "
-                            + String.join(", ", missing)
-                            + " did not confirm.",
+                    "The CA is not replaced: that needs every node, and %s did not confirm."
+                            .formatted(String.join(", ", missing)),
                     "Repeat this when all nodes run. To rotate only the keys of backups now: --keep-ca.");
         }
     }

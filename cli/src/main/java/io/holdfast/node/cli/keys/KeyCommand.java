@@ -163,11 +163,8 @@ public final class KeyCommand {
             UUID domain = DomainKeyResource.of(saved.result().toResource()).domain();
             output.printSaved(
                     saved.with(new Shown(name, domain, List.of(), true, false)),
-                    "Key "
-                            + name
-                            + " is created. Give it to a client with --domain-key "
-                            + name
-                            + ", in client add or client set.");
+                    "Key %s is created. Give it to a client with --domain-key %s, in client add or client set."
+                            .formatted(name, name));
         }
     }
 

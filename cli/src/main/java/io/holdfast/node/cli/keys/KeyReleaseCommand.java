@@ -46,9 +46,8 @@ public final class KeyReleaseCommand extends ApiCommand {
         int clients = pendingClients(cluster).size();
         if (clients > 0) {
             cluster.note(
-                    "Backups of "
-                            + Counts.of(clients, "client")
-                            + " are stopped until DR has their new keys. To accept the risk instead: holdfast key release");
+                    "Backups of %s are stopped until DR has their new keys. To accept the risk instead: holdfast key release"
+                            .formatted(Counts.of(clients, "client")));
         }
         return clients > 0;
     }
@@ -69,9 +68,8 @@ public final class KeyReleaseCommand extends ApiCommand {
             return ExitCode.DONE;
         }
         String what =
-                "The agents of "
-                        + Counts.of(names.size(), "client")
-                        + " get keys that DR may lack.";
+                "The agents of %s get keys that DR may lack."
+                        .formatted(Counts.of(names.size(), "client"));
         confirmation.require(
                 cluster.context().name(), what + " " + UnprotectedKeyOption.RISK_WARNING, output);
         List<Saved<?>> saved = new ArrayList<>();

@@ -244,18 +244,15 @@ final class KeyRotateCommand extends ApiCommand {
                             folder, passphrase, InstantSource.system(), new SecureRandom());
             if (!opened.chain().isEmpty() || !opened.root().equals(cluster.identity().root())) {
                 throw CliException.usage(
-                        folder
-                                + " is not the root CA of cluster "
-                                + cluster.context().name()
-                                + "; nothing was changed.",
+                        "%s is not the root CA of cluster %s; nothing was changed."
+                                .formatted(folder, cluster.context().name()),
                         "Name the folder root that init made with --root.");
             }
             return opened;
         } catch (WrongPassphrase e) {
             throw CliException.failed(
-                    "The passphrase does not open the root CA in "
-                            + folder
-                            + "; nothing was changed.",
+                    "The passphrase does not open the root CA in %s; nothing was changed."
+                            .formatted(folder),
                     "Give the passphrase from when it went offline with --root-passphrase-file.");
         } finally {
             Arrays.fill(passphrase, '\0');
@@ -274,9 +271,8 @@ final class KeyRotateCommand extends ApiCommand {
                         : "The CA is unchanged: an earlier passphrase and an old MBR may still create an administrator.\n")
                 + (result.revoked().isEmpty()
                         ? ""
-                        : "Revoked, to be added again: "
-                                + String.join(", ", result.revoked())
-                                + "\n")
+                        : "Revoked, to be added again: %s\n"
+                                .formatted(String.join(", ", result.revoked())))
                 + PassphraseCommand.outdatedNodesWarning(result.behind())
                 + "Replace your copies of mbr.json with a node's.\n";
     }

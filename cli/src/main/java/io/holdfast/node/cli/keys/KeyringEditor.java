@@ -67,9 +67,8 @@ final class KeyringEditor {
         Path home = cluster.context().clusterDir();
         if (!new KeyringFolder(home).hasMemberCa()) {
             throw CliException.refused(
-                    "Only an administrator can change passphrases, and there is no issuing CA in "
-                            + ClusterFolderLayout.memberCaFolder(home)
-                            + ".",
+                    "Only an administrator can change passphrases, and there is no issuing CA in %s."
+                            .formatted(ClusterFolderLayout.memberCaFolder(home)),
                     "Use an administrator's context: --context FILE.");
         }
         keys = cluster.write(api -> api.resources(Resource.Type.DOMAIN_KEY.word()));
@@ -108,9 +107,8 @@ final class KeyringEditor {
                 .findFirst()
                 .orElseThrow(() ->
                         CliException.failed(
-                                "There is no key "
-                                        + ClusterFolderCreator.DEFAULT_DOMAIN_KEY
-                                        + "; nothing was changed.",
+                                "There is no key %s; nothing was changed."
+                                        .formatted(ClusterFolderCreator.DEFAULT_DOMAIN_KEY),
                                 "See: holdfast key list."));
     }
 
@@ -219,9 +217,8 @@ final class KeyringEditor {
         Optional<String> name = nameOf(newPassphrase);
         if (name.isPresent()) {
             throw CliException.usage(
-                    "The new passphrase is in use already, as "
-                            + name.get()
-                            + "; nothing was changed.",
+                    "The new passphrase is in use already, as %s; nothing was changed."
+                            .formatted(name.get()),
                     "Choose another one.");
         }
     }

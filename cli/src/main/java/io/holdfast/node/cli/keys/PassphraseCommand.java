@@ -46,10 +46,8 @@ final class PassphraseCommand {
     static String outdatedNodesWarning(List<String> behind) {
         return behind.isEmpty()
                 ? ""
-                : "Not confirmed by "
-                        + String.join(", ", behind)
-                        + ": the earlier passphrases may open the MBR and store there until the node has caught up."
-                        + " See: holdfast key passphrase list\n";
+                : "Not confirmed by %s: the earlier passphrases may open the MBR and store there until the node has caught up. See: holdfast key passphrase list\n"
+                        .formatted(String.join(", ", behind));
     }
 
     /** The option for a passphrase that is to be set. */
@@ -103,13 +101,8 @@ final class PassphraseCommand {
                 List<String> names = List.copyOf(edit.next().keyring().passphrases().keySet());
                 output.printSaved(
                         saved.with(new Changed(edit.name(), names, behind)),
-                        "Passphrase "
-                                + edit.name()
-                                + " is "
-                                + edit.verb()
-                                + ".\n"
-                                + outdatedNodesWarning(behind)
-                                + "Replace your copies of mbr.json with a node's: a copy opens with the passphrases that it was made with.\n");
+                        "Passphrase %s is %s.\n%sReplace your copies of mbr.json with a node's: a copy opens with the passphrases that it was made with.\n"
+                                .formatted(edit.name(), edit.verb(), outdatedNodesWarning(behind)));
                 return behind.isEmpty() ? ExitCode.DONE : ExitCode.INCOMPLETE;
             } finally {
                 Arrays.fill(passphrase, '\0');
@@ -167,9 +160,8 @@ final class PassphraseCommand {
             }
             if (existing.size() >= Keyring.MAX_PASSPHRASES) {
                 throw CliException.refused(
-                        "A cluster has at most "
-                                + Keyring.MAX_PASSPHRASES
-                                + " passphrases; nothing was changed.",
+                        "A cluster has at most %s passphrases; nothing was changed."
+                                .formatted(Keyring.MAX_PASSPHRASES),
                         "Remove one first: holdfast key passphrase remove NAME");
             }
             return new Edit(newPassphrase.applyTo(editor, name), name, "added");

@@ -96,9 +96,8 @@ public final class MethodCommand {
         String unreachableWarning() {
             return unreachableNodes.isEmpty()
                     ? ""
-                    : "! No answer from node "
-                            + String.join(", ", unreachableNodes)
-                            + ": nothing is known of its packages and agents.\n";
+                    : "! No answer from node %s: nothing is known of its packages and agents.\n"
+                            .formatted(String.join(", ", unreachableNodes));
         }
     }
 

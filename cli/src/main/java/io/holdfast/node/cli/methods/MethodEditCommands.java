@@ -145,11 +145,8 @@ final class MethodEditCommands {
                 }
                 if (!file.isSignedBy(repository.trustedKeys(vendor))) {
                     throw CliException.refused(
-                            "Refused "
-                                    + path
-                                    + ": no trusted key of vendor "
-                                    + vendor
-                                    + " has signed it.",
+                            "Refused %s: no trusted key of vendor %s has signed it."
+                                    .formatted(path, vendor),
                             "Ask the vendor. See the keys: holdfast method list");
                 }
                 file.verify();
@@ -171,20 +168,14 @@ final class MethodEditCommands {
             if (item.platforms().stream()
                     .anyMatch(p -> before.findPackage(version, p).isPresent())) {
                 throw CliException.refused(
-                        "The repository has another package of "
-                                + name
-                                + " "
-                                + version
-                                + " for that platform.",
+                        "The repository has another package of %s %s for that platform."
+                                .formatted(name, version),
                         "A changed package needs a higher version.");
             }
             if (before.packages().size() >= MethodRollout.MAX_PACKAGES) {
                 throw CliException.refused(
-                        "Method "
-                                + name
-                                + " has "
-                                + before.packages().size()
-                                + " packages already.",
+                        "Method %s has %s packages already."
+                                .formatted(name, before.packages().size()),
                         "Remove an old one: holdfast method remove " + name + " VERSION");
             }
             MethodRollout rollout = before.withPackage(item);
@@ -226,11 +217,8 @@ final class MethodEditCommands {
                     why = e.getMessage();
                 }
                 lacking.add(
-                        "Node "
-                                + node.node().id()
-                                + " lacks the package ("
-                                + why
-                                + "). It fetches it from another node when it can.");
+                        "Node %s lacks the package (%s). It fetches it from another node when it can."
+                                .formatted(node.node().id(), why));
             }
             return lacking;
         }
@@ -245,12 +233,11 @@ final class MethodEditCommands {
             long offset = 0;
             while (offset < item.bytes()) {
                 progress.show(
-                        "To node "
-                                + id
-                                + ": "
-                                + CliFormat.bytes(offset)
-                                + " of "
-                                + CliFormat.bytes(item.bytes()));
+                        "To node %s: %s of %s"
+                                .formatted(
+                                        id,
+                                        CliFormat.bytes(offset),
+                                        CliFormat.bytes(item.bytes())));
                 String content =
                         Base64.getEncoder().encodeToString(PackageFileStore.readPart(path, offset));
                 long next =
@@ -310,11 +297,8 @@ final class MethodEditCommands {
                                                     "Name one of " + rollout.versions() + "."));
             if (!isNewerThan(wanted, rollout.current())) {
                 throw CliException.refused(
-                        "Every client of "
-                                + name
-                                + " has "
-                                + wanted
-                                + " already, or a higher version.",
+                        "Every client of %s has %s already, or a higher version."
+                                .formatted(name, wanted),
                         "To go back: holdfast method rollback " + name);
             }
             return publishAndPrint(
@@ -397,9 +381,8 @@ final class MethodEditCommands {
                                 + ". "
                                 + (BUILT_IN_METHODS.contains(name)
                                         ? "It continues with what was installed manually."
-                                        : "Clients whose backups need it: "
-                                                + repository.clientsUsing(name).size()
-                                                + ". Its old backups can then be restored only as files."),
+                                        : "Clients whose backups need it: %s. Its old backups can then be restored only as files."
+                                                .formatted(repository.clientsUsing(name).size())),
                         output);
                 return publishAndPrint(
                         repository, rollout.withoutVersions(rollout.versions()), output, "");

@@ -83,11 +83,8 @@ public final class MethodStatementClient {
         Entry entry = requireMethod(name);
         if (entry.signer().isEmpty()) {
             throw CliException.refused(
-                    "The repository entry of method "
-                            + name
-                            + " is no longer valid: "
-                            + entry.problem()
-                            + ".",
+                    "The repository entry of method %s is no longer valid: %s."
+                            .formatted(name, entry.problem()),
                     "Add its packages again: holdfast method add FILE");
         }
         return (MethodRollout) entry.statement();

@@ -135,9 +135,8 @@ final class VendorCommands {
             }
             confirmation.require(
                     cluster.context().name(),
-                    "Every agent will remove the packages of "
-                            + name
-                            + ", and backups that need them will fail.",
+                    "Every agent will remove the packages of %s, and backups that need them will fail."
+                            .formatted(name),
                     output);
             Saved<VendorTrustStatement> saved = repository.trust(name, List.of());
             output.printSaved(
@@ -201,13 +200,8 @@ final class VendorCommands {
                             open.toString(),
                             "fingerprint",
                             fingerprint),
-                    "Keep "
-                            + secret
-                            + " secret, and away from the cluster.\nPublish "
-                            + open
-                            + " and its fingerprint, "
-                            + fingerprint
-                            + ".");
+                    "Keep %s secret, and away from the cluster.\nPublish %s and its fingerprint, %s."
+                            .formatted(secret, open, fingerprint));
         }
     }
 
@@ -280,17 +274,13 @@ final class VendorCommands {
             }
             return printResult(
                     Map.of("file", file.toString(), "sha256", JoinToken.digest(file)),
-                    "Wrote "
-                            + file
-                            + ": "
-                            + manifest.title()
-                            + " of "
-                            + manifest.vendor()
-                            + ", "
-                            + CliFormat.bytes(Files.size(file))
-                            + ". It may access: "
-                            + manifest.describeAccess()
-                            + ".");
+                    "Wrote %s: %s of %s, %s. It may access: %s."
+                            .formatted(
+                                    file,
+                                    manifest.title(),
+                                    manifest.vendor(),
+                                    CliFormat.bytes(Files.size(file)),
+                                    manifest.describeAccess()));
         }
     }
 }

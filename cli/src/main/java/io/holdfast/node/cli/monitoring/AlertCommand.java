@@ -162,9 +162,8 @@ public final class AlertCommand {
                                     .noneMatch(c -> owner.equals(c.info().get("owner"))))
                     .ifPresent(owner ->
                             output.note(
-                                    "No client has the owner '"
-                                            + owner
-                                            + "' yet: until one has, this alert sends nothing."));
+                                    "No client has the owner '%s' yet: until one has, this alert sends nothing."
+                                            .formatted(owner)));
             if (!isGiven() && !AlertSecretCipher.isSecretMissing(resource)) {
                 return change;
             }
@@ -206,11 +205,8 @@ public final class AlertCommand {
                         .map(String::new)
                         .orElseThrow(() ->
                                 CliException.usage(
-                                        "Alert "
-                                                + alert.name()
-                                                + " needs its "
-                                                + what
-                                                + "; nothing was changed.",
+                                        "Alert %s needs its %s; nothing was changed."
+                                                .formatted(alert.name(), what),
                                         "Use --secret-file FILE."));
             }
             if (!Files.isReadable(file) || Files.isDirectory(file)) {
@@ -248,10 +244,8 @@ public final class AlertCommand {
                             chain.getFirst().getPublicKey());
                 } catch (CertificateException e) {
                     throw new IOException(
-                            "No secret is encrypted for the certificate of node "
-                                    + view.holder()
-                                    + ": "
-                                    + e.getMessage(),
+                            "No secret is encrypted for the certificate of node %s: %s"
+                                    .formatted(view.holder(), e.getMessage()),
                             e);
                 }
             }

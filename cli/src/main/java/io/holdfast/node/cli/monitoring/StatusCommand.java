@@ -65,9 +65,8 @@ public final class StatusCommand extends ApiCommand {
                         ? backlog + "time to catch up unknown: " + link.unknown()
                         : link.caughtUpAt() == null
                                 ? "caught up"
-                                : backlog
-                                        + "will have caught up at about "
-                                        + CliFormat.time(link.caughtUpAt());
+                                : "%swill have caught up at about %s"
+                                        .formatted(backlog, CliFormat.time(link.caughtUpAt()));
         return "Link to " + link.to() + limit + ": " + state + "\n";
     }
 
@@ -81,9 +80,8 @@ public final class StatusCommand extends ApiCommand {
                             .anyMatch(m -> m.reachable() && m.site().equals(status.activeSite()));
             return heard
                     ? "Nothing needs attention.\n"
-                    : "Site "
-                            + status.activeSite()
-                            + ", which is active, did not answer just now: try again in ten seconds.\n";
+                    : "Site %s, which is active, did not answer just now: try again in ten seconds.\n"
+                            .formatted(status.activeSite());
         }
         StringBuilder text = new StringBuilder();
         // Do not report an unreachable agent again if a failed backup already does.

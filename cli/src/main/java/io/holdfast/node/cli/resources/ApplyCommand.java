@@ -119,10 +119,8 @@ public final class ApplyCommand extends ApiCommand {
         if (plan.isEmpty()) {
             output.result(
                     new Shown(List.of(), plan.others(), emptyForecast()),
-                    "Nothing to change: the configuration matches "
-                            + name
-                            + ".\n"
-                            + describeUnlisted(plan));
+                    "Nothing to change: the configuration matches %s.\n%s"
+                            .formatted(name, describeUnlisted(plan)));
             return ExitCode.DONE;
         }
         ChangeImpactPrinter impact = ChangeImpactPrinter.of(cluster, plan.toRequest());
@@ -288,24 +286,16 @@ public final class ApplyCommand extends ApiCommand {
                                 + " are listed there. Existing ones stay in their catalog until they expire, and can be restored as before.");
             } else if (atDr && field.after().isEmpty()) {
                 lines.add(
-                        "Client "
-                                + name
-                                + " has no DR address: after a failover, its backups are SUSPENDED unless DR can reach it.");
+                        "Client %s has no DR address: after a failover, its backups are SUSPENDED unless DR can reach it."
+                                .formatted(name));
             } else if (atDr && field.before().isEmpty()) {
                 lines.add(
-                        "The agent of "
-                                + name
-                                + " at DR needs keys: holdfast client enrol "
-                                + name
-                                + " --site dr");
+                        "The agent of %s at DR needs keys: holdfast client enrol %s --site dr"
+                                .formatted(name, name));
             } else if (atDr || field.key().equals("address")) {
                 lines.add(
-                        "Configure the agent of "
-                                + name
-                                + (atDr ? " at DR" : "")
-                                + " to listen at "
-                                + field.after()
-                                + " (\"listen\" in its agent.json), then restart it.");
+                        "Configure the agent of %s%s to listen at %s (\"listen\" in its agent.json), then restart it."
+                                .formatted(name, atDr ? " at DR" : "", field.after()));
             }
         }
         return lines;
@@ -320,9 +310,8 @@ public final class ApplyCommand extends ApiCommand {
         }
         return lines.stream().limit(MAX_LINES_SHOWN).collect(Collectors.joining("\n"))
                 + (lines.size() > MAX_LINES_SHOWN
-                        ? "\nAnd "
-                                + CliFormat.count(lines.size() - MAX_LINES_SHOWN)
-                                + " more of these."
+                        ? "\nAnd %s more of these."
+                                .formatted(CliFormat.count(lines.size() - MAX_LINES_SHOWN))
                         : "");
     }
 

@@ -289,11 +289,8 @@ public final class ResourceCommandFactory {
         public int run(ClusterClient cluster, CommandOutput output) throws IOException {
             if (fetchAll(cluster).stream().anyMatch(r -> r.name().equals(name))) {
                 throw CliException.failed(
-                        "There is already "
-                                + typeWithArticle()
-                                + " "
-                                + name
-                                + "; nothing was changed.",
+                        "There is already %s %s; nothing was changed."
+                                .formatted(typeWithArticle(), name),
                         "To change it: holdfast " + kind.type().word() + " set " + name + " ...");
             }
             ApplyPlan.Change change =

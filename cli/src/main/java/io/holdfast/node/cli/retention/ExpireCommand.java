@@ -61,10 +61,8 @@ public final class ExpireCommand extends ApiCommand {
         String what =
                 client == null
                         ? named + (pieces.size() == 1 ? " is" : " are")
-                        : (pieces.isEmpty() ? "All" : named + ", and all")
-                                + " backups of client "
-                                + client
-                                + " that the active site does not list are";
+                        : "%s backups of client %s that the active site does not list are"
+                                .formatted(pieces.isEmpty() ? "All" : named + ", and all", client);
         confirmation.require(cluster.context().name(), what + " to expire.", output);
         Saved<List<ExpiryView>> saved =
                 cluster.write(api ->

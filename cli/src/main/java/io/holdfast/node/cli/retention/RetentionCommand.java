@@ -106,9 +106,8 @@ public final class RetentionCommand {
                         .append(
                                 dueAtOne == 0
                                         ? ""
-                                        : ", "
-                                                + CliFormat.count(dueAtOne)
-                                                + " of the others at one site")
+                                        : ", %s of the others at one site"
+                                                .formatted(CliFormat.count(dueAtOne)))
                         .append(". Each of them: --pieces\n");
             }
             output.result(view, text.toString());
@@ -209,10 +208,8 @@ public final class RetentionCommand {
             }
             confirmation.require(
                     cluster.context().name(),
-                    "Backups that '"
-                            + kept
-                            + "' does not keep expire in a week (undeleteSeconds in node.yml),"
-                            + " unless it is changed back.",
+                    "Backups that '%s' does not keep expire in a week (undeleteSeconds in node.yml), unless it is changed back."
+                            .formatted(kept),
                     output);
             Saved<ResourceView> stored = cluster.write(api -> api.putResource(changed));
             output.printSaved(

@@ -97,9 +97,8 @@ public record BackupSelection(PieceView piece, String path, List<String> remarks
         BackupSelection any = find(cluster, text, at);
         if (!any.isNamedByClient(text)) {
             throw CliException.usage(
-                    "--last-clean selects one of a client's backups, but "
-                            + text
-                            + " is already a specific backup.",
+                    "--last-clean selects one of a client's backups, but %s is already a specific backup."
+                            .formatted(text),
                     "Omit it, or name CLIENT:/PATH.");
         }
         String[] parts = text.split(":", 2);
@@ -116,9 +115,8 @@ public record BackupSelection(PieceView piece, String path, List<String> remarks
     public static BackupSelection ofExplicitId(PieceView piece, String text, @Nullable String at) {
         if (at != null) {
             throw CliException.usage(
-                    "--at selects one of a client's backups, but "
-                            + text
-                            + " is already a specific backup.",
+                    "--at selects one of a client's backups, but %s is already a specific backup."
+                            .formatted(text),
                     "Omit it, or name CLIENT:/PATH.");
         }
         return new BackupSelection(piece, "");
@@ -142,11 +140,8 @@ public record BackupSelection(PieceView piece, String path, List<String> remarks
                 .flatMap(id -> ifFound(() -> cluster.read(api -> api.piece(id))))
                 .orElseThrow(() ->
                         CliException.failed(
-                                "Job "
-                                        + job.id()
-                                        + " is "
-                                        + job.state()
-                                        + ", and no backup of it is listed.",
+                                "Job %s is %s, and no backup of it is listed."
+                                        .formatted(job.id(), job.state()),
                                 "See: holdfast backups --client " + job.clientName() + "."));
     }
 
@@ -313,9 +308,8 @@ public record BackupSelection(PieceView piece, String path, List<String> remarks
                             case PARTIAL -> "it is only of " + String.join(", ", backup.sources());
                             case NOT_CLEAN -> "it is " + backup.facts().label().word();
                             case UNCONFIRMED ->
-                                    "it is unconfirmed, since its machine ("
-                                            + backup.facts().machineName()
-                                            + ") was not in service";
+                                    "it is unconfirmed, since its machine (%s) was not in service"
+                                            .formatted(backup.facts().machineName());
                             case ENDING -> "it was expired manually";
                         });
     }
@@ -370,11 +364,8 @@ public record BackupSelection(PieceView piece, String path, List<String> remarks
     /** Prints which backup was selected, and its warnings. */
     public void print(CommandOutput output) {
         output.note(
-                "From the backup of "
-                        + CliFormat.time(piece.backupTime())
-                        + ", id "
-                        + piece.piece()
-                        + ".");
+                "From the backup of %s, id %s."
+                        .formatted(CliFormat.time(piece.backupTime()), piece.piece()));
         warnings().forEach(output::note);
     }
 
@@ -384,11 +375,8 @@ public record BackupSelection(PieceView piece, String path, List<String> remarks
         List<String> warnings = new ArrayList<>();
         if (!facts.isClean()) {
             warnings.add(
-                    "That backup is "
-                            + facts.label().explained()
-                            + ". To restore the last clean one: holdfast restore "
-                            + piece.clientName()
-                            + " --last-clean --target DIR");
+                    "That backup is %s. To restore the last clean one: holdfast restore %s --last-clean --target DIR"
+                            .formatted(facts.label().explained(), piece.clientName()));
         }
         if (queryFor(absolutePath()).isUnconfirmed(facts)) {
             warnings.add("That backup is " + BackupLabel.UNCONFIRMED.explained() + ".");

@@ -32,9 +32,8 @@ public final class PitrBackupSelector {
                 newest.namedSource()
                         .orElseThrow(() ->
                                 CliException.usage(
-                                        "--until replays database logs, but "
-                                                + text
-                                                + " is not a database.",
+                                        "--until replays database logs, but %s is not a database."
+                                                .formatted(text),
                                         "Name one, as db1:mariadb://shop, or choose a backup with --at."));
         if (!newest.isNamedByClient(text)) {
             return newest;

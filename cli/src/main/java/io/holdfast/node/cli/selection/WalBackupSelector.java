@@ -259,9 +259,8 @@ final class WalBackupSelector {
         if (job.state() == JobView.State.OPEN && moment.filter(oldest::isAfter).isEmpty()) {
             if (dryRun) {
                 String real =
-                        "A real restore first ends job "
-                                + job.id()
-                                + ", to get the WAL that it has stored.";
+                        "A real restore first ends job %s, to get the WAL that it has stored."
+                                .formatted(job.id());
                 if (moment.isPresent() || newest().isEmpty()) {
                     throw CliException.failed(
                             "No listed backup has that moment yet, so it cannot be previewed.",

@@ -320,10 +320,8 @@ final class BucketCommands {
                                             .orElse(""),
                                     found.record()
                                             .map(at ->
-                                                    "Its copy of the cluster state is from "
-                                                            + formatTime(at)
-                                                            + ". Start its node; or, where that is lost: holdfast recover --store "
-                                                            + folder)
+                                                    "Its copy of the cluster state is from %s. Start its node; or, where that is lost: holdfast recover --store %s"
+                                                            .formatted(formatTime(at), folder))
                                             .orElse(
                                                     "It has no copy of the cluster state, so it serves only a cluster that still runs.")));
             return problems.isEmpty() ? ExitCode.DONE : ExitCode.INCOMPLETE;

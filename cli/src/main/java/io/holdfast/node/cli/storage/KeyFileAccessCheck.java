@@ -28,9 +28,8 @@ final class KeyFileAccessCheck {
             throw CliException.refused(
                     "The key would come from %s, but this command runs as %s and the node as %s. Nothing was changed."
                             .formatted(source.description(), caller, nodeUser),
-                    "Put the key into a file and name it with --credentials, or run this as "
-                            + nodeUser
-                            + " in the node's environment.");
+                    "Put the key into a file and name it with --credentials, or run this as %s in the node's environment."
+                            .formatted(nodeUser));
         }
         return Optional.of(
                 "The node finds this key only if it runs as %s with the same environment and home folder. For a systemd service, use --credentials."

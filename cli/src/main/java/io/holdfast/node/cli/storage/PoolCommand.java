@@ -308,10 +308,8 @@ public final class PoolCommand extends ApiCommand {
                                 .collect(Collectors.joining());
         return open.isEmpty()
                 ? text
-                : text
-                        + "\nA member leaves when the backups that may send to it have ended. The oldest that are open:\n"
-                        + String.join("\n", open)
-                        + "\nTo end one: holdfast jobs ID --cancel";
+                : "%s\nA member leaves when the backups that may send to it have ended. The oldest that are open:\n%s\nTo end one: holdfast jobs ID --cancel"
+                        .formatted(text, String.join("\n", open));
     }
 
     /** Adds the {@link #INHERITED_FIELDS} that a new device's options omit. */

@@ -102,11 +102,8 @@ public final class StorageCommand {
             new CommandOutput(spec.commandLine().getOut(), spec.commandLine().getErr(), json)
                     .result(
                             Map.of("node", config.node(), "store", store),
-                            "Node "
-                                    + config.node()
-                                    + " does not wait for store "
-                                    + store
-                                    + ". Start it.\n");
+                            "Node %s does not wait for store %s. Start it.\n"
+                                    .formatted(config.node(), store));
             return ExitCode.DONE;
         }
     }

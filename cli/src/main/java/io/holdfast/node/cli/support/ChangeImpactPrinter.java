@@ -21,29 +21,25 @@ public record ChangeImpactPrinter(ForecastView forecast) {
         forecast.ending()
                 .forEach(e ->
                         lines.add(
-                                Counts.of(e.pieces(), "backup")
-                                        + " of client "
-                                        + e.client()
-                                        + " would expire within two weeks, the oldest from "
-                                        + CliFormat.time(e.oldest())
-                                        + ", the newest from "
-                                        + CliFormat.time(e.newest())
-                                        + "."));
+                                "%s of client %s would expire within two weeks, the oldest from %s, the newest from %s."
+                                        .formatted(
+                                                Counts.of(e.pieces(), "backup"),
+                                                e.client(),
+                                                CliFormat.time(e.oldest()),
+                                                CliFormat.time(e.newest()))));
         forecast.stopped()
                 .forEach(c -> lines.add("Client " + c + " would no longer be backed up."));
         forecast.dropped().forEach(d -> lines.add("New backups would not include " + d + "."));
         forecast.unreachable()
                 .forEach(e ->
                         lines.add(
-                                "After a failover, backups that need "
-                                        + e.split("\\?", 2)[0]
-                                        + " would not run: it would have no DR address."));
+                                "After a failover, backups that need %s would not run: it would have no DR address."
+                                        .formatted(e.split("\\?", 2)[0])));
         forecast.locked()
                 .forEach(p ->
                         lines.add(
-                                "Backups made under policy "
-                                        + p
-                                        + " could not be deleted early, and the lock could never be shortened."));
+                                "Backups made under policy %s could not be deleted early, and the lock could never be shortened."
+                                        .formatted(p)));
         return lines;
     }
 

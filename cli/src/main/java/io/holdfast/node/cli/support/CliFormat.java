@@ -65,12 +65,11 @@ public final class CliFormat {
     public static String rpoRiskSuffix(@Nullable RpoAtRisk risk) {
         return risk == null
                 ? ""
-                : ": RPO at risk since "
-                        + risk.since().toInstant().truncatedTo(ChronoUnit.SECONDS)
-                        + ", "
-                        + Counts.of(risk.changes(), "change")
-                        + ", "
-                        + bytes(risk.bytes());
+                : ": RPO at risk since %s, %s, %s"
+                        .formatted(
+                                risk.since().toInstant().truncatedTo(ChronoUnit.SECONDS),
+                                Counts.of(risk.changes(), "change"),
+                                bytes(risk.bytes()));
     }
 
     /** Formats a file type and permission bits like {@code -rw-r--r--}. */

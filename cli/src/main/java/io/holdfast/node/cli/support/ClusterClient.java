@@ -125,21 +125,15 @@ public final class ClusterClient implements AutoCloseable {
         if (Set.of(PeerIdentity.AGENT, PeerIdentity.STORAGE).contains(tls.identity().role())) {
             // A node would close the connection without explanation, and raise an alarm.
             throw CliException.refused(
-                    "The certificate in "
-                            + context.identity()
-                            + " has role "
-                            + tls.identity().role()
-                            + ", which cannot run commands; nothing was done.",
+                    "The certificate in %s has role %s, which cannot run commands; nothing was done."
+                            .formatted(context.identity(), tls.identity().role()),
                     "Use an operator's context: --context FILE. For a new one: holdfast operator add --help.");
         }
         java.time.Instant end = tls.chain().get(0).getNotAfter().toInstant();
         if (InstantSource.system().instant().isAfter(end)) {
             throw CliException.failed(
-                    "The certificate of operator "
-                            + context.operator()
-                            + " expired at "
-                            + end
-                            + ".",
+                    "The certificate of operator %s expired at %s."
+                            .formatted(context.operator(), end),
                     "Renew it with the passphrase: holdfast certificates renew.");
         }
         return new ClusterClient(context, tls, notices);
@@ -293,11 +287,8 @@ public final class ClusterClient implements AutoCloseable {
             now.save();
         } catch (IOException e) {
             notices.accept(
-                    "The cluster's sites have changed, and "
-                            + now.file()
-                            + " cannot be written ("
-                            + ErrorText.of(e)
-                            + "): with it, a failover may not find site dr.");
+                    "The cluster's sites have changed, and %s cannot be written (%s): with it, a failover may not find site dr."
+                            .formatted(now.file(), ErrorText.of(e)));
         }
     }
 
@@ -406,9 +397,8 @@ public final class ClusterClient implements AutoCloseable {
                 if (!notified) {
                     notices.accept(
                             (elects
-                                            ? "The active site is "
-                                                    + e.mode()
-                                                    + ": it is electing a leader"
+                                            ? "The active site is %s: it is electing a leader"
+                                                    .formatted(e.mode())
                                             : "No node that answers has the cluster state yet")
                                     + ". Waiting for up to "
                                     + ELECTION_TIMEOUT.toSeconds()
@@ -463,11 +453,8 @@ public final class ClusterClient implements AutoCloseable {
         List<NodeHealth> nodes = rankByHealth(context.nodes(site));
         if (nodes.isEmpty()) {
             throw CliException.failed(
-                    "The context of cluster "
-                            + context.name()
-                            + " lists no node of site "
-                            + site.word()
-                            + ".",
+                    "The context of cluster %s lists no node of site %s."
+                            .formatted(context.name(), site.word()),
                     "Name one with --host, or the other site with --site. A cluster of one site has nowhere to fail over to.");
         }
         if (!nodes.get(0).answered()) {
@@ -484,9 +471,8 @@ public final class ClusterClient implements AutoCloseable {
                                             .map(n -> n.rest().toString())
                                             .toList())
                             + ".",
-                    "Start it there: "
-                            + NodeStartHint.startCommand(nodes.getFirst().node().id())
-                            + ".");
+                    "Start it there: %s."
+                            .formatted(NodeStartHint.startCommand(nodes.getFirst().node().id())));
         }
         return nodes.stream().filter(NodeHealth::answered).toList();
     }
@@ -545,9 +531,8 @@ public final class ClusterClient implements AutoCloseable {
                             + "). "
                             + best.getMessage(),
                     distrusted
-                            ? "If that operator was revoked, another one can issue new keys: holdfast operator add "
-                                    + context.operator()
-                                    + "; or name another --context."
+                            ? "If that operator was revoked, another one can issue new keys: holdfast operator add %s; or name another --context."
+                                    .formatted(context.operator())
                             : "Start one: "
                                     + NodeStartHint.startCommand(nodes.getFirst().node().id())
                                     + "; or name another --context. A start takes some seconds.");

@@ -41,9 +41,8 @@ public final class ConfirmationOptions {
                 Terminal.of(command)
                         .orElseThrow(() ->
                                 CliException.usage(
-                                        warning
-                                                + " This needs a confirmation, and there is"
-                                                + " no terminal to ask at.",
+                                        "%s This needs a confirmation, and there is no terminal to ask at."
+                                                .formatted(warning),
                                         "Repeat with --yes."));
         output.note(warning);
         String typed =

@@ -74,22 +74,18 @@ public final class JobCommandSupport {
                 InterruptNotice _ =
                         new InterruptNotice(
                                 progress,
-                                started.kind()
-                                        + " job "
-                                        + started.id()
-                                        + " continues without this command. Check: holdfast jobs "
-                                        + started.id()
-                                        + "; to cancel it: holdfast jobs "
-                                        + started.id()
-                                        + " --cancel")) {
+                                "%s job %s continues without this command. Check: holdfast jobs %s; to cancel it: holdfast jobs %s --cancel"
+                                        .formatted(
+                                                started.kind(),
+                                                started.id(),
+                                                started.id(),
+                                                started.id()))) {
             while (job.state() == JobView.State.OPEN || mayContinue(job, lastContact)) {
                 if (!waitReported && job.progress().phase().startsWith(JobView.Progress.WAITS)) {
                     waitReported = true;
                     progress.note(
-                            "The job "
-                                    + job.progress().phase()
-                                    + ". See: holdfast jobs "
-                                    + job.id());
+                            "The job %s. See: holdfast jobs %s"
+                                    .formatted(job.progress().phase(), job.id()));
                 }
                 progress.show(progressLine(job));
                 try {
@@ -297,9 +293,8 @@ public final class JobCommandSupport {
                                 ? ""
                                 : backup
                                         ? " (" + CliFormat.count(p.filesUnchanged()) + " unchanged)"
-                                        : ", and "
-                                                + CliFormat.count(p.filesUnchanged())
-                                                + " unchanged"));
+                                        : ", and %s unchanged"
+                                                .formatted(CliFormat.count(p.filesUnchanged()))));
         if (backup) {
             appendLine(
                     text,

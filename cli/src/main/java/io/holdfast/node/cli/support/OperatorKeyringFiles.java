@@ -65,11 +65,8 @@ public final class OperatorKeyringFiles {
             }
         } catch (IOException | FormatException | ApiException e) {
             notes.accept(
-                    "The passphrases have changed, and the earlier ones still open "
-                            + folder.home()
-                            + ": "
-                            + ErrorText.of(e)
-                            + ".");
+                    "The passphrases have changed, and the earlier ones still open %s: %s."
+                            .formatted(folder.home(), ErrorText.of(e)));
         }
     }
 
@@ -178,11 +175,8 @@ public final class OperatorKeyringFiles {
                             .getBytes(UTF_8));
         } catch (IOException e) {
             notes.accept(
-                    "The root CA in "
-                            + folder
-                            + " keeps its earlier passphrase: "
-                            + ErrorText.of(e)
-                            + ".");
+                    "The root CA in %s keeps its earlier passphrase: %s."
+                            .formatted(folder, ErrorText.of(e)));
         }
     }
 

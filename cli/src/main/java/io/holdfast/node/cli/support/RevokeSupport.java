@@ -39,9 +39,8 @@ public final class RevokeSupport {
             String enrolCommand) {
         confirmation.require(
                 cluster.context().name(),
-                displayName
-                        + " will be refused by every node, storage and agent,"
-                        + " permanently: a revocation cannot be undone.",
+                "%s will be refused by every node, storage and agent, permanently: a revocation cannot be undone."
+                        .formatted(displayName),
                 output);
         Saved<ResourceView> saved = revoke(cluster, subjects, confirmation.reason());
         output.printSaved(

@@ -21,9 +21,8 @@ public record ShortId(String text) {
         String text = Letters.lower(word);
         if (text.length() < 4 || !UUID_TEMPLATE.startsWith(text.replaceAll("[0-9a-f]", "0"))) {
             throw new CommandLine.TypeConversionException(
-                    "'"
-                            + word
-                            + "' is not an id; expected a UUID as shown by 'backups' and 'jobs', or a prefix of one");
+                    "'%s' is not an id; expected a UUID as shown by 'backups' and 'jobs', or a prefix of one"
+                            .formatted(word));
         }
         return new ShortId(text);
     }

@@ -53,11 +53,8 @@ public record ConfirmationService(ClusterStateStore store, InstantSource clock) 
                 .findFirst()
                 .orElseThrow(() ->
                         ApiException.usage(
-                                "Client "
-                                        + client.name()
-                                        + " has no source '"
-                                        + name
-                                        + "'; nothing was confirmed",
+                                "Client %s has no source '%s'; nothing was confirmed"
+                                        .formatted(client.name(), name),
                                 "Name one of: " + String.join(", ", client.sources())));
     }
 }

@@ -84,9 +84,8 @@ final class FrameFetcher {
         if (!ID_LIST_PATTERN.matcher(text).matches()) {
             throw ApiException.usage(
                     "'ids' is not a list of frame ids",
-                    "Give 1 to "
-                            + PieceApi.FrameRequest.MOST
-                            + " ids of 64 hexadecimal digits, with commas between them");
+                    "Give 1 to %s ids of 64 hexadecimal digits, with commas between them"
+                            .formatted(PieceApi.FrameRequest.MOST));
         }
         return Splitter.on(',')
                 .splitToStream(text)

@@ -95,9 +95,8 @@ public final class GroupRestoreService implements GroupRestoreApi {
                 || job.state() == GroupState.CANCELLING
                 || job.state() == GroupState.CANCELLED) {
             throw ApiException.refused(
-                    "Refused: group restore "
-                            + id
-                            + " was cancelled, has expired, or was not fully prepared",
+                    "Refused: group restore %s was cancelled, has expired, or was not fully prepared"
+                            .formatted(id),
                     "Run the command again");
         }
         if (job.state() == GroupState.PREPARED) {

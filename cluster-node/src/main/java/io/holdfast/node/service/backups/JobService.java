@@ -109,9 +109,8 @@ public final class JobService {
         if (client.view().retired()) {
             throw ApiException.refused(
                     "Refused: client " + client.view().name() + " is retired",
-                    "To back it up again: holdfast client retire "
-                            + client.view().name()
-                            + " --undo");
+                    "To back it up again: holdfast client retire %s --undo"
+                            .formatted(client.view().name()));
         }
         requireNotSuspended(queries, client);
         String level = request.level();
@@ -169,10 +168,8 @@ public final class JobService {
         PolicyResource.GreenAt green = ApiViewFactory.requiredLevel(queries, client.id());
         if (green != PolicyResource.GreenAt.LOCAL) {
             ackWaiter.checkAckPolicy(
-                    "the backup of "
-                            + client.view().name()
-                            + ", whose policy is green at "
-                            + green.word());
+                    "the backup of %s, whose policy is green at %s"
+                            .formatted(client.view().name(), green.word()));
         }
     }
 
@@ -193,9 +190,8 @@ public final class JobService {
                     throw new ApiException(
                             ApiException.Kind.REFUSED,
                             "Refused: " + why,
-                            "Wait for failback, or give it a stand-in: holdfast client enrol "
-                                    + client.view().name()
-                                    + " --dr-address HOST",
+                            "Wait for failback, or give it a stand-in: holdfast client enrol %s --dr-address HOST"
+                                    .formatted(client.view().name()),
                             queries.state().epoch().toString(),
                             "DR",
                             null);

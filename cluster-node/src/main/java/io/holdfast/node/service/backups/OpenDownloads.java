@@ -97,10 +97,8 @@ final class OpenDownloads {
                 || transfersById.values().stream().filter(one -> one.user.equals(user)).count()
                         >= MAX_DOWNLOADS_PER_USER) {
             throw ApiException.refused(
-                    "Too many downloads are running: a person may have "
-                            + MAX_DOWNLOADS_PER_USER
-                            + ", and all together "
-                            + MAX_DOWNLOADS,
+                    "Too many downloads are running: a person may have %s, and all together %s"
+                            .formatted(MAX_DOWNLOADS_PER_USER, MAX_DOWNLOADS),
                     "Try again when one has ended. A cancelled one counts for two more minutes");
         }
         Transfer transfer = new Transfer(user);

@@ -240,18 +240,15 @@ public final class PieceService implements PieceApi, CatalogApi {
             } catch (StatusRuntimeException e) {
                 if (AgentReportTruncator.wrapError(e) instanceof RemoteException.Refused refused) {
                     throw toApiException(
-                            own.view().name()
-                                    + " does not let "
-                                    + reader.view().name()
-                                    + " read its backup",
+                            "%s does not let %s read its backup"
+                                    .formatted(own.view().name(), reader.view().name()),
                             refused);
                 }
             }
         }
         throw ApiException.refused(
-                "No agent of "
-                        + own.view().name()
-                        + " answers, and only these can let another system read its backups",
+                "No agent of %s answers, and only these can let another system read its backups"
+                        .formatted(own.view().name()),
                 "Switch it on. If it is lost, ask the backup team: they can do it with the passphrase");
     }
 
@@ -303,10 +300,8 @@ public final class PieceService implements PieceApi, CatalogApi {
                     request.recursive());
         } catch (StatusRuntimeException e) {
             throw toApiException(
-                    "Agent "
-                            + agent
-                            + " did not list it"
-                            + JobPlanner.singleSiteHint(queries, row.piece()),
+                    "Agent %s did not list it%s"
+                            .formatted(agent, JobPlanner.singleSiteHint(queries, row.piece())),
                     AgentReportTruncator.wrapError(e));
         } finally {
             call.detach(before);

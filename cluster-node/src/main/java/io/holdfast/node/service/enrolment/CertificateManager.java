@@ -442,12 +442,8 @@ public final class CertificateManager implements AutoCloseable {
         Instant now = clock.instant();
         if (Duration.between(revocation.until(), now).abs().compareTo(MAX_CLOCK_SKEW) > 0) {
             throw ApiException.usage(
-                    "Refused a revocation of "
-                            + revocation.until()
-                            + ": at node "
-                            + config.node()
-                            + " it is "
-                            + now,
+                    "Refused a revocation of %s: at node %s it is %s"
+                            .formatted(revocation.until(), config.node(), now),
                     "Set the clocks right, and repeat it");
         }
         Resource resource =

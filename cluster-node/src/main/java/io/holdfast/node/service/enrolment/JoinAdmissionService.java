@@ -329,9 +329,8 @@ public final class JoinAdmissionService implements JoinHandler {
                                 .orElseThrow()
                                 .rest();
                 return Optional.of(
-                        "It has not connected to "
-                                + NodeAddress.dialIn(rest)
-                                + " yet, so there will be no backup. Open that port; the agent's log says more");
+                        "It has not connected to %s yet, so there will be no backup. Open that port; the agent's log says more"
+                                .formatted(NodeAddress.dialIn(rest)));
             }
             LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(100));
         }

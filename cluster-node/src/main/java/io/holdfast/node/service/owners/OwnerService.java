@@ -259,12 +259,10 @@ public final class OwnerService implements OwnerApi {
                 || !judgement.comment().strip().equals(Writing.plain(judgement.comment()))
                 || !test.equals(restoreTest(test.job()))) {
             throw refused(
-                    "it does not match the recorded result of test "
-                            + test.job()
-                            + ", or the comment is too long or has control characters",
-                    "Load the test again; a comment has "
-                            + Judgement.MOST_CHARS
-                            + " characters at most");
+                    "it does not match the recorded result of test %s, or the comment is too long or has control characters"
+                            .formatted(test.job()),
+                    "Load the test again; a comment has %s characters at most"
+                            .formatted(Judgement.MOST_CHARS));
         }
         if (judgement.satisfied() && !(test.result().succeeded() && test.whole())) {
             throw refused(

@@ -97,9 +97,8 @@ final class OwnerSubmissionService {
                 || !answer.ids().stream()
                         .allMatch(id -> ClientOwnership.owns(state, caller(), id))) {
             throw ApiException.forbidden(
-                    "Refused: owners answer for their own clients, "
-                            + OwnerApi.Acknowledgement.MOST
-                            + " at a time",
+                    "Refused: owners answer for their own clients, %s at a time"
+                            .formatted(OwnerApi.Acknowledgement.MOST),
                     "Ask them to use the portal");
         }
         for (UUID id : answer.ids()) {
@@ -153,11 +152,8 @@ final class OwnerSubmissionService {
                 || requested.keepYears() < 1
                 || requested.keepYears() > Settings.MOST_YEARS) {
             throw usageError(
-                    "Reminders come every 1 to "
-                            + Settings.MOST_REMIND_DAYS
-                            + " days or never, and statistics stay for 1 to "
-                            + Settings.MOST_YEARS
-                            + " years",
+                    "Reminders come every 1 to %s days or never, and statistics stay for 1 to %s years"
+                            .formatted(Settings.MOST_REMIND_DAYS, Settings.MOST_YEARS),
                     "Choose again");
         }
         OwnerPortalData.Preferences old = OwnerPortalData.settings(state, account);

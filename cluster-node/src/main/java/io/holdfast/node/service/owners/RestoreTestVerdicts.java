@@ -263,10 +263,8 @@ public final class RestoreTestVerdicts {
                     signatureProblem(verdict, judgement, signed));
         } catch (CertificateException | JsonProcessingException | FormatException e) {
             throw ApiException.failed(
-                    "Verdict "
-                            + verdict.id()
-                            + " in the cluster state cannot be read: "
-                            + e.getMessage(),
+                    "Verdict %s in the cluster state cannot be read: %s"
+                            .formatted(verdict.id(), e.getMessage()),
                     "A node may be compromised. Tell an administrator");
         }
     }

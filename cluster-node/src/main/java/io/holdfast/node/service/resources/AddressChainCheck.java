@@ -31,9 +31,8 @@ public final class AddressChainCheck {
                 .map(address ->
                         new ForecastView.Refusal(
                                 "address " + address,
-                                "Address "
-                                        + address
-                                        + " would be a DR address, and be mapped to another one",
+                                "Address %s would be a DR address, and be mapped to another one"
+                                        .formatted(address),
                                 "Use each address either at local or at DR; see: " + LIST_COMMAND));
     }
 

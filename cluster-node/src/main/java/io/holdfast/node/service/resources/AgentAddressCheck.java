@@ -58,10 +58,8 @@ final class AgentAddressCheck {
                         clientsByAddress.getOrDefault(a, List.of()).stream()
                                 .filter(other -> !other.id().equals(client.id()))
                                 .map(other ->
-                                        "address "
-                                                + a
-                                                + " is already used by client "
-                                                + other.name()))
+                                        "address %s is already used by client %s"
+                                                .formatted(a, other.name())))
                 .findFirst()
                 .or(() ->
                         Optional.ofNullable(client.info().get("address"))
@@ -70,11 +68,8 @@ final class AgentAddressCheck {
                                                 && addressesOf(client).contains(a)
                                                 && movedNodesByAddress.containsKey(a))
                                 .map(a ->
-                                        "address "
-                                                + a
-                                                + " still stands for node "
-                                                + movedNodesByAddress.get(a)
-                                                + ", which has moved; use another port"));
+                                        "address %s still stands for node %s, which has moved; use another port"
+                                                .formatted(a, movedNodesByAddress.get(a))));
     }
 
     private static Set<String> addressesOf(Resource client) {

@@ -86,11 +86,8 @@ public final class DestructiveChanges {
             Resource next = ResourceService.validate(view);
             if (!written.add(next.id())) {
                 throw ApiException.usage(
-                        "Refused: "
-                                + view.type()
-                                + " "
-                                + view.name()
-                                + " is written twice in one request",
+                        "Refused: %s %s is written twice in one request"
+                                .formatted(view.type(), view.name()),
                         "Send only its final state");
             }
             boolean replans =

@@ -92,20 +92,14 @@ public final class ProtectionDowngradeFinder {
                     .filter(person -> ClientOwnership.ownerAccount(state, person).isEmpty())
                     .forEach(person ->
                             lines.add(
-                                    "Owner "
-                                            + owner.name()
-                                            + ": "
-                                            + person
-                                            + " is not a user of the role data-owner, and cannot sign in for it."));
+                                    "Owner %s: %s is not a user of the role data-owner, and cannot sign in for it."
+                                            .formatted(owner.name(), person)));
         }
         for (Client client : queries.clients()) {
             if (state.resource(Resource.Type.OWNER, client.view().owner()).isEmpty()) {
                 lines.add(
-                        "Client "
-                                + client.view().name()
-                                + ": there is no owner "
-                                + client.view().owner()
-                                + ", so nobody sees it in the portal.");
+                        "Client %s: there is no owner %s, so nobody sees it in the portal."
+                                .formatted(client.view().name(), client.view().owner()));
             }
         }
         return lines;
@@ -128,9 +122,8 @@ public final class ProtectionDowngradeFinder {
         }
         if (next.greenAt().compareTo(old.greenAt()) < 0) {
             found.add(
-                    "a backup is green at "
-                            + next.greenAt().word()
-                            + ", before the other site has its data");
+                    "a backup is green at %s, before the other site has its data"
+                            .formatted(next.greenAt().word()));
         }
         if (!next.locksAllOf(old)) {
             found.add("new backups are no longer locked " + old.lockText());

@@ -383,9 +383,8 @@ public final class ResourceService implements ResourceApi {
                 .ifPresent(client -> {
                     String name = client.view().name();
                     throw ApiException.refused(
-                            "Refused: client '"
-                                    + name
-                                    + "' cannot be removed: its backups need it until they have expired",
+                            "Refused: client '%s' cannot be removed: its backups need it until they have expired"
+                                    .formatted(name),
                             "Retire it: holdfast client retire " + name);
                 });
         findResource(queries.state(), id)

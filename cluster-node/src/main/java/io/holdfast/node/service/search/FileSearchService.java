@@ -179,9 +179,8 @@ public final class FileSearchService implements FindApi {
         if (selected.size() > JobTickets.MAX_PIECES) {
             selected = selected.subList(0, JobTickets.MAX_PIECES);
             leftOut.add(
-                    "Only its newest "
-                            + selected.size()
-                            + " backups were searched. For an older one, name its time");
+                    "Only its newest %s backups were searched. For an older one, name its time"
+                            .formatted(selected.size()));
         }
         leftOut.forEach(why -> results.addGap(name, Cause.LEFT_OUT, why));
         if (selected.isEmpty()) {
@@ -221,11 +220,11 @@ public final class FileSearchService implements FindApi {
             results.addGap(
                     name,
                     Cause.SILENT,
-                    "Its agent at "
-                            + own
-                            + " does not answer"
-                            + other.map(standIn -> ", nor its stand-in at " + standIn).orElse("")
-                            + ". Start it, or search without it: holdfast find --no-agent (needs the passphrase)");
+                    "Its agent at %s does not answer%s. Start it, or search without it: holdfast find --no-agent (needs the passphrase)"
+                            .formatted(
+                                    own,
+                                    other.map(standIn -> ", nor its stand-in at " + standIn)
+                                            .orElse("")));
         }
     }
 
@@ -303,9 +302,8 @@ public final class FileSearchService implements FindApi {
                 .keySet()
                 .forEach(server ->
                         leftOut.accept(
-                                "Catalog "
-                                        + server
-                                        + " does not answer: what it lists was not searched"));
+                                "Catalog %s does not answer: what it lists was not searched"
+                                        .formatted(server)));
         return asked.found().stream()
                 .map(CatalogPiece::row)
                 .filter(row ->

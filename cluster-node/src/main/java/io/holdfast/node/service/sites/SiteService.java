@@ -160,10 +160,8 @@ public record SiteService(
                 .or(() -> siteDriver.switchProgress(operation))
                 .orElseThrow(() ->
                         ApiException.notFound(
-                                "Node "
-                                        + nodeId
-                                        + " was not asked for a failover or switchover "
-                                        + operation,
+                                "Node %s was not asked for a failover or switchover %s"
+                                        .formatted(nodeId, operation),
                                 "See: holdfast status"));
     }
 
@@ -191,11 +189,8 @@ public record SiteService(
                         .orElseThrow(() ->
                                 new ApiException(
                                         ApiException.Kind.REFUSED,
-                                        "Refused a rehearsal: no node of the passive site "
-                                                + passive.word()
-                                                + " with the roles "
-                                                + SANDBOX_ROLES
-                                                + " answers",
+                                        "Refused a rehearsal: no node of the passive site %s with the roles %s answers"
+                                                .formatted(passive.word(), SANDBOX_ROLES),
                                         mbr.has(passive)
                                                 ? "Start it there; see: holdfast status"
                                                 : "First: holdfast site add dr --host HOST",

@@ -335,10 +335,8 @@ public final class StatusService {
         return answers.keySet().stream()
                 .filter(who -> !alive.contains(who))
                 .map(who ->
-                        who
-                                + " of site "
-                                + site.word()
-                                + " DOES NOT ANSWER: no backup or restore that needs it would work. Start it, or correct its address; see: holdfast replication list")
+                        "%s of site %s DOES NOT ANSWER: no backup or restore that needs it would work. Start it, or correct its address; see: holdfast replication list"
+                                .formatted(who, site.word()))
                 .toList();
     }
 
@@ -455,23 +453,18 @@ public final class StatusService {
         state.abandonedSite()
                 .ifPresent(a ->
                         notes.add(
-                                "Site "
-                                        + a.site().word()
-                                        + " is abandoned since "
-                                        + Moment.of(a.timeMicros()).iso()
-                                        + ": after the undo period (undeleteSeconds in node.yml),"
-                                        + " expired data is deleted without waiting for it"));
+                                "Site %s is abandoned since %s: after the undo period (undeleteSeconds in node.yml), expired data is deleted without waiting for it"
+                                        .formatted(
+                                                a.site().word(), Moment.of(a.timeMicros()).iso())));
         PoolQueries.all(state).stream()
                 .filter(pool -> !pool.state().equals("steady"))
                 .forEach(pool ->
                         notes.add(
-                                "The pool at "
-                                        + pool.storage()
-                                        + " is "
-                                        + pool.state()
-                                        + ", to have "
-                                        + String.join(", ", pool.goal().nodes())
-                                        + " as members; see: holdfast storage pool"));
+                                "The pool at %s is %s, to have %s as members; see: holdfast storage pool"
+                                        .formatted(
+                                                pool.storage(),
+                                                pool.state(),
+                                                String.join(", ", pool.goal().nodes()))));
         notes.addAll(PoolGridStatus.notes(PoolQueries.all(state), stores));
         notes.addAll(JobDrainPlanner.statusLines(StateQueries.of(state)));
         MachineHealthChecks.takeoverNote(StateQueries.of(state)).ifPresent(notes::add);

@@ -76,11 +76,8 @@ public final class AgentJoinCommand {
         }
 
         public String toDisplayText() {
-            return "The agent of client "
-                    + client
-                    + " has joined.\n"
-                    + runInfo
-                    + problem.map(p -> "\n! " + p).orElse("");
+            return "The agent of client %s has joined.\n%s%s"
+                    .formatted(client, runInfo, problem.map(p -> "\n! " + p).orElse(""));
         }
 
         public int exitCode() {
@@ -245,13 +242,8 @@ public final class AgentJoinCommand {
             return Optional.of(AgentConfig.load(config).listen())
                     .filter(at -> !at.port().equals(wanted.port()))
                     .map(at ->
-                            "It listens at "
-                                    + at
-                                    + ", and servers connect to port "
-                                    + wanted.requirePort()
-                                    + ". Change 'listen' in "
-                                    + config
-                                    + ", and start it again.");
+                            "It listens at %s, and servers connect to port %s. Change 'listen' in %s, and start it again."
+                                    .formatted(at, wanted.requirePort(), config));
         } catch (AgentConfig.Invalid e) {
             return Optional.ofNullable(e.getMessage());
         }

@@ -106,10 +106,8 @@ final class JoinedAgentStarter {
                 || !awaitReady(() -> systemctl("is-active", unit))) {
             throw startFailure("journalctl -u " + unit);
         }
-        return "It runs as service "
-                + unit
-                + ", also after a reboot. Its log: journalctl -u "
-                + unit;
+        return "It runs as service %s, also after a reboot. Its log: journalctl -u %s"
+                .formatted(unit, unit);
     }
 
     private static boolean systemctl(String verb, String unit)
@@ -238,10 +236,7 @@ final class JoinedAgentStarter {
 
     private IOException startFailure(String logCommand) {
         return new IOException(
-                "The agent in "
-                        + agentDir
-                        + " is enrolled, and does not start. See why: "
-                        + logCommand
-                        + "\nThen run the same command here again.");
+                "The agent in %s is enrolled, and does not start. See why: %s\nThen run the same command here again."
+                        .formatted(agentDir, logCommand));
     }
 }

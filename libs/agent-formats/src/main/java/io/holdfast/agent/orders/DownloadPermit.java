@@ -99,10 +99,8 @@ public record DownloadPermit(UUID piece, String path) {
                                     .orElse(""));
             if (Duration.between(time, agent.clock().instant()).abs().compareTo(REQUEST_TTL) > 0) {
                 throw new GeneralSecurityException(
-                        "it was signed at "
-                                + time
-                                + ", and the client's clock says "
-                                + agent.clock().instant());
+                        "it was signed at %s, and the client's clock says %s"
+                                .formatted(time, agent.clock().instant()));
             }
             JsonView request = new JsonView(Json.parse(order.getRequest().toStringUtf8()), "");
             return new DownloadPermit(request.get("piece").uuid(), request.get("path").string());

@@ -183,9 +183,8 @@ public final class GroupRestoreOrderCrypto {
                     TagRule.choose(rules, tag)
                             .orElseThrow(() ->
                                     new WrongKey(
-                                            "the order: none of its rules fits the tag '"
-                                                    + tag
-                                                    + "'"))
+                                            "the order: none of its rules fits the tag '%s'"
+                                                    .formatted(tag)))
                             .reference();
             ChunkId root = WireCodec.chunkId(references.get(index).getRoot());
             try {

@@ -114,11 +114,7 @@ public final class ReadGrantCrypto {
 
     private static WrongKey invalidGrant(PieceHeader piece, String reason) {
         return new WrongKey(
-                "backup "
-                        + piece.record().piece()
-                        + " of client "
-                        + piece.record().clientName()
-                        + " with the grant that came: "
-                        + reason);
+                "backup %s of client %s with the grant that came: %s"
+                        .formatted(piece.record().piece(), piece.record().clientName(), reason));
     }
 }

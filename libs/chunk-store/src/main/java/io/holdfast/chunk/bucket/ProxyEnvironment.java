@@ -44,10 +44,8 @@ public final class ProxyEnvironment {
                 parse(url)
                         .orElseThrow(() ->
                                 new IOException(
-                                        name
-                                                + " is not of the form http://[USER:PASSWORD@]HOST:PORT. Correct it, or add "
-                                                + server.getHost()
-                                                + " to NO_PROXY")));
+                                        "%s is not of the form http://[USER:PASSWORD@]HOST:PORT. Correct it, or add %s to NO_PROXY"
+                                                .formatted(name, server.getHost()))));
     }
 
     private static Optional<HttpProxy> parse(String url) {

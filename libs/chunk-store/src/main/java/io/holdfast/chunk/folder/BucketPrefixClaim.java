@@ -67,10 +67,8 @@ record BucketPrefixClaim(String owner, long round, int highestSent, String repla
             }
         }
         throw new StoreException.Corrupt(
-                "Refused "
-                        + file
-                        + ": it is gone or damaged. "
-                        + BucketSettingsFile.REBUILD_ADVICE);
+                "Refused %s: it is gone or damaged. %s"
+                        .formatted(file, BucketSettingsFile.REBUILD_ADVICE));
     }
 
     private static Optional<BucketPrefixClaim> parse(byte[] bytes) {

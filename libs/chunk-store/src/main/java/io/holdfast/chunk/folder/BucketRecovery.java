@@ -118,9 +118,8 @@ public final class BucketRecovery {
     static void requireFinished(Path folder) throws StoreException.Corrupt {
         if (Files.exists(folder.resolve(UNFINISHED_MARKER))) {
             throw new StoreException.Corrupt(
-                    "Refused store "
-                            + folder
-                            + ": a fetch of its bucket did not finish. Run it again: holdfast storage fetch --help");
+                    "Refused store %s: a fetch of its bucket did not finish. Run it again: holdfast storage fetch --help"
+                            .formatted(folder));
         }
     }
 
@@ -231,11 +230,8 @@ public final class BucketRecovery {
 
     /** An object that was undeleted by copying, as in Azure, has the time of the copy. */
     private String ignoredObjectsMessage() {
-        return "Objects written after "
-                + asOf
-                + " were ignored: "
-                + ignoredNewerCount
-                + ". If some are recovered copies, fetch without --as-of.";
+        return "Objects written after %s were ignored: %s. If some are recovered copies, fetch without --as-of."
+                .formatted(asOf, ignoredNewerCount);
     }
 
     /** For equal timestamps, the version listed later is the older one. */

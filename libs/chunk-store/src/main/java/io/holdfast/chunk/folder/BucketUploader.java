@@ -294,9 +294,8 @@ public final class BucketUploader {
         }
         if (!claim.tryAcquire(backend.bucket())) {
             throw new IOException(
-                    "Another store, or a newer copy of this one, writes to "
-                            + backend.settings.location()
-                            + ": this one changes nothing there any more");
+                    "Another store, or a newer copy of this one, writes to %s: this one changes nothing there any more"
+                            .formatted(backend.settings.location()));
         }
         hasObjectLock = backend.bucket().hasObjectLock();
         lastClaimCheck = clock.instant();
@@ -336,9 +335,8 @@ public final class BucketUploader {
         for (int pack : backlog.openPacks()) {
             if (open.contains(pack) && pack < backend.packs().last()) {
                 throw new IOException(
-                        backend.indexName(pack)
-                                + " could not be written, and later packs wait for it:"
-                                + " free up space on the disk, and restart the node");
+                        "%s could not be written, and later packs wait for it: free up space on the disk, and restart the node"
+                                .formatted(backend.indexName(pack)));
             }
         }
     }
@@ -375,9 +373,8 @@ public final class BucketUploader {
             }
             if (!lockQueue.planOrDefer(pack, this::requestLock)) {
                 eventListener.accept(
-                        "A backup in pack "
-                                + pack
-                                + " gets its locks in the bucket late: its manifest is very large, or has to be read from there");
+                        "A backup in pack %s gets its locks in the bucket late: its manifest is very large, or has to be read from there"
+                                .formatted(pack));
             }
         }
         PackLocationMap.Parsed before = readMapAndIndex(pack);

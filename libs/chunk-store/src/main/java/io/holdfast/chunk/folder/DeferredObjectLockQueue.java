@@ -43,9 +43,8 @@ final class DeferredObjectLockQueue {
                 Files.exists(file) ? Files.readAllLines(file, ISO_8859_1) : List.<String>of()) {
             if (!line.matches("[0-9]{1,9}")) {
                 throw new StoreException.Corrupt(
-                        "Refused "
-                                + file
-                                + ": it is damaged. Delete it, and make a new backup of each client under a lock");
+                        "Refused %s: it is damaged. Delete it, and make a new backup of each client under a lock"
+                                .formatted(file));
             }
             packs.add(Integer.parseInt(line));
         }

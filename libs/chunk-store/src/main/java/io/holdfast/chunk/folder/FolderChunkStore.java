@@ -509,10 +509,8 @@ public final class FolderChunkStore implements CollectableStore {
                 at.endPosition(),
                 at.damaged()
                         ? Optional.of(
-                                "damaged in "
-                                        + backend.packName(at.pack())
-                                        + " at offset "
-                                        + at.offset())
+                                "damaged in %s at offset %s"
+                                        .formatted(backend.packName(at.pack()), at.offset()))
                         : Optional.empty());
     }
 

@@ -542,10 +542,8 @@ final class FolderGcExecutor {
         return PackIndexFile.parse(backend.index(pack), file)
                 .orElseThrow(() ->
                         new StoreException.Corrupt(
-                                "Index "
-                                        + file
-                                        + " is damaged; open the store again to rebuild it, then"
-                                        + " sweep"));
+                                "Index %s is damaged; open the store again to rebuild it, then sweep"
+                                        .formatted(file)));
     }
 
     /** Punches holes for the unindexed ranges if they make up at least a fifth of the pack. */

@@ -127,11 +127,8 @@ final class PackFormat {
         int version = in.getInt(4);
         if (version != VERSION) {
             throw new StoreException.Corrupt(
-                    "Refused pack "
-                            + file
-                            + ": version "
-                            + version
-                            + " is unknown here; open it with the program that wrote it");
+                    "Refused pack %s: version %s is unknown here; open it with the program that wrote it"
+                            .formatted(file, version));
         }
         return Optional.of(
                 new Header(new UUID(in.getLong(8), in.getLong(16)), in.getLong(24), in.getInt(32)));

@@ -92,11 +92,8 @@ final class PackIndexFile {
         int version = in.getInt();
         if (version != VERSION) {
             throw new StoreException.Corrupt(
-                    "Refused pack index "
-                            + file
-                            + ": version "
-                            + version
-                            + " is unknown here; delete it to rebuild it from its pack");
+                    "Refused pack index %s: version %s is unknown here; delete it to rebuild it from its pack"
+                            .formatted(file, version));
         }
         UUID incarnation = new UUID(in.getLong(), in.getLong());
         long sequence = in.getLong();

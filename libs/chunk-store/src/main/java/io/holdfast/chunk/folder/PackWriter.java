@@ -275,11 +275,8 @@ final class PackWriter {
     /** For a failure that changed nothing, such as too many open files. */
     private static StoreException retryableError(String action, IOException e) {
         return new StoreException.Full(
-                "Could not "
-                        + action
-                        + ": "
-                        + e.getMessage()
-                        + ". Nothing acknowledged is lost; send again",
+                "Could not %s: %s. Nothing acknowledged is lost; send again"
+                        .formatted(action, e.getMessage()),
                 e);
     }
 
@@ -287,11 +284,8 @@ final class PackWriter {
     private StoreException handleWriteError(String action, IOException e) {
         if (PackBackend.isFull(e)) {
             return new StoreException.Full(
-                    "Refused to "
-                            + action
-                            + ": no space left in "
-                            + folder
-                            + ". Nothing acknowledged is lost; free space and send again",
+                    "Refused to %s: no space left in %s. Nothing acknowledged is lost; free space and send again"
+                            .formatted(action, folder),
                     e);
         }
         return fail(action, e);
@@ -420,11 +414,8 @@ final class PackWriter {
             }
             if (!rolledPacks.isEmpty()) {
                 throw new StoreException.Full(
-                        "Refused to sweep "
-                                + folder
-                                + ": the index of "
-                                + rolledPacks.getFirst().name
-                                + " could not be written. Free some space and sweep again",
+                        "Refused to sweep %s: the index of %s could not be written. Free some space and sweep again"
+                                .formatted(folder, rolledPacks.getFirst().name),
                         new IOException("no index for pack " + rolledPacks.getFirst().sequence));
             }
         } finally {
@@ -482,13 +473,8 @@ final class PackWriter {
             }
         }
         return new StoreException.Failed(
-                "Could not "
-                        + action
-                        + ": "
-                        + e.getMessage()
-                        + ". What was not acknowledged is lost; the store "
-                        + folder
-                        + " takes no more frames until it is opened again",
+                "Could not %s: %s. What was not acknowledged is lost; the store %s takes no more frames until it is opened again"
+                        .formatted(action, e.getMessage(), folder),
                 e);
     }
 
@@ -518,11 +504,8 @@ final class PackWriter {
             checkIndexFailure();
             if (failure != null) {
                 throw new StoreException.Failed(
-                        "Refused to write to store "
-                                + folder
-                                + ": writing failed before ("
-                                + failure.getMessage()
-                                + "). Check the disk and open the store again",
+                        "Refused to write to store %s: writing failed before (%s). Check the disk and open the store again"
+                                .formatted(folder, failure.getMessage()),
                         failure);
             }
         } finally {

@@ -30,13 +30,8 @@ final class StoreIdentityFile {
                 || !lines[0].equals(FIRST_LINE)
                 || !lines[1].startsWith(INCARNATION_PREFIX)) {
             throw new StoreException.Corrupt(
-                    "Refused store "
-                            + folder
-                            + ": its file STORE is not '"
-                            + FIRST_LINE
-                            + "' and '"
-                            + INCARNATION_PREFIX
-                            + "UUID'; if it is damaged, delete it: the packs name the incarnation");
+                    "Refused store %s: its file STORE is not '%s' and '%sUUID'; if it is damaged, delete it: the packs name the incarnation"
+                            .formatted(folder, FIRST_LINE, INCARNATION_PREFIX));
         }
         try {
             return Optional.of(UUID.fromString(lines[1].substring(INCARNATION_PREFIX.length())));

@@ -48,9 +48,8 @@ public final class StoreReader implements Closeable {
         StoreStartupScan scan = StoreStartupScan.scan(folder, backend);
         if (scan.incarnation().isEmpty()) {
             throw new IOException(
-                    "There is no chunk store at "
-                            + folder
-                            + ". Mount its disk, and name the folder that has the file STORE.");
+                    "There is no chunk store at %s. Mount its disk, and name the folder that has the file STORE."
+                            .formatted(folder));
         }
         IndexRunManager runs = new IndexRunManager(folder, scan.incarnation().get(), null, _ -> {});
         this.index = new ChunkIndex(runs, backend, TABLE_FRAMES);

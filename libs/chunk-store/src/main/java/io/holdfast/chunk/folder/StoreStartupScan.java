@@ -96,10 +96,8 @@ final class StoreStartupScan {
         }
         if (found.incarnation.isEmpty() && !found.packs.isEmpty()) {
             throw new StoreException.Corrupt(
-                    "Refused store "
-                            + folder
-                            + ": it has packs, but neither a file STORE nor a whole pack header"
-                            + " says which incarnation it is");
+                    "Refused store %s: it has packs, but neither a file STORE nor a whole pack header says which incarnation it is"
+                            .formatted(folder));
         }
         return found;
     }
@@ -220,9 +218,8 @@ final class StoreStartupScan {
             if (known.add(sequence)) {
                 addFinding(
                         StartupScanFinding.Kind.PACK_LOST,
-                        "the pack of "
-                                + backend.indexName(sequence)
-                                + " is gone; its chunks count as missing");
+                        "the pack of %s is gone; its chunks count as missing"
+                                .formatted(backend.indexName(sequence)));
             }
         });
         int first = known.stream().mapToInt(Integer::intValue).min().orElse(1);
@@ -268,12 +265,11 @@ final class StoreStartupScan {
         if (hasIndex || !last) {
             addFinding(
                     StartupScanFinding.Kind.INDEX_REBUILT,
-                    "the index of "
-                            + name
-                            + (hasIndex ? " was damaged" : " was missing")
-                            + "; built again from "
-                            + scan.entries().size()
-                            + " frames");
+                    "the index of %s%s; built again from %s frames"
+                            .formatted(
+                                    name,
+                                    hasIndex ? " was damaged" : " was missing",
+                                    scan.entries().size()));
         }
         if (!headerWhole) {
             addFinding(StartupScanFinding.Kind.DAMAGE, "the header of " + name + " is damaged");

@@ -223,10 +223,8 @@ public final class GcStateMachine {
         String fossils = "fossils of mark " + run.number();
         if (rules.sameEpoch() && !run.epoch().equals(order.epoch())) {
             return Optional.of(
-                    fossils
-                            + " are of epoch "
-                            + run.epoch()
-                            + "; a mark of this epoch counts again");
+                    "%s are of epoch %s; a mark of this epoch counts again"
+                            .formatted(fossils, run.epoch()));
         }
         if (run.confirmedBy().isPresent() || !rules.secondMark()) {
             return Optional.empty();
@@ -246,17 +244,14 @@ public final class GcStateMachine {
         List<String> reasons = new ArrayList<>();
         if (rules.freezeUnsettled() && !standing.settled()) {
             reasons.add(
-                    "the site is "
-                            + standing.role()
-                            + " and has not settled since the last failover");
+                    "the site is %s and has not settled since the last failover"
+                            .formatted(standing.role()));
         }
         if (rules.freezeOutOfSync()
                 && standing.outOfSyncMillis() > state.config().grace().toMillis()) {
             reasons.add(
-                    "replication has not been SYNC for "
-                            + standing.outOfSyncMillis() / 1000
-                            + " s, longer than the grace of "
-                            + state.config().grace());
+                    "replication has not been SYNC for %s s, longer than the grace of %s"
+                            .formatted(standing.outOfSyncMillis() / 1000, state.config().grace()));
         }
         if (rules.freezeForced() && standing.forced()) {
             reasons.add("the failover was forced and the other site is not reconciled");
@@ -278,16 +273,13 @@ public final class GcStateMachine {
         List<String> reasons = new ArrayList<>();
         if (rules.fence() && order.epoch().compareTo(state.fence()) < 0) {
             reasons.add(
-                    "the order is of epoch "
-                            + order.epoch()
-                            + ", this store obeys "
-                            + state.fence());
+                    "the order is of epoch %s, this store obeys %s"
+                            .formatted(order.epoch(), state.fence()));
         }
         if (rules.clocks() && order.skewMillis() >= state.config().maxSkew().toMillis()) {
             reasons.add(
-                    "clocks disagree by "
-                            + order.skewMillis() / 1000
-                            + " s; set them, then try again");
+                    "clocks disagree by %s s; set them, then try again"
+                            .formatted(order.skewMillis() / 1000));
         }
         return reasons;
     }

@@ -294,10 +294,8 @@ public record SiteRetentionPlan(List<Verdict> verdicts) {
 
     private static RetentionPlan.Verdict keepUnproven(RetentionPlan.Verdict verdict, Site keeper) {
         String reason =
-                "site "
-                        + keeper.word()
-                        + " is to keep it alone, and is not known to have it (DR_PROTECTED, in its"
-                        + " store)";
+                "site %s is to keep it alone, and is not known to have it (DR_PROTECTED, in its store)"
+                        .formatted(keeper.word());
         return new RetentionPlan.Verdict(verdict.piece(), Action.KEEP, reason, reason);
     }
 }

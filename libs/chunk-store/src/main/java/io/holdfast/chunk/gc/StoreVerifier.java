@@ -136,9 +136,8 @@ public final class StoreVerifier implements AutoCloseable {
 
     /** Formats a {@link CollectableStore#failure} for the operator. */
     public static String failureMessage(String why) {
-        return "accepts no more data, as writing has failed ("
-                + why
-                + "). Check its disk, then start its server again";
+        return "accepts no more data, as writing has failed (%s). Check its disk, then start its server again"
+                .formatted(why);
     }
 
     /** Ends a run early; its message says why. */
@@ -233,9 +232,8 @@ public final class StoreVerifier implements AutoCloseable {
             }
             if (damagedFrames.size() > MAX_DAMAGED_FRAMES) {
                 throw new Stopped(
-                        "more than "
-                                + MAX_DAMAGED_FRAMES
-                                + " chunks are damaged or missing: check its disk first");
+                        "more than %s chunks are damaged or missing: check its disk first"
+                                .formatted(MAX_DAMAGED_FRAMES));
             }
         }
 

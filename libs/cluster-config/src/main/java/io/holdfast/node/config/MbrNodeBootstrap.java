@@ -56,12 +56,8 @@ public final class MbrNodeBootstrap {
                 sortedNodes(mbr).stream().filter(n -> canBind.test(n.host())).toList();
         if (localNodes.isEmpty()) {
             throw new IOException(
-                    "The MBR "
-                            + mbrFile
-                            + " lists no address of this machine; it lists "
-                            + describeNodes(sortedNodes(mbr))
-                            + ". Give this machine the address of its node, or name the MBR of its"
-                            + " own cluster");
+                    "The MBR %s lists no address of this machine; it lists %s. Give this machine the address of its node, or name the MBR of its own cluster"
+                            .formatted(mbrFile, describeNodes(sortedNodes(mbr))));
         }
         NodeConfig found = findConfig(mbrFile, config, localNodes);
         requireListed(mbrFile, mbr, found, localNodes);
@@ -82,11 +78,8 @@ public final class MbrNodeBootstrap {
             return MbrFormat.parseUnverified(TextFiles.decode(InputFiles.read(file)));
         } catch (FormatException e) {
             throw new IOException(
-                    "The MBR "
-                            + file
-                            + " is not usable: "
-                            + e.getMessage()
-                            + ". Name a copy of another node of the same cluster",
+                    "The MBR %s is not usable: %s. Name a copy of another node of the same cluster"
+                            .formatted(file, e.getMessage()),
                     e);
         }
     }
@@ -113,12 +106,11 @@ public final class MbrNodeBootstrap {
         }
         String which =
                 configured.isEmpty()
-                        ? "This machine is "
-                                + describeNodes(localNodes)
-                                + ", and there is no configuration of it: neither "
-                                + beside
-                                + " nor "
-                                + defaultConfigFile(mbr, localNodes.getFirst())
+                        ? "This machine is %s, and there is no configuration of it: neither %s nor %s"
+                                .formatted(
+                                        describeNodes(localNodes),
+                                        beside,
+                                        defaultConfigFile(mbr, localNodes.getFirst()))
                         : "This machine has the addresses of several nodes: "
                                 + describeNodes(configured);
         throw new IOException(which + ". Say which: --config PATH of its node.yml");
@@ -155,13 +147,8 @@ public final class MbrNodeBootstrap {
         }
         if (!localNodes.contains(listed)) {
             throw new IOException(
-                    "Node "
-                            + config.node()
-                            + " is listed at "
-                            + own
-                            + ", and this machine cannot bind it; it is "
-                            + describeNodes(localNodes)
-                            + ". Give this machine that address, or start the node where it is");
+                    "Node %s is listed at %s, and this machine cannot bind it; it is %s. Give this machine that address, or start the node where it is"
+                            .formatted(config.node(), own, describeNodes(localNodes)));
         }
     }
 

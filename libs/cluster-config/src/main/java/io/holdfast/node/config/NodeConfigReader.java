@@ -348,10 +348,8 @@ final class NodeConfigReader {
         if (max <= min) {
             section.addProblem(
                     "electionMaxMillis",
-                    max
-                            + " is not larger than electionMinMillis "
-                            + min
-                            + "; expected about twice");
+                    "%s is not larger than electionMinMillis %s; expected about twice"
+                            .formatted(max, min));
         }
         section.reportUnknownKeys();
         return new NodeConfig.Raft(Duration.ofMillis(min), Duration.ofMillis(max));

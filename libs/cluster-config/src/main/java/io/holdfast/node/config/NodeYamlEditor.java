@@ -26,22 +26,18 @@ public final class NodeYamlEditor {
         String database =
                 catalog.mariaDb()
                         .map(db ->
-                                "mariadb\n  url: "
-                                        + quoted(db.url())
-                                        + "\n  user: "
-                                        + quoted(db.user())
-                                        + "\n  passwordFile: "
-                                        + quoted(db.passwordFile().toString()))
+                                "mariadb\n  url: %s\n  user: %s\n  passwordFile: %s"
+                                        .formatted(
+                                                quoted(db.url()),
+                                                quoted(db.user()),
+                                                quoted(db.passwordFile().toString())))
                         .orElse("sqlite");
         return sectionPattern("catalog")
                 .matcher(yaml.stripTrailing() + "\n")
                 .replaceFirst(
                         Matcher.quoteReplacement(
-                                "catalog:\n  name: "
-                                        + quoted(catalog.name())
-                                        + "\n  database: "
-                                        + database
-                                        + "\n"));
+                                "catalog:\n  name: %s\n  database: %s\n"
+                                        .formatted(quoted(catalog.name()), database)));
     }
 
     /** Adds the catalog-server role and an embedded catalog to a node that has neither. */

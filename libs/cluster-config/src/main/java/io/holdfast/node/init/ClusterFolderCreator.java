@@ -103,10 +103,8 @@ public final class ClusterFolderCreator {
             throws IOException {
         if (ClusterFolderLayout.isOccupied(folder)) {
             throw new IOException(
-                    "Folder "
-                            + folder
-                            + " is not empty, and a cluster is never written over another one."
-                            + " Choose a new folder, or remove this one yourself.");
+                    "Folder %s is not empty, and a cluster is never written over another one. Choose a new folder, or remove this one yourself."
+                            .formatted(folder));
         }
         try {
             return write(folder, plan, operator, passphrase);

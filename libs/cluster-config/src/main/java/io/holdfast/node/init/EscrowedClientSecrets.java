@@ -142,9 +142,8 @@ public final class EscrowedClientSecrets {
                             domainKeys.recoveryKey());
         } catch (WrongKey e) {
             throw new IOException(
-                    "The cluster state has a secret of client "
-                            + client.id()
-                            + " that cannot be opened",
+                    "The cluster state has a secret of client %s that cannot be opened"
+                            .formatted(client.id()),
                     e);
         }
     }

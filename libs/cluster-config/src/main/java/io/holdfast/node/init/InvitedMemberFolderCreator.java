@@ -134,9 +134,8 @@ public final class InvitedMemberFolderCreator {
                                     .contains(delegateCa.root());
             if (!same || (payload.bool("first") && Files.exists(existing.data().resolve("raft")))) {
                 throw new IOException(
-                        "Folder "
-                                + home
-                                + " belongs to another node, or to an earlier one of this name. Move it away, and run the same command here again");
+                        "Folder %s belongs to another node, or to an earlier one of this name. Move it away, and run the same command here again"
+                                .formatted(home));
             }
             var _ = credentialIssuer.reissue(file);
         } else {

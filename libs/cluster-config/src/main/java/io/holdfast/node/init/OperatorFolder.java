@@ -71,20 +71,14 @@ public final class OperatorFolder {
             OperatorContext existing = OperatorContext.read(context);
             if (!existing.cluster().equals(cluster) || !existing.operator().equals(operator)) {
                 throw new IOException(
-                        "Folder "
-                                + home
-                                + " has the context of operator "
-                                + existing.operator()
-                                + " of cluster "
-                                + existing.name()
-                                + ". Move it away, and repeat this");
+                        "Folder %s has the context of operator %s of cluster %s. Move it away, and repeat this"
+                                .formatted(home, existing.operator(), existing.name()));
             }
         } else if (Files.exists(identity)
                 || Files.exists(ClusterFolderLayout.memberCaFolder(home))) {
             throw new IOException(
-                    "Folder "
-                            + home
-                            + " has somebody else's keys. Move them away, and repeat this");
+                    "Folder %s has somebody else's keys. Move them away, and repeat this"
+                            .formatted(home));
         }
         ClusterFolderLayout.createPrivateFolder(home);
         DurableFile.write(

@@ -127,13 +127,11 @@ public record ReadGrantInputs(
                     });
         } catch (IOException e) {
             throw failed(
-                    "Backup "
-                            + piece.piece()
-                            + " of "
-                            + piece.clientName()
-                            + " holds no settings that can be read: "
-                            + LogSanitizer.of(String.valueOf(e.getMessage()), 200)
-                            + ".",
+                    "Backup %s of %s holds no settings that can be read: %s."
+                            .formatted(
+                                    piece.piece(),
+                                    piece.clientName(),
+                                    LogSanitizer.of(String.valueOf(e.getMessage()), 200)),
                     "Check that device, or take an earlier backup; see: holdfast backups --client "
                             + piece.clientName());
         }
@@ -186,9 +184,8 @@ public record ReadGrantInputs(
             return header.recover(key);
         } catch (WrongPassphrase e) {
             throw failed(
-                    "The passphrase does not open the backups of client "
-                            + piece.clientName()
-                            + "; nothing was read.",
+                    "The passphrase does not open the backups of client %s; nothing was read."
+                            .formatted(piece.clientName()),
                     "Use a current passphrase of the cluster.");
         } catch (WrongKey | StoreException.Corrupt e) {
             throw failed(
@@ -203,9 +200,8 @@ public record ReadGrantInputs(
                 .findFirst()
                 .orElseThrow(() ->
                         failed(
-                                "The cluster state has no key of the dedup domain of backup "
-                                        + piece.piece()
-                                        + ".",
+                                "The cluster state has no key of the dedup domain of backup %s."
+                                        .formatted(piece.piece()),
                                 "The cluster state is incomplete; see: holdfast status."));
     }
 

@@ -121,11 +121,8 @@ public final class UnlockedMbr implements AutoCloseable {
                             keys.clusterPublicKey()); // checks that the keys are a pair
             if (!memberCa.cluster().equals(cluster)) {
                 throw new IOException(
-                        "The MBR "
-                                + file
-                                + " has the issuer of another cluster, "
-                                + memberCa.cluster()
-                                + ". Name another copy of it.");
+                        "The MBR %s has the issuer of another cluster, %s. Name another copy of it."
+                                .formatted(file, memberCa.cluster()));
             }
             return new UnlockedMbr(
                     mbr,
@@ -136,11 +133,8 @@ public final class UnlockedMbr implements AutoCloseable {
                     clock);
         } catch (WrongKey | IllegalArgumentException e) {
             throw new IOException(
-                    "The MBR "
-                            + file
-                            + " and its keys do not match: "
-                            + e.getMessage()
-                            + ". Name another copy of it.",
+                    "The MBR %s and its keys do not match: %s. Name another copy of it."
+                            .formatted(file, e.getMessage()),
                     e);
         } finally {
             ClusterFolderLayout.deleteRecursively(sealed);
@@ -181,11 +175,8 @@ public final class UnlockedMbr implements AutoCloseable {
             return TlsMaterial.of(credentials, clock);
         } catch (CertificateException e) {
             throw new IOException(
-                    "The MBR's issuer cannot issue a valid certificate at "
-                            + clock.instant()
-                            + ": "
-                            + e.getMessage()
-                            + ". Check this machine's clock.",
+                    "The MBR's issuer cannot issue a valid certificate at %s: %s. Check this machine's clock."
+                            .formatted(clock.instant(), e.getMessage()),
                     e);
         }
     }

@@ -203,11 +203,8 @@ public record UserAccount(UUID id, String name, Map<String, String> fields) {
         if (password.length() < AccountView.SHORTEST_PASSWORD
                 || password.length() > MAX_PASSWORD_LENGTH) {
             return Optional.of(
-                    "A password must have "
-                            + AccountView.SHORTEST_PASSWORD
-                            + " to "
-                            + MAX_PASSWORD_LENGTH
-                            + " characters.");
+                    "A password must have %s to %s characters."
+                            .formatted(AccountView.SHORTEST_PASSWORD, MAX_PASSWORD_LENGTH));
         }
         if (password.matches("(?i)(p[a@]ssw[o0]rd|holdfast|qwerty(uiop)?)+\\d{0,8}!?")) {
             return Optional.of("That password is too common.");

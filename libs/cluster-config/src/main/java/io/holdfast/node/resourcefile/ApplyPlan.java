@@ -188,11 +188,10 @@ public record ApplyPlan(List<Change> changes, List<String> others) {
                     kind.qualifiedName(entry.name()) + ", 'domainKey'",
                     "",
                     0,
-                    "'"
-                            + before.get("domainKey")
-                            + "', which it has; or '"
-                            + ClusterFolderCreator.DEFAULT_DOMAIN_KEY
-                            + "', to move it there");
+                    "'%s', which it has; or '%s', to move it there"
+                            .formatted(
+                                    before.get("domainKey"),
+                                    ClusterFolderCreator.DEFAULT_DOMAIN_KEY));
         }
         if (fields.isEmpty()) {
             fields.add(
@@ -238,13 +237,12 @@ public record ApplyPlan(List<Change> changes, List<String> others) {
                     problems.add(
                             new ConfigException.Problem(
                                     entry.line(),
-                                    entry.kind().qualifiedName(entry.name())
-                                            + " names the "
-                                            + type
-                                            + " '"
-                                            + value
-                                            + "', which does not exist"
-                                            + availableNamesHint(available)));
+                                    "%s names the %s '%s', which does not exist%s"
+                                            .formatted(
+                                                    entry.kind().qualifiedName(entry.name()),
+                                                    type,
+                                                    value,
+                                                    availableNamesHint(available))));
                 }
             }
         }

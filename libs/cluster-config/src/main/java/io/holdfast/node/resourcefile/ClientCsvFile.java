@@ -141,12 +141,8 @@ public final class ClientCsvFile {
                 String column =
                         title.isEmpty() ? (i + 1) + " has no title" : "'" + title + "' is unknown";
                 warnings.accept(
-                        file
-                                + ":"
-                                + header.line()
-                                + ": column "
-                                + column
-                                + " and is ignored. For the known ones, see: holdfast client add --help");
+                        "%s:%s: column %s and is ignored. For the known ones, see: holdfast client add --help"
+                                .formatted(file, header.line(), column));
             } else if (columns.put(key, i) != null) {
                 throw new ConfigException(
                         file, header.line(), "column '" + title + "' appears twice");

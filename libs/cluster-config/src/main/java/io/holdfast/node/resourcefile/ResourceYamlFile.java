@@ -126,12 +126,8 @@ public record ResourceYamlFile(List<Entry> entries) {
                     .filter(JOINED_PATHS_PATTERN.asPredicate())
                     .forEach(source ->
                             warnings.add(
-                                    file
-                                            + ":"
-                                            + entry.line()
-                                            + ": source '"
-                                            + source
-                                            + "' is read as one path. For several, use a list in YAML, or ';' between them in CSV."));
+                                    "%s:%s: source '%s' is read as one path. For several, use a list in YAML, or ';' between them in CSV."
+                                            .formatted(file, entry.line(), source)));
         }
         return warnings;
     }

@@ -126,9 +126,8 @@ public final class YamlSection {
         int space = text.indexOf('\u00a0');
         return space < 0
                 ? ""
-                : ". Line "
-                        + text.substring(0, space + 1).lines().count()
-                        + " has a no-break space; replace it with a plain one";
+                : ". Line %s has a no-break space; replace it with a plain one"
+                        .formatted(text.substring(0, space + 1).lines().count());
     }
 
     /** YAML takes a leading {@code !} for a tag and drops it, which would turn an exclude pattern into its opposite. */
@@ -140,9 +139,8 @@ public final class YamlSection {
                 problems.add(
                         new ConfigException.Problem(
                                 scalar.getStartMark().getLine() + 1,
-                                "YAML would drop '"
-                                        + scalar.getTag()
-                                        + "' as a tag. Put what begins with ! in quotes, as in '!keep.log'"));
+                                "YAML would drop '%s' as a tag. Put what begins with ! in quotes, as in '!keep.log'"
+                                        .formatted(scalar.getTag())));
             }
         }
     }

@@ -146,9 +146,8 @@ public final class Format1Cluster implements Closeable {
             }
         }
         throw new IOException(
-                "Found neither a readable log nor resources.json in "
-                        + nodes
-                        + ". Add the folder of a backup server.");
+                "Found neither a readable log nor resources.json in %s. Add the folder of a backup server."
+                        .formatted(nodes));
     }
 
     /** Returns the clients, groups, policies and schedules. Skips those that are no longer valid, with a warning. */
@@ -205,9 +204,8 @@ public final class Format1Cluster implements Closeable {
         }
         for (String key : locked.keySet()) {
             warnings.add(
-                    "The passphrase does not open the key of "
-                            + key
-                            + ". Import again with its own.");
+                    "The passphrase does not open the key of %s. Import again with its own."
+                            .formatted(key));
         }
         return pieces().stream()
                 .filter(piece -> !state.expired.contains(piece.id()))

@@ -69,10 +69,8 @@ public final class PieceReader implements AutoCloseable {
         byte[] frame = readFrame(storage, id);
         if (!Frame.id(frame).equals(id)) {
             throw new StoreException.Corrupt(
-                    "The storage answered piece header "
-                            + Frame.id(frame)
-                            + " when asked for "
-                            + id);
+                    "The storage answered piece header %s when asked for %s"
+                            .formatted(Frame.id(frame), id));
         }
         return open(storage, key, PieceHeader.parse(frame), checkCancelled);
     }
@@ -83,9 +81,8 @@ public final class PieceReader implements AutoCloseable {
             throws IOException {
         if (header.part()) {
             throw new JobFailed(
-                    "Backup "
-                            + header.record().piece()
-                            + " was interrupted and cannot be restored; choose another");
+                    "Backup %s was interrupted and cannot be restored; choose another"
+                            .formatted(header.record().piece()));
         }
         try {
             return new PieceReader(storage, header, key.open(header), checkCancelled);

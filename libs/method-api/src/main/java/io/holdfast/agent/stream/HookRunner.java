@@ -128,11 +128,8 @@ public final class HookRunner {
                 watch.check();
                 if (System.nanoTime() - end > 0) {
                     throw new IOException(
-                            "Program "
-                                    + name
-                                    + " was killed: it took more than "
-                                    + timeout.toSeconds()
-                                    + " s");
+                            "Program %s was killed: it took more than %s s"
+                                    .formatted(name, timeout.toSeconds()));
                 }
             }
             reader.join(1_000);
@@ -167,9 +164,8 @@ public final class HookRunner {
             if (new String(in.readNBytes(256), StandardCharsets.ISO_8859_1)
                     .matches("(?s)#![^\n]*\r.*")) {
                 throw new IOException(
-                        "Program "
-                                + program
-                                + " has Windows line ends (CRLF), so its #! line names no interpreter. Save it with LF line ends");
+                        "Program %s has Windows line ends (CRLF), so its #! line names no interpreter. Save it with LF line ends"
+                                .formatted(program));
             }
         }
     }
@@ -196,25 +192,15 @@ public final class HookRunner {
         Path program = folder.resolve(name);
         if (!Files.isRegularFile(program)) {
             throw new IOException(
-                    "There is no program "
-                            + name
-                            + " in "
-                            + folder
-                            + " that this "
-                            + processKind
-                            + " may run. Put it there, or correct the "
-                            + resourceKind);
+                    "There is no program %s in %s that this %s may run. Put it there, or correct the %s"
+                            .formatted(name, folder, processKind, resourceKind));
         }
         AgentAllowListFiles.requireExecutable(program);
         for (Path path : new Path[] {folder, program.toRealPath()}) {
             if (!AgentAllowListFiles.isWriteProtected(path)) {
                 throw new IOException(
-                        "Users other than root and the "
-                                + processKind
-                                + "'s own user may change "
-                                + path
-                                + ", so it was not run. Correct its owner, and: chmod go-w "
-                                + path);
+                        "Users other than root and the %s's own user may change %s, so it was not run. Correct its owner, and: chmod go-w %s"
+                                .formatted(processKind, path, path));
             }
         }
     }

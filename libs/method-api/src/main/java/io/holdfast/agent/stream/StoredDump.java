@@ -140,9 +140,8 @@ public final class StoredDump {
                         find(piece, order.getFrom(), monitor, restore.job(), order)
                                 .orElseThrow(() ->
                                         JobFailed.refusal(
-                                                "This backup has no dump at '"
-                                                        + order.getFrom()
-                                                        + "'; nothing was restored. Choose another one"));
+                                                "This backup has no dump at '%s'; nothing was restored. Choose another one"
+                                                        .formatted(order.getFrom())));
                 Optional<String> trustHint = dump.trustHint(restore.output());
                 String done;
                 try {
@@ -227,9 +226,8 @@ public final class StoredDump {
     public void requireTrusted(String danger) throws JobFailed {
         if (isUntrusted()) {
             throw untrustedRefusal(
-                    "Nothing was restored. "
-                            + danger
-                            + ". To read it first, restore it as files: --target /FOLDER");
+                    "Nothing was restored. %s. To read it first, restore it as files: --target /FOLDER"
+                            .formatted(danger));
         }
     }
 
@@ -442,11 +440,8 @@ public final class StoredDump {
                     ? bytes != expectedBytes
                     : chunk.length == 0 || bytes > expectedBytes) {
                 throw new StoreException.Corrupt(
-                        "Stream '"
-                                + name
-                                + "' does not have the "
-                                + expectedBytes
-                                + " bytes that it says");
+                        "Stream '%s' does not have the %s bytes that it says"
+                                .formatted(name, expectedBytes));
             }
             if (chunk != null && countsProgress) {
                 monitor.countRead(chunk.length);

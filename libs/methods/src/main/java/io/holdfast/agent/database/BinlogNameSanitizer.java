@@ -49,8 +49,7 @@ final class BinlogNameSanitizer implements LineFilterStream.Filter {
 
     private static JobFailed unsafeNameError(String kind) {
         return new JobFailed(
-                "The binary log has a "
-                        + kind
-                        + " whose name could run as SQL; nothing was restored. Choose an earlier time, or omit --until");
+                "The binary log has a %s whose name could run as SQL; nothing was restored. Choose an earlier time, or omit --until"
+                        .formatted(kind));
     }
 }

@@ -73,10 +73,8 @@ final class BinlogTimeFilter {
                     open = new Transaction(log, event, position >= start);
                 } else if (event.isIncident() && position >= start && !isPastTarget(event)) {
                     throw new JobFailed(
-                            "The server says in "
-                                    + name
-                                    + " that it has not logged all changes; nothing was"
-                                    + " restored. Choose an earlier time, or omit --until");
+                            "The server says in %s that it has not logged all changes; nothing was restored. Choose an earlier time, or omit --until"
+                                    .formatted(name));
                 } else if (open != null) {
                     open.add(event);
                 }

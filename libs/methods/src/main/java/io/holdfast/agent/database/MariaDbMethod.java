@@ -157,9 +157,8 @@ record MariaDbMethod(String name, String version, Path home) implements StreamMe
         if (!unsafe.isEmpty()) {
             monitor.say(
                     database,
-                    "writers wait for the dump: table "
-                            + unsafe.getFirst()
-                            + " has no transactions");
+                    "writers wait for the dump: table %s has no transactions"
+                            .formatted(unsafe.getFirst()));
         }
         boolean lockTables = !unsafe.isEmpty();
         String position =

@@ -199,9 +199,8 @@ final class MariaDbRestore {
             // staging database.
             for (String reader : server.readerAccounts(monitor, original)) {
                 String privilege =
-                        "SELECT, EXECUTE ON "
-                                + MariaDbClientRunner.grantPattern(stagingDatabase)
-                                + ".*";
+                        "SELECT, EXECUTE ON %s.*"
+                                .formatted(MariaDbClientRunner.grantPattern(stagingDatabase));
                 server.sql(
                         replayUndo.uncancellableMonitor(),
                         "",

@@ -118,9 +118,8 @@ record MariaDbRestoreWarnings(MariaDbClientRunner server, String database, JobMo
                         + Pattern.quote(original.replace("`", "``"))
                         + "[`\"]?\\s*\\.";
         return warn(
-                "These seem to name the original database "
-                        + original.replace("%", "%%")
-                        + ", and would read or change it: %s. Correct them before you use the copy",
+                "These seem to name the original database %s, and would read or change it: %%s. Correct them before you use the copy"
+                        .formatted(original.replace("%", "%%")),
                 server.queryNames(
                         monitor, database, MATCHING_CODE_QUERY.replace("<hex>", hex(qualifier))));
     }

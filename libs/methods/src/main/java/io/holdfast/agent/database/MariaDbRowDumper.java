@@ -106,9 +106,8 @@ final class MariaDbRowDumper extends BlockInputStream {
                                     "--events");
             if (!MariaDbTable.listAll(server, database, monitor).equals(tables)) {
                 throw new JobFailed(
-                        "The tables of "
-                                + database
-                                + " were changed as its dump began. Back up again");
+                        "The tables of %s were changed as its dump began. Back up again"
+                                .formatted(database));
             }
         } catch (IOException | RuntimeException e) {
             rows.close();
@@ -146,10 +145,8 @@ final class MariaDbRowDumper extends BlockInputStream {
                 "SHOW STATUS LIKE 'Binlog_snapshot_%'; SELECT '" + SNAPSHOT_MARKER + "', 0;\n");
         for (MariaDbTable one : tables) {
             script.append(
-                    one.selectQuery(ROW_MARKER)
-                            + ";\nSELECT '"
-                            + TABLE_END_MARKER
-                            + "', @@error_count;\n");
+                    "%s;\nSELECT '%s', @@error_count;\n"
+                            .formatted(one.selectQuery(ROW_MARKER), TABLE_END_MARKER));
             script.append(
                     lockTables ? "" : "ROLLBACK TO SAVEPOINT s;\n"); // releases the metadata lock
         }

@@ -98,11 +98,8 @@ record MariaDbScriptRunner(MariaDbClientRunner server, String database, JobMonit
             Map.Entry<Long, T> item = byLine.floorEntry(failure.line());
             if (item == null || !failure.isStatementError()) {
                 throw new JobFailed(
-                        "The database server failed with "
-                                + failure
-                                + ". Stop the programs that use "
-                                + database
-                                + ", check the server, and restore again");
+                        "The database server failed with %s. Stop the programs that use %s, check the server, and restore again"
+                                .formatted(failure, database));
             }
             result.failures().putIfAbsent(item.getValue(), failure);
         }

@@ -174,9 +174,8 @@ final class MariaDbStagingSwap {
                 moveBackOnFailure(List.of(one));
             } else {
                 monitor.warn(
-                        "The replaced "
-                                + one.from()
-                                + " is too damaged to be set aside, and is dropped at once");
+                        "The replaced %s is too damaged to be set aside, and is dropped at once"
+                                .formatted(one.from()));
                 // Where the .frm file is damaged, the first DROP TABLE removes only that, and the
                 // second one the data.
                 new MariaDbStoredCodeDao(server, target, uncancellable)

@@ -124,9 +124,8 @@ record MariaDbTable(String name, List<Column> columns, boolean isPlain, boolean 
             boolean period = hasHistory && column.get(5).matches("ROW (START|END)");
             if (period && !type.equals("timestamp")) {
                 throw new JobFailed(
-                        "Table "
-                                + name
-                                + " keeps its history by transactions, which no dump can hold");
+                        "Table %s keeps its history by transactions, which no dump can hold"
+                                .formatted(name));
             }
             namesPeriod |= period;
             plain &= !generated && !column.get(4).contains("INVISIBLE");

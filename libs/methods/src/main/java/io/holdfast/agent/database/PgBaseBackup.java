@@ -279,10 +279,8 @@ final class PgBaseBackup {
                                     n % segmentsPerLogId);
             if (archive.resolve(name).toFile().length() != segmentBytes) {
                 throw new JobFailed(
-                        archive
-                                + " lacks the segment "
-                                + name
-                                + ". Keep WAL there until the next backup");
+                        "%s lacks the segment %s. Keep WAL there until the next backup"
+                                .formatted(archive, name));
             }
             try (InputStream in =
                     Files.newInputStream(archive.resolve(name), LinkOption.NOFOLLOW_LINKS)) {

@@ -127,9 +127,8 @@ final class PgBaseRestore {
         refuseUnlessSkipped(
                 PgDatabaseCheck.missingLocales(folder, base).stream()
                         .map(locale ->
-                                "A database needs the locale "
-                                        + locale
-                                        + ", which this machine lacks")
+                                "A database needs the locale %s, which this machine lacks"
+                                        .formatted(locale))
                         .toList(),
                 "Install the locale");
     }

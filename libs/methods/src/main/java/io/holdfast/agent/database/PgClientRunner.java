@@ -153,9 +153,8 @@ record PgClientRunner(DatabaseConnectionConfig server, PgVersion version, String
     }
 
     private static String script(String statements) {
-        return "SET search_path = pg_catalog; SET client_min_messages = warning; SET statement_timeout = 0;\n"
-                + statements
-                + ";\n";
+        return "SET search_path = pg_catalog; SET client_min_messages = warning; SET statement_timeout = 0;\n%s;\n"
+                .formatted(statements);
     }
 
     /**

@@ -146,10 +146,8 @@ record PgDatabaseAdmin(PgClientRunner postgres, String name) {
                     expand(SWAP_SQL.replace("$old", old.name()).replace("$new", staging.name())));
         } catch (JobFailed e) {
             throw new JobFailed(
-                    "Database "
-                            + name
-                            + " cannot be replaced. Stop the programs that use it, or restore under another name with --target. "
-                            + e.getMessage());
+                    "Database %s cannot be replaced. Stop the programs that use it, or restore under another name with --target. %s"
+                            .formatted(name, e.getMessage()));
         }
     }
 

@@ -88,10 +88,7 @@ record PgWalSlot(String name, long limitBytes, boolean exists) {
 
     /** A base backup and a WAL job both maintain the slot, and PostgreSQL fails the second of two concurrent users. */
     private String withAdvisoryLock(String statements) {
-        return "BEGIN; SELECT pg_advisory_xact_lock(hashtext('"
-                + name
-                + "')) \\gset\n"
-                + statements
-                + "; COMMIT";
+        return "BEGIN; SELECT pg_advisory_xact_lock(hashtext('%s')) \\gset\n%s; COMMIT"
+                .formatted(name, statements);
     }
 }

@@ -50,9 +50,8 @@ record PostgresMethod(String version, Path home) implements StreamMethod {
         var _ = database(output);
         if (output.param(PitrLogs.UNTIL_PARAM).isPresent()) {
             throw RpcErrors.refused(
-                    "Refused output "
-                            + output
-                            + ": PostgreSQL keeps logs of a whole server, not of one database",
+                    "Refused output %s: PostgreSQL keeps logs of a whole server, not of one database"
+                            .formatted(output),
                     "Choose a backup with --at. For point-in-time restores, back up the source pgbase://main");
         }
         return stored -> {

@@ -59,9 +59,8 @@ final class RestoreUndoLog implements AutoCloseable {
                 .filter(value -> value.matches("[\\w.@=;-]{1,100}"))
                 .orElseThrow(() ->
                         new JobFailed(
-                                "This backup does not say its "
-                                        + key
-                                        + ": it is not a dump of this method"));
+                                "This backup does not say its %s: it is not a dump of this method"
+                                        .formatted(key)));
     }
 
     static String randomPassword() {

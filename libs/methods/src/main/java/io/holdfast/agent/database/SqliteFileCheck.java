@@ -40,10 +40,8 @@ final class SqliteFileCheck {
         if (Stream.iterate(folder, Objects::nonNull, Path::getParent)
                 .anyMatch(Files::isSymbolicLink)) {
             throw new JobFailed(
-                    database
-                            + " leads through a symlink to "
-                            + real
-                            + ". Use that path if it is intended");
+                    "%s leads through a symlink to %s. Use that path if it is intended"
+                            .formatted(database, real));
         }
         for (String suffix : List.of("", "-wal", "-shm", JOURNAL_SUFFIX)) {
             Path file = Path.of(database + suffix);

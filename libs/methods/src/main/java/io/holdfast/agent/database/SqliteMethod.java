@@ -79,9 +79,8 @@ record SqliteMethod(String version, Path home) implements StreamMethod {
         return stored -> {
             if (!Files.isDirectory(file.resolveSibling(""))) {
                 throw JobFailed.refusal(
-                        "There is no folder "
-                                + file.getParent()
-                                + "; nothing was restored. Create it first");
+                        "There is no folder %s; nothing was restored. Create it first"
+                                .formatted(file.getParent()));
             }
             return load(locate(file), stored);
         };

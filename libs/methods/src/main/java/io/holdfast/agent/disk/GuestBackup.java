@@ -138,9 +138,8 @@ final class GuestBackup {
                     .filter(_ -> !disk.encrypted())
                     .orElseThrow(() ->
                             new JobFailed(
-                                    "Disk "
-                                            + disk.name()
-                                            + " is encrypted or on the network, and can be read only while its guest runs. Start it, or pause it"))
+                                    "Disk %s is encrypted or on the network, and can be read only while its guest runs. Start it, or pause it"
+                                            .formatted(disk.name())))
                     .read(
                             monitor,
                             blocks ->

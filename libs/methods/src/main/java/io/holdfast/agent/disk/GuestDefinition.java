@@ -161,9 +161,8 @@ final class GuestDefinition {
                 unused.remove(name);
                 if (!nodes(disk, ".//encryption").isEmpty()) {
                     warn.accept(
-                            "Disk "
-                                    + name
-                                    + " was encrypted by QEMU, and is restored without that");
+                            "Disk %s was encrypted by QEMU, and is restored without that"
+                                    .formatted(name));
                 }
                 remove(disk, "source | backingStore | auth | encryption | shareable");
                 disk.setAttribute("type", "file");
@@ -171,9 +170,8 @@ final class GuestDefinition {
                 nodes(disk, "driver/@type").forEach(type -> type.setTextContent(QemuImage.QCOW2));
             } else if (!present.contains(name)) {
                 warn.accept(
-                        "Disk "
-                                + name
-                                + " is not in this backup, and the guest is restored without it");
+                        "Disk %s is not in this backup, and the guest is restored without it"
+                                .formatted(name));
                 disk.setAttribute("type", "file");
                 remove(
                         disk,

@@ -98,9 +98,8 @@ record GuestRestore(LibvirtHost host, StoredDump stored, String name, Path folde
                         ? ". Start it with: virsh start '" + name + "'"
                         : ". Edit " + xml + ", and give it to virsh define")
                 + (stored.note(GuestBackup.AUTOSTART_KEY).isPresent()
-                        ? ". The original started with its host; for that, run: virsh autostart '"
-                                + name
-                                + "'"
+                        ? ". The original started with its host; for that, run: virsh autostart '%s'"
+                                .formatted(name)
                         : "");
     }
 
@@ -183,16 +182,14 @@ record GuestRestore(LibvirtHost host, StoredDump stored, String name, Path folde
     private List<String> requireReplaceable(String uuid) throws IOException {
         if (!stored.overwrite()) {
             throw JobFailed.refusal(
-                    "Guest "
-                            + name
-                            + " exists; nothing was restored. Name another one with --target, or replace it with --overwrite");
+                    "Guest %s exists; nothing was restored. Name another one with --target, or replace it with --overwrite"
+                            .formatted(name));
         }
         GuestDefinition old = new GuestDefinition(host.virsh("dumpxml", uuid));
         if (isInUse(uuid)) {
             throw JobFailed.refusal(
-                    "Guest "
-                            + name
-                            + " is running or saved; nothing was restored. Shut it down first");
+                    "Guest %s is running or saved; nothing was restored. Shut it down first"
+                            .formatted(name));
         }
         return old.disks().stream().map(disk -> disk.path() + disk.volume()).toList();
     }

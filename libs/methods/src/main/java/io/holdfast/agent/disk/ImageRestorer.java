@@ -25,9 +25,8 @@ record ImageRestorer(StoredDump stored, String stream) {
             throws IOException {
         if (!Files.isWritable(folder)) {
             throw JobFailed.refusal(
-                    "The agent cannot write to "
-                            + folder
-                            + "; nothing was restored. Name another folder");
+                    "The agent cannot write to %s; nothing was restored. Name another folder"
+                            .formatted(folder));
         }
         Files.deleteIfExists(partialFile(stored, folder)); // left by this job before a restart
         long needed =

@@ -76,9 +76,8 @@ public record LibvirtMethod(String version, Path home) implements StreamMethod {
                     host.findGuestUuid(name)
                             .orElseThrow(() ->
                                     new JobFailed(
-                                            "This host has no guest "
-                                                    + name
-                                                    + ". See: virsh list --all"));
+                                            "This host has no guest %s. See: virsh list --all"
+                                                    .formatted(name)));
             if (!BUSY_GUESTS.add(uuid)) {
                 throw new JobFailed(
                         "Another job is backing up guest " + name + ". Wait until it finishes");

@@ -255,11 +255,8 @@ public final class BackupJob {
             log.warn("job {}: the storage lacks chunks; pass {}", spec.job(), pass + 1);
         }
         throw new JobFailed(
-                "The storage still lacks chunks of backup "
-                        + spec.record().piece()
-                        + " after "
-                        + MAX_PASSES
-                        + " passes; check the store of the output, then run the job again");
+                "The storage still lacks chunks of backup %s after %s passes; check the store of the output, then run the job again"
+                        .formatted(spec.record().piece(), MAX_PASSES));
     }
 
     private static void commitCache(FileCache.Writer newCache, Path cacheFile, ChunkId piece) {
@@ -295,16 +292,12 @@ public final class BackupJob {
             return real;
         } catch (NoSuchFileException e) {
             throw new JobFailed(
-                    "Source "
-                            + PathBytes.text(spec.source())
-                            + " does not exist on this system; nothing was backed up. Correct the"
-                            + " client's source path, or mount what should be there");
+                    "Source %s does not exist on this system; nothing was backed up. Correct the client's source path, or mount what should be there"
+                            .formatted(PathBytes.text(spec.source())));
         } catch (AccessDeniedException e) {
             throw new JobFailed(
-                    "Source "
-                            + PathBytes.text(spec.source())
-                            + " may not be read by this agent; nothing was backed"
-                            + " up. Run the agent as a user with read access");
+                    "Source %s may not be read by this agent; nothing was backed up. Run the agent as a user with read access"
+                            .formatted(PathBytes.text(spec.source())));
         }
     }
 }

@@ -194,11 +194,8 @@ final class BackupTreeReader implements PieceWriter.Source {
             return view.open(folder, flags);
         } catch (Posix.Failure e) {
             throw new JobFailed(
-                    "Source "
-                            + source
-                            + " cannot be read ("
-                            + FileScanner.reason(e)
-                            + "); nothing was backed up");
+                    "Source %s cannot be read (%s); nothing was backed up"
+                            .formatted(source, FileScanner.reason(e)));
         }
     }
 
@@ -340,11 +337,8 @@ final class BackupTreeReader implements PieceWriter.Source {
             } catch (FileSystemException | Posix.Failure e) {
                 if (folder.parent == null) {
                     throw new JobFailed(
-                            "Source "
-                                    + source
-                                    + " cannot be read ("
-                                    + FileScanner.reason(e)
-                                    + "); nothing was backed up");
+                            "Source %s cannot be read (%s); nothing was backed up"
+                                    .formatted(source, FileScanner.reason(e)));
                 }
                 monitor.leaveOut(
                         path, "cannot be read, kept as empty folder: " + FileScanner.reason(e));
@@ -532,9 +526,8 @@ final class BackupTreeReader implements PieceWriter.Source {
             if (below.treePath.depth() > RestoreJob.MAX_DEPTH) {
                 monitor.leaveOut(
                         relative,
-                        "skipped: it is more than "
-                                + RestoreJob.MAX_DEPTH
-                                + " folders deep, and could not be restored");
+                        "skipped: it is more than %s folders deep, and could not be restored"
+                                .formatted(RestoreJob.MAX_DEPTH));
                 return;
             }
             String barrier =

@@ -83,13 +83,11 @@ final class BtrfsSnapshotManager {
     private static String explain(Posix.Failure e, Path mount) {
         return switch (e.errno()) {
             case BtrfsIoctls.EROFS ->
-                    mount
-                            + " is read-only for this agent. Mount it for writing, or name it in"
-                            + " ReadWritePaths of the agent's systemd unit";
+                    "%s is read-only for this agent. Mount it for writing, or name it in ReadWritePaths of the agent's systemd unit"
+                            .formatted(mount);
             case Posix.EPERM, Posix.EACCES ->
-                    "this agent may not create a snapshot in "
-                            + mount.resolve(FOLDER)
-                            + ". It needs the capabilities CAP_FOWNER and CAP_DAC_OVERRIDE";
+                    "this agent may not create a snapshot in %s. It needs the capabilities CAP_FOWNER and CAP_DAC_OVERRIDE"
+                            .formatted(mount.resolve(FOLDER));
             case BtrfsIoctls.ETXTBSY ->
                     "its subvolume has an active swap file. Give that a subvolume of its own";
             default -> "btrfs at " + mount + " answers: " + e.reason();
@@ -215,13 +213,8 @@ final class BtrfsSnapshotManager {
         }
         if (!problems.isEmpty()) {
             throw new IOException(
-                    "a snapshot may be left in "
-                            + FOLDER
-                            + " of "
-                            + String.join(", ", problems)
-                            + ". The agent tries again when it starts, and before each snapshot,"
-                            + " as long as it has the file "
-                            + journal);
+                    "a snapshot may be left in %s of %s. The agent tries again when it starts, and before each snapshot, as long as it has the file %s"
+                            .formatted(FOLDER, String.join(", ", problems), journal));
         }
         Files.deleteIfExists(journal);
     }

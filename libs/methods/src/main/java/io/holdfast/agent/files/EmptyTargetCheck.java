@@ -85,11 +85,7 @@ final class EmptyTargetCheck {
 
     private static JobFailed refusal(RestoreJob.Spec spec, String reason) {
         return JobFailed.refusal(
-                "Target "
-                        + PathBytes.text(spec.target())
-                        + " "
-                        + reason
-                        + "; nothing was restored. Name an empty folder, or say what to replace"
-                        + " with --overwrite (never, older, changed, always)");
+                "Target %s %s; nothing was restored. Name an empty folder, or say what to replace with --overwrite (never, older, changed, always)"
+                        .formatted(PathBytes.text(spec.target()), reason));
     }
 }

@@ -314,10 +314,8 @@ final class FileContentWriter implements AutoCloseable {
         if (output.dataBytes != entry.dataBytes()) {
             handleDamage(
                     file,
-                    "its chunks hold "
-                            + output.dataBytes
-                            + " bytes instead of "
-                            + entry.dataBytes());
+                    "its chunks hold %s bytes instead of %s"
+                            .formatted(output.dataBytes, entry.dataBytes()));
             return;
         }
         try {
@@ -368,10 +366,8 @@ final class FileContentWriter implements AutoCloseable {
                     Posix.ftruncate(output.fd, output.position, aside);
                     Posix.renameat(output.place.folder(), output.place.name(), folder, aside);
                     kept =
-                            "its first "
-                                    + output.position
-                                    + " bytes are in "
-                                    + PathBytes.text(aside);
+                            "its first %s bytes are in %s"
+                                    .formatted(output.position, PathBytes.text(aside));
                 } else {
                     Posix.unlinkat(output.place.folder(), output.place.name(), false);
                 }

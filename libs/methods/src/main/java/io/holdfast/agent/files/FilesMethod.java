@@ -144,12 +144,8 @@ public final class FilesMethod implements Method {
         String target = order.getTarget().isEmpty() ? output.location() : order.getTarget();
         if (!output.location().isEmpty() && !target.equals(output.location())) {
             throw RpcErrors.refused(
-                    "Refused job "
-                            + id
-                            + ": its target "
-                            + target
-                            + " is not the location of its output "
-                            + output,
+                    "Refused job %s: its target %s is not the location of its output %s"
+                            .formatted(id, target, output),
                     "Correct the job request");
         }
         if (!target.startsWith("/") || target.indexOf('\0') >= 0) {

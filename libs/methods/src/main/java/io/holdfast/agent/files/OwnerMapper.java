@@ -66,9 +66,8 @@ final class OwnerMapper {
         }
         if (warnedCacheFull.compareAndSet(false, true)) {
             monitor.warn(
-                    "the backup names more than "
-                            + MAX_NAMES
-                            + " users and groups: the others keep the numbers of the backup. Restore folder by folder");
+                    "the backup names more than %s users and groups: the others keep the numbers of the backup. Restore folder by folder"
+                            .formatted(MAX_NAMES));
         }
         return owner.number();
     }

@@ -116,10 +116,8 @@ public final class PieceListingJob {
                 } else {
                     if (level.heapBytes() > MAX_HELD_BYTES) {
                         throw new JobFailed(
-                                "The listing ends "
-                                        + nextPath.depth()
-                                        + " folders deep: this agent has no memory"
-                                        + " for more. List the folder that came last on its own");
+                                "The listing ends %s folders deep: this agent has no memory for more. List the folder that came last on its own"
+                                        .formatted(nextPath.depth()));
                     }
                     levels.push(new Level(nextPath, piece.iterator(next), level.heapBytes()));
                 }

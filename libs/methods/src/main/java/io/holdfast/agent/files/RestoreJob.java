@@ -158,13 +158,8 @@ public final class RestoreJob {
             UUID found = piece.header().record().piece();
             if (!found.equals(spec.piece())) {
                 throw new JobFailed(
-                        "Header "
-                                + spec.pieceHeader()
-                                + " is that of backup "
-                                + found
-                                + ", not of "
-                                + spec.piece()
-                                + "; nothing was restored");
+                        "Header %s is that of backup %s, not of %s; nothing was restored"
+                                .formatted(spec.pieceHeader(), found, spec.piece()));
             }
             RestoreRoot start = RestoreRoot.of(piece, spec);
             int fd = openTarget();

@@ -197,9 +197,8 @@ public final class RestorePreview {
                         if (at.depth() > RestoreJob.MAX_DEPTH
                                 || kilobytes >= RestoreJob.MAX_PENDING_FOLDERS_KB) {
                             throw new JobFailed(
-                                    "The backup has too many folders in "
-                                            + PathBytes.text(folder.at().bytes())
-                                            + " to check; name a path with --include");
+                                    "The backup has too many folders in %s to check; name a path with --include"
+                                            .formatted(PathBytes.text(folder.at().bytes())));
                         }
                         below.add(
                                 new Folder(

@@ -323,9 +323,8 @@ final class RestoreTreeWriter {
             String why =
                     treePath.depth() > RestoreJob.MAX_DEPTH
                             ? "it is more than " + RestoreJob.MAX_DEPTH + " folders deep"
-                            : "folders that wait to be filled take more than "
-                                    + RestoreJob.MAX_PENDING_FOLDERS_KB
-                                    + " kB of memory; restore it by its path";
+                            : "folders that wait to be filled take more than %s kB of memory; restore it by its path"
+                                    .formatted(RestoreJob.MAX_PENDING_FOLDERS_KB);
             monitor.error(path, "folder not restored, nor its contents: " + why);
             return null;
         }

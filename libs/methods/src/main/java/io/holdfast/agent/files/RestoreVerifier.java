@@ -198,10 +198,8 @@ public final class RestoreVerifier {
                     if (at.actualCount != at.expectedCount) {
                         reportProblem(
                                 at.path,
-                                "holds "
-                                        + at.actualCount
-                                        + " entries, the backup "
-                                        + at.expectedCount);
+                                "holds %s entries, the backup %s"
+                                        .formatted(at.actualCount, at.expectedCount));
                     }
                     continue;
                 }

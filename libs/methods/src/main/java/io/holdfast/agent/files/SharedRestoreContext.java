@@ -74,10 +74,8 @@ final class SharedRestoreContext {
                 && failedInodes.size() > MAX_FAILED_INODES) {
             fail(
                     new JobFailed(
-                            "More than "
-                                    + MAX_FAILED_INODES
-                                    + " files with hard links could not be restored; the job's log"
-                                    + " names the first"));
+                            "More than %s files with hard links could not be restored; the job's log names the first"
+                                    .formatted(MAX_FAILED_INODES)));
         }
     }
 

@@ -227,9 +227,8 @@ final class SnapshotViewBuilder {
             steps.add(at.getParent() == null ? ROOT_PATH : PathBytes.name(at));
         }
         throw new IOException(
-                "only a part of its subvolume is mounted at "
-                        + mount
-                        + ". Name its path in a mount of the whole subvolume");
+                "only a part of its subvolume is mounted at %s. Name its path in a mount of the whole subvolume"
+                        .formatted(mount));
     }
 
     private int snapshotOf(int subvolume, FileScanner.Stat top, Path mount) throws IOException {
@@ -265,16 +264,13 @@ final class SnapshotViewBuilder {
     private String noSnapshotReason(Path path) {
         return isBtrfs(path)
                 ? "it cannot be opened"
-                : "it is on "
-                        + mounts.typeOf(path)
-                        + ", and this agent takes snapshots of btrfs alone";
+                : "it is on %s, and this agent takes snapshots of btrfs alone"
+                        .formatted(mounts.typeOf(path));
     }
 
     private JobFailed noSnapshotError(byte[] source, String reason) {
         return new JobFailed(
-                "No snapshot can be taken of "
-                        + absolute(source)
-                        + ", so nothing was backed up: "
-                        + reason);
+                "No snapshot can be taken of %s, so nothing was backed up: %s"
+                        .formatted(absolute(source), reason));
     }
 }

@@ -69,15 +69,13 @@ final class SymlinkPolicy {
                 }
                 if (at.startsWith(MountableVolume.MOUNT_ROOT)) {
                     throw new JobFailed(
-                            "The source leads through the symlink "
-                                    + next.getFileName()
-                                    + " of its volume; nothing was backed up. Name the real folder");
+                            "The source leads through the symlink %s of its volume; nothing was backed up. Name the real folder"
+                                    .formatted(next.getFileName()));
                 }
                 if (resolver.isAtSymlinkLimit()) {
                     throw new JobFailed(
-                            "Source "
-                                    + source
-                                    + " leads through a symlink loop; nothing was backed up");
+                            "Source %s leads through a symlink loop; nothing was backed up"
+                                    .formatted(source));
                 }
                 if (!guarded || !hasTrustedOwner(entry)) {
                     untrustedLinks.add(new UntrustedLink(next, entry, resolver.statCurrent()));

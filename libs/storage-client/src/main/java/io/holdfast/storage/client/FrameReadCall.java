@@ -175,10 +175,8 @@ final class FrameReadCall implements AutoCloseable {
                 }
                 if (!pendingIds.isEmpty()) {
                     throw new RemoteException.Unknown(
-                            "The storage ended the read "
-                                    + pendingIds.size()
-                                    + " frames too early, before "
-                                    + pendingIds.peek(),
+                            "The storage ended the read %s frames too early, before %s"
+                                    .formatted(pendingIds.size(), pendingIds.peek()),
                             null);
                 }
             }
@@ -190,9 +188,8 @@ final class FrameReadCall implements AutoCloseable {
             Event event = events.poll(stallTimeoutNanos, TimeUnit.NANOSECONDS);
             if (event == null) {
                 throw new RemoteException.Unavailable(
-                        "The storage was silent for "
-                                + stallTimeoutNanos / 1_000_000
-                                + " ms in a read",
+                        "The storage was silent for %s ms in a read"
+                                .formatted(stallTimeoutNanos / 1_000_000),
                         null);
             }
             return event;

@@ -237,11 +237,8 @@ final class FrameUploadCall implements StorageClient.PutStream {
             throwIfFailed();
             if (durableSequence < lastSequence) {
                 throw new RemoteException.Unknown(
-                        "The storage ended the stream after acknowledging "
-                                + durableSequence
-                                + " of "
-                                + lastSequence
-                                + " frames",
+                        "The storage ended the stream after acknowledging %s of %s frames"
+                                .formatted(durableSequence, lastSequence),
                         null);
             }
         } finally {
@@ -292,10 +289,8 @@ final class FrameUploadCall implements StorageClient.PutStream {
             } else if (nanos <= 0) {
                 throw abort(
                         new RemoteException.Unknown(
-                                "The storage was silent for "
-                                        + stallTimeoutNanos / 1_000_000
-                                        + " ms while waiting for "
-                                        + what,
+                                "The storage was silent for %s ms while waiting for %s"
+                                        .formatted(stallTimeoutNanos / 1_000_000, what),
                                 null));
             }
         }

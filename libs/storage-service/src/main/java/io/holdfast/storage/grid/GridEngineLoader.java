@@ -44,9 +44,8 @@ final class GridEngineLoader {
                             .findFirst()
                             .orElseThrow(() ->
                                     new IOException(
-                                            "A pool needs the jars in "
-                                                    + folder
-                                                    + ", and they are missing. Install the server again"));
+                                            "A pool needs the jars in %s, and they are missing. Install the server again"
+                                                    .formatted(folder)));
             loaded = grids;
         }
         return grids;

@@ -137,10 +137,8 @@ final class FrameUploadHandler implements StreamObserver<ParsedPutRequest> {
         }
         if (frames.sequence != appendedSequence + 1) {
             throw RpcErrors.refused(
-                    "Frame has sequence number "
-                            + frames.sequence
-                            + ", expected "
-                            + (appendedSequence + 1),
+                    "Frame has sequence number %s, expected %s"
+                            .formatted(frames.sequence, appendedSequence + 1),
                     "Number the frames of a stream 1, 2, 3, ...");
         }
         validateFrames(session, frames);

@@ -217,9 +217,8 @@ public final class GcClient {
                 bytes += line.getSerializedSize();
                 if (bytes > MAX_EXPLAINED_BYTES) {
                     throw new RemoteException.Unknown(
-                            "The storage sent too long a report: more than "
-                                    + MAX_EXPLAINED_BYTES
-                                    + " bytes",
+                            "The storage sent too long a report: more than %s bytes"
+                                    .formatted(MAX_EXPLAINED_BYTES),
                             null);
                 }
                 lines.accept(line);

@@ -286,11 +286,8 @@ public final class GcService extends CollectorGrpc.CollectorImplBase implements 
         Epoch epoch = Epoch.decode(request.getContext().getEpoch());
         if (!epoch.equals(contextCheck.maxEpoch())) {
             throw new IOException(
-                    "its order is of epoch "
-                            + epoch
-                            + ", and "
-                            + contextCheck.maxEpoch()
-                            + " is obeyed here");
+                    "its order is of epoch %s, and %s is obeyed here"
+                            .formatted(epoch, contextCheck.maxEpoch()));
         }
         UUID run = WireCodec.uuid(request.getRunsOrDefault(self, ByteString.EMPTY), "run id");
         Function<Duration, JobReport> step =

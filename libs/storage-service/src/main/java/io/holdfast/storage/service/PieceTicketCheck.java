@@ -47,10 +47,8 @@ final class PieceTicketCheck {
         int maxBytes = 2 * ordered.getSerializedSize() + MAX_ADDED_BYTES;
         if (bytes > maxBytes) {
             throw RpcErrors.refused(
-                    "The frame to commit has "
-                            + bytes
-                            + " bytes; a PIECE of this job has at most "
-                            + maxBytes,
+                    "The frame to commit has %s bytes; a PIECE of this job has at most %s"
+                            .formatted(bytes, maxBytes),
                     "Correct the sender");
         }
     }
@@ -77,13 +75,8 @@ final class PieceTicketCheck {
                         && optionalFieldsMatch(record.optional(), fields.getOptionalMap());
         if (!ordered) {
             String message =
-                    "Refused piece "
-                            + record.piece()
-                            + " of client "
-                            + fields.getClientName()
-                            + " from "
-                            + session.peer
-                            + ": its ticket is for another piece";
+                    "Refused piece %s of client %s from %s: its ticket is for another piece"
+                            .formatted(record.piece(), fields.getClientName(), session.peer);
             alarms.raise(session.peer.uri(), SecurityAlarmSink.TICKET, message);
             throw RpcErrors.refused(message, "Commit the piece as it was ordered");
         }

@@ -592,14 +592,9 @@ public final class StorageService implements BindableService, JobsWithOpenSessio
         String method = request.getPurpose() == Purpose.BACKUP ? "WRITE" : "READ";
         if (!identifier.method().equals(method)) {
             throw RpcErrors.refused(
-                    "Identifier "
-                            + identifier
-                            + " says "
-                            + identifier.method()
-                            + "; a session to "
-                            + request.getPurpose()
-                            + " needs "
-                            + method,
+                    "Identifier %s says %s; a session to %s needs %s"
+                            .formatted(
+                                    identifier, identifier.method(), request.getPurpose(), method),
                     "Correct the job's identifiers");
         }
         identifier
@@ -609,12 +604,8 @@ public final class StorageService implements BindableService, JobsWithOpenSessio
                     Set<String> owned = deviceIps.get();
                     if (owned.stream().noneMatch(own -> sameHost(own, ip))) {
                         throw RpcErrors.refused(
-                                "Device "
-                                        + ip
-                                        + " of identifier "
-                                        + identifier
-                                        + " is not a device of this storage, which owns "
-                                        + owned,
+                                "Device %s of identifier %s is not a device of this storage, which owns %s"
+                                        .formatted(ip, identifier, owned),
                                 "Send the job to the storage that owns the device, or"
                                         + " correct the device's resource");
                     }

@@ -98,9 +98,8 @@ final class StorageSessionRegistry {
                         "This backup would send more than the "
                                 + ticket.getMaxBytes()
                                 + " bytes that are left of its client's quota, or, without a quota, of the job's own limit",
-                        "See: holdfast client show "
-                                + ticket.getFields().getClientName()
-                                + ". Raise its --quota, or back up less");
+                        "See: holdfast client show %s. Raise its --quota, or back up less"
+                                .formatted(ticket.getFields().getClientName()));
             }
             jobUsage.frameBytes.addAndGet(frameBytes);
         }
@@ -443,12 +442,8 @@ final class StorageSessionRegistry {
         }
         if (!purposes.contains(session.purpose)) {
             throw RpcErrors.refused(
-                    "Session "
-                            + uuid
-                            + " was opened to "
-                            + session.purpose
-                            + "; this call needs one of "
-                            + purposes,
+                    "Session %s was opened to %s; this call needs one of %s"
+                            .formatted(uuid, session.purpose, purposes),
                     "Open a session for that purpose");
         }
         Use use = new Use(session);

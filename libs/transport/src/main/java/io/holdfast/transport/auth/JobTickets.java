@@ -133,14 +133,8 @@ public final class JobTickets {
             requireMatchesSession(body, agent, job, purpose);
         } catch (GeneralSecurityException | InvalidProtocolBufferException | FormatException e) {
             String message =
-                    "Refused "
-                            + agent
-                            + ": it has no ticket to "
-                            + purpose
-                            + " here for job "
-                            + job
-                            + ": "
-                            + e.getMessage();
+                    "Refused %s: it has no ticket to %s here for job %s: %s"
+                            .formatted(agent, purpose, job, e.getMessage());
             alarms.raise(agent.uri(), SecurityAlarmSink.TICKET, message);
             throw RpcErrors.status(
                     ErrorDetail.Code.UNAUTHORIZED,
@@ -152,11 +146,8 @@ public final class JobTickets {
         if (!contextCheck.adoptEpoch(epoch, signer)) {
             throw RpcErrors.status(
                     ErrorDetail.Code.STALE_EPOCH,
-                    "Refused a ticket of epoch "
-                            + epoch
-                            + ": epoch "
-                            + contextCheck.maxEpoch()
-                            + " has been obeyed here",
+                    "Refused a ticket of epoch %s: epoch %s has been obeyed here"
+                            .formatted(epoch, contextCheck.maxEpoch()),
                     "The active site has changed; run the job again",
                     contextCheck.maxEpoch());
         }

@@ -106,13 +106,8 @@ public final class RequestContextCheck {
         requirePossible(epoch, peer);
         if (EPOCH_FOLLOWER_ROLES.contains(peer.role())) {
             String message =
-                    "Refused epoch "
-                            + epoch
-                            + " from "
-                            + peer
-                            + ": "
-                            + epochGuard.max()
-                            + " is obeyed here, and epochs come from nodes alone";
+                    "Refused epoch %s from %s: %s is obeyed here, and epochs come from nodes alone"
+                            .formatted(epoch, peer, epochGuard.max());
             alarms.raise(peer.uri(), SecurityAlarmSink.FOREIGN_EPOCH, message);
             throw RpcErrors.refused(message, "Take the epoch of the order that a node gave");
         }
@@ -166,21 +161,16 @@ public final class RequestContextCheck {
         if (context.getProtocol() != WireCodec.PROTOCOL_VERSION) {
             throw RpcErrors.status(
                     ErrorDetail.Code.WRONG_VERSION,
-                    "Refused protocol version "
-                            + context.getProtocol()
-                            + ": this program speaks version "
-                            + WireCodec.PROTOCOL_VERSION,
+                    "Refused protocol version %s: this program speaks version %s"
+                            .formatted(context.getProtocol(), WireCodec.PROTOCOL_VERSION),
                     "Bring both programs to the same version",
                     null);
         }
         if (context.getNamespace() != namespace) {
             throw RpcErrors.status(
                     ErrorDetail.Code.REHEARSAL,
-                    "Refused an epoch of namespace "
-                            + context.getNamespace()
-                            + ": this service is of namespace "
-                            + namespace
-                            + ", and its tokens are of another type",
+                    "Refused an epoch of namespace %s: this service is of namespace %s, and its tokens are of another type"
+                            .formatted(context.getNamespace(), namespace),
                     "A rehearsal talks to its own sandbox alone, and production never talks to one",
                     null);
         }

@@ -6,10 +6,7 @@ import io.holdfast.standard.Epoch;
 public final class ImpossibleEpochException extends IllegalArgumentException {
     public ImpossibleEpochException(Epoch offered, Epoch max) {
         super(
-                "Refused epoch "
-                        + offered
-                        + ": it cannot follow "
-                        + max
-                        + ", the highest that is known here");
+                "Refused epoch %s: it cannot follow %s, the highest that is known here"
+                        .formatted(offered, max));
     }
 }

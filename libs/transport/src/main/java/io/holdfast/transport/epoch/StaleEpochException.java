@@ -8,11 +8,8 @@ public final class StaleEpochException extends Exception {
 
     public StaleEpochException(Epoch offered, Epoch max) {
         super(
-                "Refused epoch "
-                        + offered
-                        + ": epoch "
-                        + max
-                        + " is already in effect here. The sender has missed a failover");
+                "Refused epoch %s: epoch %s is already in effect here. The sender has missed a failover"
+                        .formatted(offered, max));
         this.max = max;
     }
 

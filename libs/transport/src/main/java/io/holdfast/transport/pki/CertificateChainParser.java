@@ -28,13 +28,8 @@ public final class CertificateChainParser {
         if (chain.size() > MAX_CHAIN_LENGTH
                 || chain.stream().anyMatch(c -> c.size() > MAX_CERTIFICATE_BYTES)) {
             throw new CertificateException(
-                    "Refused a chain of "
-                            + chain.size()
-                            + " certificates: expected at most "
-                            + MAX_CHAIN_LENGTH
-                            + ", each of at most "
-                            + MAX_CERTIFICATE_BYTES
-                            + " bytes");
+                    "Refused a chain of %s certificates: expected at most %s, each of at most %s bytes"
+                            .formatted(chain.size(), MAX_CHAIN_LENGTH, MAX_CERTIFICATE_BYTES));
         }
         List<X509Certificate> certificates = new ArrayList<>();
         for (ByteString der : chain) {

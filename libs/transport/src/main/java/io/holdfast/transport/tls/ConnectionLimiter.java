@@ -112,9 +112,8 @@ public final class ConnectionLimiter implements AutoCloseable {
         if (!processPermits.tryAcquire()) {
             return refuse(
                     address,
-                    MAX_PER_PROCESS
-                            + " are open. If there are so many agents, give the process more"
-                            + " memory (-Xmx) and more files (ulimit -n)");
+                    "%s are open. If there are so many agents, give the process more memory (-Xmx) and more files (ulimit -n)"
+                            .formatted(MAX_PER_PROCESS));
         }
         Connection connection = new Connection(address, evict);
         pending.add(connection);

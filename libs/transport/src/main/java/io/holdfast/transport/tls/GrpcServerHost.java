@@ -88,11 +88,8 @@ public final class GrpcServerHost implements AutoCloseable {
                 server.shutdownNow();
                 Throwable cause = e.getCause() == null ? e : e.getCause();
                 throw new IOException(
-                        "Cannot listen at "
-                                + addresses
-                                + ": "
-                                + cause.getMessage()
-                                + ". Free the port, or configure another address",
+                        "Cannot listen at %s: %s. Free the port, or configure another address"
+                                .formatted(addresses, cause.getMessage()),
                         e);
             }
             return new GrpcServerHost(server);

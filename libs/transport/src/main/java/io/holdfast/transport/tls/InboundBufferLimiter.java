@@ -284,9 +284,8 @@ final class InboundBufferLimiter extends ChannelDuplexHandler {
                 payload.release();
                 disconnect(
                         context,
-                        "it has begun messages that take more than "
-                                + PeerUsage.MAX_BYTES
-                                + " bytes");
+                        "it has begun messages that take more than %s bytes"
+                                .formatted(PeerUsage.MAX_BYTES));
                 return;
             }
             context.fireChannelRead(payload);
@@ -342,9 +341,8 @@ final class InboundBufferLimiter extends ChannelDuplexHandler {
         if (tooMuch) {
             disconnect(
                     context,
-                    "it does not read what it asks for, of which "
-                            + PeerUsage.MAX_UNREAD_BYTES
-                            + " bytes wait");
+                    "it does not read what it asks for, of which %s bytes wait"
+                            .formatted(PeerUsage.MAX_UNREAD_BYTES));
         }
     }
 

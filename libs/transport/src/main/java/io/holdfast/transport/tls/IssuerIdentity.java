@@ -49,10 +49,8 @@ public record IssuerIdentity(UUID cluster, Scope scope, String id) {
         Matcher matcher = URI.matcher(uris.size() == 1 ? uris.get(0) : "");
         if (!matcher.matches()) {
             throw new CertificateException(
-                    "Refused issuer "
-                            + certificate.getSubjectX500Principal()
-                            + ": its certificate does not say what it may certify"
-                            + " (holdfast-issuer://CLUSTER/members or agents/ID)");
+                    "Refused issuer %s: its certificate does not say what it may certify (holdfast-issuer://CLUSTER/members or agents/ID)"
+                            .formatted(certificate.getSubjectX500Principal()));
         }
         return new IssuerIdentity(
                 UUID.fromString(matcher.group(1)),

@@ -204,11 +204,8 @@ final class PeerAuthInterceptor implements ServerInterceptor {
             releaseCallSlot(peer);
             throw RpcErrors.status(
                     ErrorDetail.Code.UNAVAILABLE,
-                    "Agent "
-                            + peer.id()
-                            + " has "
-                            + MAX_CALLS_PER_AGENT
-                            + " calls open, which is its limit",
+                    "Agent %s has %s calls open, which is its limit"
+                            .formatted(peer.id(), MAX_CALLS_PER_AGENT),
                     "Try again when others have ended",
                     null);
         }
@@ -386,19 +383,14 @@ final class PeerAuthInterceptor implements ServerInterceptor {
         if (peer.role().equals(PeerIdentity.OPERATOR) && !verified.rights().isAdministrator()) {
             // The catalog and storage services cannot enforce scoped rights.
             throw unauthorized(
-                    "Refused "
-                            + peer
-                            + ": of operators, service "
-                            + service
-                            + " is for administrators");
+                    "Refused %s: of operators, service %s is for administrators"
+                            .formatted(peer, service));
         }
         if (peer.role().equals(PeerIdentity.AGENT) && !tls.revocations().isCurrent()) {
             throw RpcErrors.status(
                     ErrorDetail.Code.UNAVAILABLE,
-                    tls.identity().subject()
-                            + " has not read the cluster state since it started, and cannot know whether "
-                            + peer.subject()
-                            + " is revoked",
+                    "%s has not read the cluster state since it started, and cannot know whether %s is revoked"
+                            .formatted(tls.identity().subject(), peer.subject()),
                     "Try again in a moment",
                     null);
         }

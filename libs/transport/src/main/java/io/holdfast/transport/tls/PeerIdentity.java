@@ -96,20 +96,15 @@ public record PeerIdentity(UUID cluster, String role, String id) {
         List<String> uris = uris(certificate, "holdfast://");
         if (uris.size() != 1) {
             throw new CertificateException(
-                    "Refused certificate "
-                            + certificate.getSubjectX500Principal()
-                            + ": it carries "
-                            + uris.size()
-                            + " URIs holdfast://CLUSTER/ROLE/ID, expected one");
+                    "Refused certificate %s: it carries %s URIs holdfast://CLUSTER/ROLE/ID, expected one"
+                            .formatted(certificate.getSubjectX500Principal(), uris.size()));
         }
         try {
             return parse(uris.get(0));
         } catch (IllegalArgumentException e) {
             throw new CertificateException(
-                    "Refused certificate "
-                            + certificate.getSubjectX500Principal()
-                            + ": "
-                            + e.getMessage(),
+                    "Refused certificate %s: %s"
+                            .formatted(certificate.getSubjectX500Principal(), e.getMessage()),
                     e);
         }
     }
@@ -122,9 +117,8 @@ public record PeerIdentity(UUID cluster, String role, String id) {
             names = certificate.getSubjectAlternativeNames();
         } catch (CertificateParsingException e) {
             throw new CertificateException(
-                    "Refused certificate "
-                            + certificate.getSubjectX500Principal()
-                            + ": its alternative names are unreadable",
+                    "Refused certificate %s: its alternative names are unreadable"
+                            .formatted(certificate.getSubjectX500Principal()),
                     e);
         }
         return names == null

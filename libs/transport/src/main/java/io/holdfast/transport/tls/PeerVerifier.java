@@ -68,26 +68,14 @@ final class PeerVerifier {
         void requireValidAt(Instant now) throws CertificateException {
             if (now.isAfter(notAfter)) {
                 throw new CertificateExpiredException(
-                        "Refused "
-                                + identity
-                                + ": its certificate expired at "
-                                + notAfter
-                                + ", it is now "
-                                + now
-                                + ". Renew the certificate of "
-                                + identity.role()
-                                + " "
-                                + identity.id());
+                        "Refused %s: its certificate expired at %s, it is now %s. Renew the certificate of %s %s"
+                                .formatted(
+                                        identity, notAfter, now, identity.role(), identity.id()));
             }
             if (now.isBefore(notBefore)) {
                 throw new CertificateNotYetValidException(
-                        "Refused "
-                                + identity
-                                + ": its certificate is valid from "
-                                + notBefore
-                                + " on, it is now "
-                                + now
-                                + ". Check the clocks");
+                        "Refused %s: its certificate is valid from %s on, it is now %s. Check the clocks"
+                                .formatted(identity, notBefore, now));
             }
         }
     }
@@ -117,17 +105,13 @@ final class PeerVerifier {
                             parameters);
         } catch (GeneralSecurityException e) {
             throw new CertificateException(
-                    "Refused certificate '"
-                            + leaf.getSubjectX500Principal()
-                            + "': it was not issued by cluster "
-                            + cluster
-                            + ", or its issuer was not valid with it ("
-                            + e.getMessage()
-                            + "; valid from "
-                            + notBefore
-                            + " until "
-                            + notAfter
-                            + ")",
+                    "Refused certificate '%s': it was not issued by cluster %s, or its issuer was not valid with it (%s; valid from %s until %s)"
+                            .formatted(
+                                    leaf.getSubjectX500Principal(),
+                                    cluster,
+                                    e.getMessage(),
+                                    notBefore,
+                                    notAfter),
                     e);
         }
         PeerIdentity identity = PeerIdentity.from(leaf);
@@ -161,12 +145,8 @@ final class PeerVerifier {
             Rights given = CertifiedRights.of(issuer);
             if (!given.covers(claimed)) {
                 throw new CertificateException(
-                        "Refused "
-                                + identity
-                                + " as "
-                                + claimed.title()
-                                + ": the invitation was for "
-                                + given.title());
+                        "Refused %s as %s: the invitation was for %s"
+                                .formatted(identity, claimed.title(), given.title()));
             }
         }
         return claimed;
@@ -183,9 +163,8 @@ final class PeerVerifier {
             if (certificate.getIssuerX500Principal().getEncoded().length > MAX_NAME_BYTES
                     || certificate.getSubjectX500Principal().getEncoded().length > MAX_NAME_BYTES) {
                 throw new CertificateException(
-                        "Refused a certificate with a name of more than "
-                                + MAX_NAME_BYTES
-                                + " bytes");
+                        "Refused a certificate with a name of more than %s bytes"
+                                .formatted(MAX_NAME_BYTES));
             }
         }
     }
@@ -199,15 +178,9 @@ final class PeerVerifier {
             IssuerIdentity issuer = IssuerIdentity.from(certificate);
             if (!issuer.cluster().equals(cluster) || !issuer.mayCertify(identity.role())) {
                 throw new CertificateException(
-                        "Refused "
-                                + identity
-                                + ": it was certified by "
-                                + issuer
-                                + ", which may certify "
-                                + issuer.scope().word()
-                                + " of cluster "
-                                + issuer.cluster()
-                                + " alone");
+                        "Refused %s: it was certified by %s, which may certify %s of cluster %s alone"
+                                .formatted(
+                                        identity, issuer, issuer.scope().word(), issuer.cluster()));
             }
             if (issuer.isDeputy()) {
                 checkDeputyScope(issuer, certificate, path.subList(0, links.size()));
@@ -243,11 +216,8 @@ final class PeerVerifier {
                         .toInstant()
                         .equals(certificate.getNotBefore().toInstant())) {
             throw new CertificateException(
-                    "Refused "
-                            + peer
-                            + ": it was certified by the deputy of "
-                            + deputy.subject()
-                            + ", which may certify that one alone, from its own beginning on");
+                    "Refused %s: it was certified by the deputy of %s, which may certify that one alone, from its own beginning on"
+                            .formatted(peer, deputy.subject()));
         }
     }
 

@@ -109,20 +109,14 @@ public record Revocation(List<String> subjects, Instant until, String text) {
                     || !line.cluster().equals(who.cluster().toString())
                     || !signature.verify(Base64.getDecoder().decode(line.proof().getFirst()))) {
                 throw new CertificateException(
-                        "Refused the revocation of "
-                                + subjects
-                                + ": no operator of this cluster has signed it");
+                        "Refused the revocation of %s: no operator of this cluster has signed it"
+                                .formatted(subjects));
             }
             boolean ofServers = !subjects.stream().allMatch(s -> s.matches("(agent|operator)/.*"));
             if (!verified.rights().may(ofServers ? Permission.ADMINISTER : Permission.REVOKE)) {
                 throw new CertificateException(
-                        "Refused the revocation of "
-                                + subjects
-                                + ": "
-                                + who.id()
-                                + " ("
-                                + verified.rights().title()
-                                + ") may not revoke them");
+                        "Refused the revocation of %s: %s (%s) may not revoke them"
+                                .formatted(subjects, who.id(), verified.rights().title()));
             }
             return new Revocation(subjects, line.until(), text);
         } catch (CertificateException e) {

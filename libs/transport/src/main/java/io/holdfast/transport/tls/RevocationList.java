@@ -162,9 +162,8 @@ public final class RevocationList implements RevocationLookup {
                 && subject.startsWith(AGENT_PREFIX)
                 && !isClient.test(subject.substring(AGENT_PREFIX.length()))) {
             throw new CertificateException(
-                    "Refused "
-                            + subject
-                            + ": this cluster has no such client. If it was removed by mistake, add it again");
+                    "Refused %s: this cluster has no such client. If it was removed by mistake, add it again"
+                            .formatted(subject));
         }
     }
 

@@ -44,11 +44,8 @@ public interface RevocationLookup {
         Optional<Instant> until = revokedUntil(subject);
         if (until.isPresent() && !notBefore.isAfter(until.get())) {
             throw new CertificateException(
-                    "Refused "
-                            + subject
-                            + ": its certificate was revoked at "
-                            + until.get()
-                            + ". If that was a mistake, re-enrol it");
+                    "Refused %s: its certificate was revoked at %s. If that was a mistake, re-enrol it"
+                            .formatted(subject, until.get()));
         }
     }
 

@@ -175,11 +175,8 @@ public final class TlsMaterial {
         if (!next.identity().equals(identity)
                 || !renewed.get(0).getPublicKey().equals(chain.get(0).getPublicKey())) {
             throw new CertificateException(
-                    "Refused a renewed certificate of "
-                            + next.identity()
-                            + ": this is "
-                            + identity
-                            + ", and its key stays");
+                    "Refused a renewed certificate of %s: this is %s, and its key stays"
+                            .formatted(next.identity(), identity));
         }
         if (isOwnChainValid(now)
                 && !next.notAfter().isAfter(verifier.verify(chain, now).notAfter())) {
@@ -292,9 +289,8 @@ public final class TlsMaterial {
         return new IdentityTrustManager((peers, _) -> {
             if (!peers.get(0).getPublicKey().equals(expected)) {
                 throw new CertificateException(
-                        "Refused peer '"
-                                + peers.get(0).getSubjectX500Principal()
-                                + "': it does not have the registered key");
+                        "Refused peer '%s': it does not have the registered key"
+                                .formatted(peers.get(0).getSubjectX500Principal()));
             }
         });
     }
@@ -339,16 +335,13 @@ public final class TlsMaterial {
             if (id.isPresent() && (isTwin || !id.get().equals(peer.id()))) {
                 String address = dialled.getPeerHost() + ":" + dialled.getPeerPort();
                 String message =
-                        "Refused "
-                                + peer
-                                + (isTwin ? " of the other site" : "")
-                                + ": it answered at "
-                                + address
-                                + " instead of "
-                                + role
-                                + " "
-                                + id.get()
-                                + ". It has taken that address, or calls are being forwarded";
+                        "Refused %s%s: it answered at %s instead of %s %s. It has taken that address, or calls are being forwarded"
+                                .formatted(
+                                        peer,
+                                        isTwin ? " of the other site" : "",
+                                        address,
+                                        role,
+                                        id.get());
                 alarms.raise("address " + address, SecurityAlarmSink.WRONG_IDENTITY, message);
                 throw new CertificateException(message);
             }
@@ -366,12 +359,8 @@ public final class TlsMaterial {
             throws CertificateException {
         if (!expected.contains(peer.role())) {
             throw new CertificateException(
-                    "Refused peer "
-                            + peer
-                            + ": its role is "
-                            + peer.role()
-                            + ", expected one of "
-                            + expected);
+                    "Refused peer %s: its role is %s, expected one of %s"
+                            .formatted(peer, peer.role(), expected));
         }
     }
 

@@ -278,9 +278,8 @@ public final class RpcErrors {
         return aboutCertificate
                 ? new RemoteException.Refused(
                         ErrorDetail.Code.UNAUTHORIZED,
-                        "The server refused the certificate of this process ("
-                                + ErrorText.of(alert)
-                                + ")",
+                        "The server refused the certificate of this process (%s)"
+                                .formatted(ErrorText.of(alert)),
                         "Check that it was issued by the same cluster and has not expired;"
                                 + " the server's log says who and why",
                         null,

@@ -36,9 +36,8 @@ public final class LargeResponseLimiter {
                         user, _ -> new Semaphore(MAX_REQUESTS_PER_USER, true));
         if (!Uninterruptibles.tryAcquireUninterruptibly(permits, timeout)) {
             throw ApiException.unavailable(
-                    "This node is still processing "
-                            + MAX_REQUESTS_PER_USER
-                            + " other requests of yours.",
+                    "This node is still processing %s other requests of yours."
+                            .formatted(MAX_REQUESTS_PER_USER),
                     "Try again in a moment.");
         }
         return permits::release;

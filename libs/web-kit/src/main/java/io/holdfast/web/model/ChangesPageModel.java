@@ -49,11 +49,8 @@ public record ChangesPageModel(
                                         .findFirst())
                         .orElseThrow(() ->
                                 ApiException.notFound(
-                                        "There is no "
-                                                + (since.isEmpty() ? "" : "such ")
-                                                + "earlier backup of "
-                                                + path
-                                                + " to compare with.",
+                                        "There is no %searlier backup of %s to compare with."
+                                                .formatted(since.isEmpty() ? "" : "such ", path),
                                         "Go back, and choose a later backup."));
         return new ChangesPageModel(
                 newer,

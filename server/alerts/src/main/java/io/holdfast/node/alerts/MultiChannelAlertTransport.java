@@ -209,10 +209,8 @@ final class MultiChannelAlertTransport implements AlertTransport {
             return task.get(timeout.toMillis(), TimeUnit.MILLISECONDS);
         } catch (TimeoutException e) {
             throw new IOException(
-                    target
-                            + " did not accept it within "
-                            + timeout.toSeconds()
-                            + " s; it may or may not arrive");
+                    "%s did not accept it within %s s; it may or may not arrive"
+                            .formatted(target, timeout.toSeconds()));
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             throw new IOException("the node is stopping");
@@ -246,10 +244,8 @@ final class MultiChannelAlertTransport implements AlertTransport {
         Throwable last = causes.getLast();
         String text = ErrorText.of(last).strip();
         return has.test(CertificateException.class)
-                ? "its certificate is not accepted ("
-                        + text
-                        + "). Add a private CA to "
-                        + trustedCaFile
+                ? "its certificate is not accepted (%s). Add a private CA to %s"
+                        .formatted(text, trustedCaFile)
                 : text;
     }
 

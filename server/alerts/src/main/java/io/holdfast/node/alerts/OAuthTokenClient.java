@@ -59,10 +59,8 @@ final class OAuthTokenClient {
                                 .limit(2)
                                 .collect(Collectors.joining());
                 throw new IOException(
-                        "it answered with HTTP status "
-                                + answer.statusCode()
-                                + codes
-                                + ". Check client id, scope and client secret, which may have expired");
+                        "it answered with HTTP status %s%s. Check client id, scope and client secret, which may have expired"
+                                .formatted(answer.statusCode(), codes));
             }
             return Json.parse(answer.body()).view().string("access_token");
         } catch (FormatException _) {

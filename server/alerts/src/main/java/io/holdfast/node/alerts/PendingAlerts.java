@@ -94,9 +94,8 @@ final class PendingAlerts {
                             "cluster",
                             why.map(Need::what)
                                     .orElse(
-                                            "Node "
-                                                    + nodeId
-                                                    + " finds no leader at the active site: backups may have stopped"),
+                                            "Node %s finds no leader at the active site: backups may have stopped"
+                                                    .formatted(nodeId)),
                             why.map(Need::next).orElse("holdfast status")));
         }
     }

@@ -81,11 +81,8 @@ final class SmtpSender {
             refused.removeAll(toStrings(e.getValidSentAddresses()));
             refused.removeAll(deferred);
             String refusal =
-                    "mail server "
-                            + mail.smtp()
-                            + " refuses "
-                            + String.join(", ", refused)
-                            + "; the others were notified";
+                    "mail server %s refuses %s; the others were notified"
+                            .formatted(mail.smtp(), String.join(", ", refused));
             return new Delivery(
                     refused.isEmpty() ? Optional.empty() : Optional.of(refusal), deferred);
         }
@@ -115,12 +112,8 @@ final class SmtpSender {
         } else {
             advice = "Check the password, and that password logins are allowed";
         }
-        return "it rejected the login of user "
-                + mail.user().orElse("")
-                + " ("
-                + status
-                + "). "
-                + advice;
+        return "it rejected the login of user %s (%s). %s"
+                .formatted(mail.user().orElse(""), status, advice);
     }
 
     private static void quit(SMTPTransport transport) {

@@ -54,11 +54,8 @@ public final class CommandRunner {
     public static void requirePermission(ConsoleRequest request, CommandFormSpec command) {
         if (!canRun(request, command.commandName())) {
             throw ApiException.forbidden(
-                    "As "
-                            + request.rights().title()
-                            + " you may not "
-                            + command.permission().deed()
-                            + ".",
+                    "As %s you may not %s."
+                            .formatted(request.rights().title(), command.permission().deed()),
                     "Ask an administrator.");
         }
     }
@@ -133,11 +130,8 @@ public final class CommandRunner {
         long own = running.stream().filter(r -> r.isOwnedBy(user)).count();
         if (running.size() >= MAX_RUNNING || own >= MAX_RUNNING_PER_USER) {
             throw ApiException.unavailable(
-                    "This node runs "
-                            + running.size()
-                            + " commands already, "
-                            + own
-                            + " of them yours; nothing was done.",
+                    "This node runs %s commands already, %s of them yours; nothing was done."
+                            .formatted(running.size(), own),
                     "Wait for one, or stop one under All commands.");
         }
         runs.removeIf(earlier ->

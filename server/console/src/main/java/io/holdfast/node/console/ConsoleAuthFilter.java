@@ -47,11 +47,8 @@ final class ConsoleAuthFilter extends AuthFilter<ConsoleRequest> {
                     request.errorPage(
                             HttpStatus.NOT_FOUND,
                             "Not found",
-                            "The API has no call "
-                                    + httpRequest.getMethodName()
-                                    + " "
-                                    + httpRequest.getPath()
-                                    + ".",
+                            "The API has no call %s %s."
+                                    .formatted(httpRequest.getMethodName(), httpRequest.getPath()),
                             "The API is described at /api/v1/openapi.yml.");
             return Optional.of(ErrorPageHandler.preserveResponse(httpRequest, error));
         }

@@ -65,9 +65,8 @@ public record SiteStatusBanner(String tone, String badge, Optional<Bar> bar) {
                         + PageFormat.count(view.backedUp(), "client")
                         + (view.waiting() == 0
                                 ? "."
-                                : ", and are suspended for "
-                                        + PageFormat.count(view.waiting())
-                                        + ".");
+                                : ", and are suspended for %s."
+                                        .formatted(PageFormat.count(view.waiting())));
         String text =
                 switch (sites.phase()) {
                     case MOVING -> "The active site is being changed.";

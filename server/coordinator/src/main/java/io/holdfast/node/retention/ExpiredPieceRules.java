@@ -43,9 +43,8 @@ record ExpiredPieceRules(boolean stays, String reason) {
         return known.heldByOtherSite()
                 ? delete("expired at this site; " + keeper + " keeps it")
                 : keep(
-                        "expired at this site, but the store of "
-                                + keeper
-                                + " is not confirmed to hold it");
+                        "expired at this site, but the store of %s is not confirmed to hold it"
+                                .formatted(keeper));
     }
 
     private static ExpiredPieceRules keep(String reason) {

@@ -38,11 +38,8 @@ final class ExpiryPostponement {
         }
         if (nowMicros < settled) {
             return verdict.deferExpiry(
-                    "its policy was changed at "
-                            + Moment.of(policyChangedMicros)
-                            + "; it expires from "
-                            + Moment.of(settled)
-                            + " on, unless that is undone",
+                    "its policy was changed at %s; it expires from %s on, unless that is undone"
+                            .formatted(Moment.of(policyChangedMicros), Moment.of(settled)),
                     "its policy was changed recently");
         }
         return verdict;

@@ -139,15 +139,13 @@ final class GcPreconditions {
         List<String> reasons = new ArrayList<>();
         if (!standing.getSettled()) {
             reasons.add(
-                    "the site is "
-                            + standing.getRole()
-                            + " and has not settled since the last failover");
+                    "the site is %s and has not settled since the last failover"
+                            .formatted(standing.getRole()));
         }
         if (standing.getOutOfSyncMillis() > status.getGraceMillis()) {
             reasons.add(
-                    "replication has not been SYNC for "
-                            + standing.getOutOfSyncMillis() / 1_000
-                            + " s");
+                    "replication has not been SYNC for %s s"
+                            .formatted(standing.getOutOfSyncMillis() / 1_000));
         }
         if (standing.getForced()) {
             reasons.add("the failover was forced and the other site is not reconciled");

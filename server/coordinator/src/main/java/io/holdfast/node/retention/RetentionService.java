@@ -448,10 +448,8 @@ public final class RetentionService {
     /** Returns the reason to display: a pending expiry takes precedence over the policy's reason. */
     static String reason(Optional<PendingExpiry> pending, String policyReason) {
         return pending.map(e ->
-                        e.reason()
-                                + "; it expires at "
-                                + Moment.of(e.dueMicros())
-                                + ", unless that is undone")
+                        "%s; it expires at %s, unless that is undone"
+                                .formatted(e.reason(), Moment.of(e.dueMicros())))
                 .orElse(policyReason);
     }
 
@@ -476,10 +474,8 @@ public final class RetentionService {
             CatalogRow row = findRow(queries, piece);
             if (Micros.now(clock) < lockedUntilMicros(row.record())) {
                 throw ApiException.refused(
-                        "Refused to expire backup "
-                                + piece
-                                + ": it is locked until "
-                                + Moment.of(lockedUntilMicros(row.record())),
+                        "Refused to expire backup %s: it is locked until %s"
+                                .formatted(piece, Moment.of(lockedUntilMicros(row.record()))),
                         "It cannot be expired before then");
             }
             pieces.add(toExpiring(row, why));
@@ -504,9 +500,8 @@ public final class RetentionService {
         }
         if (pieces.isEmpty()) {
             throw ApiException.notFound(
-                    "No store that answers has a backup of client "
-                            + client
-                            + " that no catalog lists, and that can be expired",
+                    "No store that answers has a backup of client %s that no catalog lists, and that can be expired"
+                            .formatted(client),
                     "Locked and held backups are kept. Already expired: holdfast undelete. Expire listed ones by id: holdfast backups");
         }
         String operator = operatorOrDefault(request.operator());

@@ -55,12 +55,8 @@ final class FailoverPreflight {
             if (peer.reachable() && verdict == PreflightView.Verdict.ALLOWED) {
                 verdict = PreflightView.Verdict.NEEDS_FORCE;
                 refusals.add(
-                        "Node "
-                                + peer.node().id()
-                                + " of site "
-                                + site.peer().word()
-                                + " answers. Use switchover for a planned move, or --force if that"
-                                + " site must not go on");
+                        "Node %s of site %s answers. Use switchover for a planned move, or --force if that site must not go on"
+                                .formatted(peer.node().id(), site.peer().word()));
             }
         }
         Optional<String> force = forceReason(state);
@@ -141,9 +137,8 @@ final class FailoverPreflight {
             case WITNESS -> Optional.of("A witness stores no backup and is never active");
             case BOOT, SEALING, PROMOTING ->
                     Optional.of(
-                            "This site is "
-                                    + state.role()
-                                    + "; wait until it is STANDBY (see: holdfast status)");
+                            "This site is %s; wait until it is STANDBY (see: holdfast status)"
+                                    .formatted(state.role()));
         };
     }
 

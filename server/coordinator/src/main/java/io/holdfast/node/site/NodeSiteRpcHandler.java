@@ -197,11 +197,10 @@ public final class NodeSiteRpcHandler extends RaftSiteRpcHandler {
         }
         if (!lacking.isEmpty()) {
             throw new SubmitException.Unavailable(
-                    "Backups have not arrived yet, among them "
-                            + ReplicationWaitRules.describeClients(lacking)
-                            + ". "
-                            + ReplicationWaitRules.REVOKE_ADVICE
-                            + " (once more, if it was backed up there after its revocation)",
+                    "Backups have not arrived yet, among them %s. %s (once more, if it was backed up there after its revocation)"
+                            .formatted(
+                                    ReplicationWaitRules.describeClients(lacking),
+                                    ReplicationWaitRules.REVOKE_ADVICE),
                     null);
         }
         return super.mergeJobs(epoch, fromLineage, jobs);

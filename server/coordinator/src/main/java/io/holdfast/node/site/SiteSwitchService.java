@@ -421,9 +421,8 @@ public final class SiteSwitchService {
                 + " continues"
                 + (command.checkpointedJobs.isEmpty()
                         ? ""
-                        : ", with a new job for each that was checkpointed ("
-                                + command.checkpointedJobs.size()
-                                + ")")
+                        : ", with a new job for each that was checkpointed (%s)"
+                                .formatted(command.checkpointedJobs.size()))
                 + ". Repair the WAN link, or wait for replication to finish,"
                 + " then run switchover again; --barrier waits longer."
                 + SwitchoverDrain.describeBacklog(stateStore.state());
@@ -476,11 +475,8 @@ public final class SiteSwitchService {
         String reason =
                 switch (kind) {
                     case AUTOMATIC ->
-                            "failover: automatic; site "
-                                    + parent.site().word()
-                                    + " was lost at node "
-                                    + nodeId
-                                    + " and at the witness";
+                            "failover: automatic; site %s was lost at node %s and at the witness"
+                                    .formatted(parent.site().word(), nodeId);
                     case FORCED, PLANNED, FIRST ->
                             asker != null ? asker.reason : defaultReason(kind);
                 };
@@ -611,11 +607,8 @@ public final class SiteSwitchService {
         }
         throw new ApiException(
                 ApiException.Kind.UNKNOWN,
-                "Epoch "
-                        + opened
-                        + " is committed, but site "
-                        + target.word()
-                        + " was not seen active",
+                "Epoch %s is committed, but site %s was not seen active"
+                        .formatted(opened, target.word()),
                 "See: holdfast status; if it stays so, run failover at site " + target.word());
     }
 

@@ -297,9 +297,8 @@ public final class SiteSwitchSteps implements SiteDependencies.Steps {
     LogTail tailToPromoteFrom() throws IOException {
         if (!eligibility.isAdmitted()) {
             throw new SubmitException.Unavailable(
-                    "Node "
-                            + nodeId
-                            + " has lost its log, and no leader has counted the new one yet.",
+                    "Node %s has lost its log, and no leader has counted the new one yet."
+                            .formatted(nodeId),
                     null);
         }
         return newestTail();
@@ -419,15 +418,8 @@ public final class SiteSwitchSteps implements SiteDependencies.Steps {
         }
         if (members.size() < quorum) {
             throw new IOException(
-                    "Only "
-                            + members.size()
-                            + " of "
-                            + siteNodes.size()
-                            + " members of site "
-                            + site.word()
-                            + " answer; "
-                            + quorum
-                            + " are needed");
+                    "Only %s of %s members of site %s answer; %s are needed"
+                            .formatted(members.size(), siteNodes.size(), site.word(), quorum));
         }
         RaftGroupSpec spec = new RaftGroupSpec(lineage, members);
         closeLineages(lineage);

@@ -230,10 +230,8 @@ public final class SwitchoverDrain {
     static String describeBacklog(ClusterState state) {
         List<JobRecord> awaited = state.awaitedPieces();
         if (!awaited.isEmpty()) {
-            return " Backups not there: "
-                    + summarizeByClient(awaited)
-                    + ". "
-                    + ReplicationWaitRules.REVOKE_ADVICE;
+            return " Backups not there: %s. %s"
+                    .formatted(summarizeByClient(awaited), ReplicationWaitRules.REVOKE_ADVICE);
         }
         return state.unprotectedPieces().isEmpty()
                 ? ""

@@ -213,11 +213,8 @@ public final class TopologyManager {
                 current.nodeAt(host).filter(node -> !node.host().equals(host));
         if (moved.isPresent()) {
             throw ApiException.refused(
-                    "Node "
-                            + moved.get().id()
-                            + " has moved from "
-                            + host
-                            + ", which still stands for it in the settings and in backups",
+                    "Node %s has moved from %s, which still stands for it in the settings and in backups"
+                            .formatted(moved.get().id(), host),
                     "Choose another address, or a host name");
         }
     }

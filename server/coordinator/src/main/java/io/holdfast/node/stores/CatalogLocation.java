@@ -33,9 +33,8 @@ public final class CatalogLocation {
             throw node.catalog().flatMap(NodeConfig.Catalog::mariaDb).isPresent()
                     ? cause
                     : new IOException(
-                            ErrorText.of(cause)
-                                    + "\nIf it is damaged, rebuild it from the store: holdfast catalog rebuild --anew --config "
-                                    + node.file(),
+                            "%s\nIf it is damaged, rebuild it from the store: holdfast catalog rebuild --anew --config %s"
+                                    .formatted(ErrorText.of(cause), node.file()),
                             cause);
         }
     }

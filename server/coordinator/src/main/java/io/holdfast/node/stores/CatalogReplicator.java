@@ -449,12 +449,8 @@ public final class CatalogReplicator {
                 waiting.stream()
                         .filter(a -> !(a.awaitsPiece() && underWay.contains(a.piece())))
                         .map(a ->
-                                "The row of backup "
-                                        + a.piece()
-                                        + " is set aside at catalog "
-                                        + link.to()
-                                        + ", others continue: "
-                                        + a.reason())
+                                "The row of backup %s is set aside at catalog %s, others continue: %s"
+                                        .formatted(a.piece(), link.to(), a.reason()))
                         .toList());
     }
 

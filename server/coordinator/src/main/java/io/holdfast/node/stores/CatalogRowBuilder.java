@@ -97,10 +97,8 @@ public final class CatalogRowBuilder {
         if (!seenPieces.add(header.record().piece())) {
             if (duplicateCount++ == 0) {
                 firstDuplicate =
-                        "backup "
-                                + header.record().piece()
-                                + " of client "
-                                + header.record().clientName();
+                        "backup %s of client %s"
+                                .formatted(header.record().piece(), header.record().clientName());
             }
             return new Found(header, Kind.TWIN, new CatalogRow(header.record(), id));
         }

@@ -89,10 +89,8 @@ public final class StorageFailoverManager {
                 queries.addressAt(device.storage(), active.peer())
                         .orElseThrow(() ->
                                 refused(
-                                        "Storage "
-                                                + device.storage()
-                                                + " has no counterpart at site "
-                                                + active.peer().word(),
+                                        "Storage %s has no counterpart at site %s"
+                                                .formatted(device.storage(), active.peer().word()),
                                         "Add a row with: holdfast replication add --help"));
         StorageView before = view(queries, device, false);
         if (before.other() == null || !before.other().reachable()) {

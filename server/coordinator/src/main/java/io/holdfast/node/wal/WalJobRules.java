@@ -246,9 +246,8 @@ record WalJobRules(
                             case FAILED -> Optional.of(job.message());
                             case COMPLETE_WITH_WARNINGS ->
                                     Optional.of(
-                                            "job "
-                                                    + job.id()
-                                                    + " has ended with a warning, as when the server stops");
+                                            "job %s has ended with a warning, as when the server stops"
+                                                    .formatted(job.id()));
                             default -> Optional.empty();
                         });
     }

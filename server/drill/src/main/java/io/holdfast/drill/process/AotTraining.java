@@ -98,10 +98,8 @@ public final class AotTraining {
                     return false;
                 }
                 progress.accept(
-                        "Training the start of servers and agents, once per build: about a"
-                                + " minute ("
-                                + DISABLE_ENV_VAR
-                                + "=1 leaves it out)");
+                        "Training the start of servers and agents, once per build: about a minute (%s=1 leaves it out)"
+                                .formatted(DISABLE_ENV_VAR));
                 training.train(caches);
                 return true;
             }

@@ -68,11 +68,9 @@ public final class CliDriver {
 
         CommandFailed(String command, int exit, String output) {
             super(
-                    "$ "
-                            + command
-                            + "\nended with exit code "
-                            + exit
-                            + (output.isBlank() ? "" : ": " + output.strip()));
+                    "$ %s\nended with exit code %s%s"
+                            .formatted(
+                                    command, exit, output.isBlank() ? "" : ": " + output.strip()));
             this.exit = exit;
         }
 

@@ -33,9 +33,8 @@ public record ClusterLayout(
             case "p3" -> of(name, 2, true);
             default ->
                     throw new IllegalArgumentException(
-                            "Unknown profile '"
-                                    + name
-                                    + "'; expected p2-small, p2, p3-small or p3");
+                            "Unknown profile '%s'; expected p2-small, p2, p3-small or p3"
+                                    .formatted(name));
         };
     }
 

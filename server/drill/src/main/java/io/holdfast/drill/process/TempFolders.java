@@ -26,9 +26,8 @@ public final class TempFolders {
                                 : configured);
         if (!Files.isDirectory(base)) {
             throw new IOException(
-                    "Temporary files belong in "
-                            + base
-                            + ", which is no folder; set TMPDIR to one");
+                    "Temporary files belong in %s, which is no folder; set TMPDIR to one"
+                            .formatted(base));
         }
         return base.toRealPath();
     }

@@ -75,9 +75,8 @@ public final class BucketHealthChecks {
                                 node,
                                 location.isEmpty()
                                         ? "on its disk. Give it the bucket and its key, on its machine, and start it again"
-                                        : "in "
-                                                + location
-                                                + ", and a node has one bucket for all its devices"),
+                                        : "in %s, and a node has one bucket for all its devices"
+                                                .formatted(location)),
                 location.isEmpty()
                         ? "holdfast storage attach %s --config /srv/holdfast/nodes/%s/node.yml"
                                 .formatted(device.bucket().orElseThrow(), node)

@@ -26,11 +26,8 @@ final class ClientHealthChecks {
                     new Need(
                             "agent-silent",
                             "client " + f.client(),
-                            "Client "
-                                    + f.client()
-                                    + " has no backup, and its agent at "
-                                    + f.address()
-                                    + " has not answered yet. Install and start it, or correct the address",
+                            "Client %s has no backup, and its agent at %s has not answered yet. Install and start it, or correct the address"
+                                    .formatted(f.client(), f.address()),
                             "holdfast client show " + f.client()));
         }
         if (nowMicros - f.sinceMicros() < Micros.of(AGENT_UNREACHABLE_GRACE)) {
@@ -40,13 +37,8 @@ final class ClientHealthChecks {
                 new Need(
                         "agent-silent",
                         "client " + f.client(),
-                        "The agent of client "
-                                + f.client()
-                                + " at "
-                                + f.address()
-                                + " has not answered since "
-                                + formatTime(f.sinceMicros())
-                                + ": its next backup will fail. Start it, or its machine",
+                        "The agent of client %s at %s has not answered since %s: its next backup will fail. Start it, or its machine"
+                                .formatted(f.client(), f.address(), formatTime(f.sinceMicros())),
                         "holdfast client show " + f.client()));
     }
 
@@ -58,9 +50,8 @@ final class ClientHealthChecks {
         Optional<String> before =
                 f.openMicros()
                         .map(began ->
-                                "was skipped: the one started at "
-                                        + formatTime(began)
-                                        + " is still running");
+                                "was skipped: the one started at %s is still running"
+                                        .formatted(formatTime(began)));
         return Optional.of(
                 new Need(
                         f.run().isEmpty() ? "missed-backup" : "failed-backup",
@@ -101,12 +92,8 @@ final class ClientHealthChecks {
         return new Need(
                 "future-backup",
                 "client " + f.client(),
-                "Client "
-                        + f.client()
-                        + " has a backup dated "
-                        + formatTime(f.beganMicros())
-                        + ", in the future: a clock was wrong. It does not"
-                        + " count as recent; expire it once there is another",
+                "Client %s has a backup dated %s, in the future: a clock was wrong. It does not count as recent; expire it once there is another"
+                        .formatted(f.client(), formatTime(f.beganMicros())),
                 "holdfast backups --client " + f.client());
     }
 
@@ -138,13 +125,11 @@ final class ClientHealthChecks {
         return new Need(
                 "incomplete-backup",
                 "client " + f.client(),
-                "The backup of client "
-                        + f.client()
-                        + " of "
-                        + formatTime(f.beganMicros())
-                        + " lacks "
-                        + Counts.of(f.count(), "file or folder", "files or folders")
-                        + " that its agent could not read. Grant it access, or exclude them",
+                "The backup of client %s of %s lacks %s that its agent could not read. Grant it access, or exclude them"
+                        .formatted(
+                                f.client(),
+                                formatTime(f.beganMicros()),
+                                Counts.of(f.count(), "file or folder", "files or folders")),
                 "holdfast jobs " + f.job());
     }
 
@@ -169,9 +154,8 @@ final class ClientHealthChecks {
                         + " allows "
                         + TimeSpan.of(f.target())
                         + (f.tooSlow()
-                                ? ". Its backups take "
-                                        + formatDuration(Micros.of(f.backupDuration()))
-                                        + ", so the RPO cannot be met: raise it, or back up less"
+                                ? ". Its backups take %s, so the RPO cannot be met: raise it, or back up less"
+                                        .formatted(formatDuration(Micros.of(f.backupDuration())))
                                 : ""),
                 "holdfast jobs --client " + f.client());
     }
@@ -180,17 +164,13 @@ final class ClientHealthChecks {
         return new Need(
                 "rto",
                 "client " + f.client(),
-                "A restore of client "
-                        + f.client()
-                        + " would take "
-                        + formatDuration(Micros.of(f.restoreDuration()))
-                        + ", based on the restore of "
-                        + formatTime(f.atMicros())
-                        + "; the policy of group "
-                        + f.group()
-                        + " allows "
-                        + TimeSpan.of(f.target())
-                        + ". Raise the RTO, or split the client",
+                "A restore of client %s would take %s, based on the restore of %s; the policy of group %s allows %s. Raise the RTO, or split the client"
+                        .formatted(
+                                f.client(),
+                                formatDuration(Micros.of(f.restoreDuration())),
+                                formatTime(f.atMicros()),
+                                f.group(),
+                                TimeSpan.of(f.target())),
                 "holdfast client show " + f.client());
     }
 
@@ -198,11 +178,8 @@ final class ClientHealthChecks {
         return new Need(
                 "stranded-backup",
                 "client " + f.client(),
-                "The newest backup of client "
-                        + f.client()
-                        + ", of "
-                        + formatTime(f.beganMicros())
-                        + ", was made at the lost site and is not known to be here",
+                "The newest backup of client %s, of %s, was made at the lost site and is not known to be here"
+                        .formatted(f.client(), formatTime(f.beganMicros())),
                 "holdfast loss-ledger");
     }
 
@@ -210,9 +187,8 @@ final class ClientHealthChecks {
         return new Need(
                 "empty-backup",
                 "client " + f.client(),
-                "The newest backup of client "
-                        + f.client()
-                        + " contains no files. Correct its sources or excludes, or retire it",
+                "The newest backup of client %s contains no files. Correct its sources or excludes, or retire it"
+                        .formatted(f.client()),
                 "holdfast jobs " + f.job());
     }
 
@@ -220,16 +196,13 @@ final class ClientHealthChecks {
         return new Need(
                 "program-failed",
                 "client " + f.client(),
-                "The post-backup hook of client "
-                        + f.client()
-                        + " failed: services stopped for the backup may still be down",
+                "The post-backup hook of client %s failed: services stopped for the backup may still be down"
+                        .formatted(f.client()),
                 "holdfast jobs " + f.job());
     }
 
     private static String noGoodBackupMessage(String client, long goodMicros) {
-        return "Client "
-                + client
-                + " has no good backup"
-                + (goodMicros == 0 ? "" : " since " + formatTime(goodMicros));
+        return "Client %s has no good backup%s"
+                .formatted(client, goodMicros == 0 ? "" : " since " + formatTime(goodMicros));
     }
 }

@@ -355,12 +355,11 @@ public final class HealthChecks {
                                 new Need(
                                         "fenced",
                                         "site " + f.site().word(),
-                                        "Site "
-                                                + f.site().word()
-                                                + " was fenced by failover "
-                                                + f.epoch()
-                                                + ": it takes no backups until it has reconciled with site "
-                                                + f.active().word(),
+                                        "Site %s was fenced by failover %s: it takes no backups until it has reconciled with site %s"
+                                                .formatted(
+                                                        f.site().word(),
+                                                        f.epoch(),
+                                                        f.active().word()),
                                         "holdfast reconcile"));
                 case Fact.Stuck f ->
                         needs.add(
@@ -374,24 +373,19 @@ public final class HealthChecks {
                                 new Need(
                                         "storage-lost",
                                         "storage " + f.storage(),
-                                        "Storage "
-                                                + f.storage()
-                                                + " has been lost since "
-                                                + formatTime(f.sinceMicros())
-                                                + ": its jobs use the store of site "
-                                                + f.servedAt().word()
-                                                + "; fail back once it is repaired",
+                                        "Storage %s has been lost since %s: its jobs use the store of site %s; fail back once it is repaired"
+                                                .formatted(
+                                                        f.storage(),
+                                                        formatTime(f.sinceMicros()),
+                                                        f.servedAt().word()),
                                         "holdfast storage failback " + f.storage()));
                 case Fact.Returned f ->
                         needs.add(
                                 new Need(
                                         "returned",
                                         "site " + f.site().word(),
-                                        "Site "
-                                                + f.site().word()
-                                                + " returned with "
-                                                + f.resources()
-                                                + " changed resources; before failback, review them (holdfast reconcile) and sign",
+                                        "Site %s returned with %s changed resources; before failback, review them (holdfast reconcile) and sign"
+                                                .formatted(f.site().word(), f.resources()),
                                         "holdfast reconcile sign"));
                 case Fact.Damage f ->
                         needs.add(
@@ -456,12 +450,8 @@ public final class HealthChecks {
             return new Need(
                     "waits",
                     "site " + site,
-                    "Site "
-                            + site
-                            + " accepts no writes yet: a new cluster begins when"
-                            + " both sites have started, and this one waits for "
-                            + String.join(" or ", f.others())
-                            + "; start it there",
+                    "Site %s accepts no writes yet: a new cluster begins when both sites have started, and this one waits for %s; start it there"
+                            .formatted(site, String.join(" or ", f.others())),
                     NodeStartHint.startCommand(f.others().getFirst()));
         }
         return new Need(

@@ -94,9 +94,8 @@ public final class MachineHealthChecks {
     /** Names the restore that puts a machine into service for a source. */
     static String restoreAdvice(String client, String source) {
         String command =
-                "(holdfast restore "
-                        + TerminalEscaper.shellQuote(client + ":" + source)
-                        + " --target ";
+                "(holdfast restore %s --target "
+                        .formatted(TerminalEscaper.shellQuote(client + ":" + source));
         String method = Source.isNamed(source) ? Source.parse(source).method() : Source.FILES;
         if (method.equals(Source.FILES)) {
             return command + TerminalEscaper.shellQuote(source) + " --overwrite changed)";

@@ -21,11 +21,8 @@ final class NodeHealthChecks {
                 "node " + f.node(),
                 f.runs()
                         ? "Node " + f.node() + ": " + f.why()
-                        : "The console of node "
-                                + f.node()
-                                + " has not started. "
-                                + f.why()
-                                + ". Fix that, and restart the node",
+                        : "The console of node %s has not started. %s. Fix that, and restart the node"
+                                .formatted(f.node(), f.why()),
                 "holdfast node show " + f.node());
     }
 
@@ -70,14 +67,13 @@ final class NodeHealthChecks {
         return new Need(
                 "clock",
                 "node " + skewed.getKey(),
-                "The clock of node "
-                        + skewed.getKey()
-                        + " is "
-                        + formatDuration(Math.abs(ahead))
-                        + (ahead > 0 ? " ahead of" : " behind")
-                        + " the clock of node "
-                        + median.getKey()
-                        + (nodes == 2 ? "; one of the two is wrong" : ""),
+                "The clock of node %s is %s%s the clock of node %s%s"
+                        .formatted(
+                                skewed.getKey(),
+                                formatDuration(Math.abs(ahead)),
+                                ahead > 0 ? " ahead of" : " behind",
+                                median.getKey(),
+                                nodes == 2 ? "; one of the two is wrong" : ""),
                 "timedatectl set-ntp true");
     }
 
@@ -85,11 +81,8 @@ final class NodeHealthChecks {
         return new Need(
                 "clock",
                 "expiry at node " + f.node(),
-                "The clock of node "
-                        + f.node()
-                        + " has jumped ahead, or its machine was off for long. No backup expires for "
-                        + formatDuration(f.pauseMicros())
-                        + ". Correct the clock, or confirm that it is right",
+                "The clock of node %s has jumped ahead, or its machine was off for long. No backup expires for %s. Correct the clock, or confirm that it is right"
+                        .formatted(f.node(), formatDuration(f.pauseMicros())),
                 "holdfast retention confirm-clock");
     }
 }

@@ -33,28 +33,22 @@ public final class OwnerHealthChecks {
                     new Need(
                             "not-certified",
                             client,
-                            "The owner of "
-                                    + client
-                                    + " is not satisfied with the restore test of "
-                                    + HealthChecks.formatTime(f.micros()),
+                            "The owner of %s is not satisfied with the restore test of %s"
+                                    .formatted(client, HealthChecks.formatTime(f.micros())),
                             "holdfast owner messages " + name);
             case TEST_DUE ->
                     new Need(
                             "test-due",
                             client,
-                            "The certification of "
-                                    + client
-                                    + ends
-                                    + ": its owner should test a restore in the portal",
+                            "The certification of %s%s: its owner should test a restore in the portal"
+                                    .formatted(client, ends),
                             "holdfast owner verdicts " + name);
             case ASKS ->
                     new Need(
                             "owner-asks",
                             client,
-                            "The owner of "
-                                    + client
-                                    + " has been waiting for an answer since "
-                                    + HealthChecks.formatTime(f.micros()),
+                            "The owner of %s has been waiting for an answer since %s"
+                                    .formatted(client, HealthChecks.formatTime(f.micros())),
                             "holdfast owner messages " + name);
             case DECLINED ->
                     new Need(
@@ -66,9 +60,8 @@ public final class OwnerHealthChecks {
                     new Need(
                             "orphaned",
                             "owner " + name,
-                            "The clients of owner "
-                                    + name
-                                    + " are orphaned: none of its members is a user of the portal",
+                            "The clients of owner %s are orphaned: none of its members is a user of the portal"
+                                    .formatted(name),
                             "holdfast owner set " + name + " --person USER");
             case PORTAL_ENDS ->
                     new Need(

@@ -61,10 +61,8 @@ public final class PoolHealthChecks {
             case BLOCKED ->
                     memberProblem(
                             node,
-                            away
-                                    + "is not rebuilt, because "
-                                    + member.obstacle()
-                                    + " (runbook: Lost pool member). If you can, start it",
+                            "%sis not rebuilt, because %s (runbook: Lost pool member). If you can, start it"
+                                    .formatted(away, member.obstacle()),
                             NodeStartHint.startCommand(node));
             case EVICTED ->
                     f.inPool()

@@ -394,11 +394,8 @@ public final class ApiViewFactory {
                             job.map(j -> Moment.of(j.endedMicros())).orElse(null),
                             job.map(j -> j.totals().sourceBytes()).orElse(0L),
                             complete ? "MERGED" : null,
-                            "was kept by site "
-                                    + lost.word()
-                                    + " alone: its retention at site "
-                                    + lost.peer().word()
-                                    + " was over"));
+                            "was kept by site %s alone: its retention at site %s was over"
+                                    .formatted(lost.word(), lost.peer().word())));
         }
         return entries;
     }

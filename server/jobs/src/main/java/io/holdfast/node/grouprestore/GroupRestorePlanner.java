@@ -175,20 +175,16 @@ public final class GroupRestorePlanner {
                         .filter(c -> c.group().equals(plan.referenceGroup()));
         if (tag == null || client.isEmpty()) {
             throw refused(
-                    "backup "
-                            + row.piece()
-                            + " is not a backup of a device of group '"
-                            + plan.referenceGroup()
-                            + "'",
+                    "backup %s is not a backup of a device of group '%s'"
+                            .formatted(row.piece(), plan.referenceGroup()),
                     "See: holdfast backups");
         }
         // One compromised reference device would configure all devices of its kind.
         boolean revoked = queries.state().revokedSince().test(row.client(), row.backupTimeMicros());
         if (revoked && !plan.chosen()) {
             throw refused(
-                    "reference device "
-                            + client.get().name()
-                            + " was revoked after its backup; nothing was started",
+                    "reference device %s was revoked after its backup; nothing was started"
+                            .formatted(client.get().name()),
                     "Name a time before it was stolen with --at, or enrol it and back it up again");
         }
         return new ReferenceBackup(
@@ -238,11 +234,8 @@ public final class GroupRestorePlanner {
         if (clients.stream().noneMatch(c -> c.view().isDevice())
                 || clients.size() > GroupPlan.MOST_DEVICES) {
             throw refused(
-                    "group '"
-                            + plan.to()
-                            + "' has no device, or more than "
-                            + GroupPlan.MOST_DEVICES
-                            + " clients",
+                    "group '%s' has no device, or more than %s clients"
+                            .formatted(plan.to(), GroupPlan.MOST_DEVICES),
                     "See: holdfast client list");
         }
         return clients.stream()

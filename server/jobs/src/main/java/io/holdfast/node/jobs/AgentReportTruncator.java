@@ -67,9 +67,8 @@ public final class AgentReportTruncator {
 
     /** Describes a transport error. The text is quoted because the agent may have supplied it. */
     private static String noAnswerMessage(RemoteException error) {
-        return "No answer from its agent: \""
-                + truncateLine(error.getMessage()).replace('"', '\'')
-                + '"';
+        return "No answer from its agent: \"%s%s"
+                .formatted(truncateLine(error.getMessage()).replace('"', '\''), '"');
     }
 
     /** Truncates a log line. A line without a path gets a prefix, or it could pass for a server message. */

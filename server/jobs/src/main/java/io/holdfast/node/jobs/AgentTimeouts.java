@@ -71,18 +71,15 @@ final class AgentTimeouts {
                             stopReason == CancelRequest.Reason.CHECKPOINT
                                     ? JobState.CHECKPOINTED
                                     : JobState.CANCELLED,
-                            "The agent did not confirm within "
-                                    + STOP_TIMEOUT.toSeconds()
-                                    + " s that it has stopped: it may still be running."
-                                    + " Its further results for this job are ignored"));
+                            "The agent did not confirm within %s s that it has stopped: it may still be running. Its further results for this job are ignored"
+                                    .formatted(STOP_TIMEOUT.toSeconds())));
         }
         if (connected && nowNanos - lastContactNanos > SILENCE_TIMEOUT.toNanos()) {
             return Optional.of(
                     new Verdict(
                             JobState.FAILED,
-                            "The agent has not reported for "
-                                    + SILENCE_TIMEOUT.toMinutes()
-                                    + " min. Check its machine and its log, then run the job again"));
+                            "The agent has not reported for %s min. Check its machine and its log, then run the job again"
+                                    .formatted(SILENCE_TIMEOUT.toMinutes())));
         }
         return Optional.empty();
     }

@@ -65,9 +65,8 @@ public record ClientUploadQuota(long limit, long sent, long sinceMicros) {
             throw ApiException.refused(
                     "Client %s has used up its quota: it has sent %s within 30 days, and may send %s"
                             .formatted(client, Sizes.of(sent), Sizes.of(limit)),
-                    "If that is expected, raise it: holdfast client set "
-                            + client
-                            + " --quota SIZE");
+                    "If that is expected, raise it: holdfast client set %s --quota SIZE"
+                            .formatted(client));
         }
         return limit - sent;
     }

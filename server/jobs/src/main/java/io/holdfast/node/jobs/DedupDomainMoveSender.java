@@ -56,11 +56,8 @@ public final class DedupDomainMoveSender {
             Resource client, Site site, DomainMove move, TellReply reply) {
         String enrol = "holdfast client enrol " + client.name() + " --site " + site.word();
         String behind =
-                "The agent of "
-                        + client.name()
-                        + " lacks the key of dedup domain "
-                        + ClientResource.of(client).domainKey()
-                        + ", and makes no backup: ";
+                "The agent of %s lacks the key of dedup domain %s, and makes no backup: "
+                        .formatted(client.name(), ClientResource.of(client).domainKey());
         if (reply.getDomain().isEmpty()) {
             // A 0.2 agent does not report its domain. It has the new one only if it was enrolled
             // after the move.

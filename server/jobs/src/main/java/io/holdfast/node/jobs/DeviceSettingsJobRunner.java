@@ -103,14 +103,10 @@ public final class DeviceSettingsJobRunner {
                     };
             if (!supported) {
                 throw ApiException.usage(
-                        "Refused "
-                                + identifier
-                                + ": settings are read and replaced as a whole, and '"
-                                + param.value()
-                                + "' does not fit that",
-                        "Beside SETTINGS it may have catalog:"
-                                + piece.originCatalog()
-                                + ", and a restore piece:ID and dry-run");
+                        "Refused %s: settings are read and replaced as a whole, and '%s' does not fit that"
+                                .formatted(identifier, param.value()),
+                        "Beside SETTINGS it may have catalog:%s, and a restore piece:ID and dry-run"
+                                .formatted(piece.originCatalog()));
             }
         }
     }
@@ -185,11 +181,8 @@ public final class DeviceSettingsJobRunner {
         return client.tag()
                 .filter(recorded -> !recorded.equals(tag))
                 .map(recorded ->
-                        "The device reports the tag '"
-                                + tag
-                                + "', but '"
-                                + recorded
-                                + "' is configured");
+                        "The device reports the tag '%s', but '%s' is configured"
+                                .formatted(tag, recorded));
     }
 
     private Outcome failWithAlarm(Client client, String message) {

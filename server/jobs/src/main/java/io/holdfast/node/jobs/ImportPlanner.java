@@ -42,9 +42,8 @@ public final class ImportPlanner {
         }
         if (request.timeMicros() <= 0 || Moment.isToCome(request.timeMicros(), nowMicros)) {
             throw ApiException.usage(
-                    "The backup's time, "
-                            + Moment.of(request.timeMicros())
-                            + ", is not between 1970 and now",
+                    "The backup's time, %s, is not between 1970 and now"
+                            .formatted(Moment.of(request.timeMicros())),
                     "Check the clocks");
         }
         ClientResource sources = withSources(client.view(), request.sources());

@@ -89,13 +89,12 @@ public final class JobDrainPlanner {
                                 + " --to CLIENT --target "
                                 + target
                         : " as before, with";
-        return by
-                + "; the files that it had restored stay in "
-                + target
-                + ", and it will not resume. Start it again"
-                + how
-                + " --overwrite changed"
-                + (JobPlanner.hasNumericOwners(job.job()) ? " --numeric-owners" : "");
+        return "%s; the files that it had restored stay in %s, and it will not resume. Start it again%s --overwrite changed%s"
+                .formatted(
+                        by,
+                        target,
+                        how,
+                        JobPlanner.hasNumericOwners(job.job()) ? " --numeric-owners" : "");
     }
 
     /** Returns a job's stored message, followed by how it continues if it is a checkpointed backup. */
@@ -173,19 +172,12 @@ public final class JobDrainPlanner {
                                             .isPresent());
             if (job.awaitsSuccessor() && queries.client(job.client()).isPresent()) {
                 all.add(
-                        "Backup "
-                                + job.id()
-                                + " of "
-                                + name
-                                + " is CHECKPOINTED, and continues when its client is backed up at the active site");
+                        "Backup %s of %s is CHECKPOINTED, and continues when its client is backed up at the active site"
+                                .formatted(job.id(), name));
             } else if (running.isPresent()) {
                 all.add(
-                        "Backup "
-                                + job.id()
-                                + " of "
-                                + name
-                                + " was CHECKPOINTED, and continues as job "
-                                + running.get());
+                        "Backup %s of %s was CHECKPOINTED, and continues as job %s"
+                                .formatted(job.id(), name, running.get()));
             }
         }
         return all;

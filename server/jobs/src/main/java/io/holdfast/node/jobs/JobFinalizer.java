@@ -164,9 +164,8 @@ final class JobFinalizer {
                             .map(reason ->
                                     withNote(
                                             outcome,
-                                            "Possible ransomware: "
-                                                    + reason
-                                                    + "; see: holdfast status"))
+                                            "Possible ransomware: %s; see: holdfast status"
+                                                    .formatted(reason)))
                             .orElse(outcome);
             commit(
                     new StateCommand.JobEnded(
@@ -356,21 +355,18 @@ final class JobFinalizer {
             }
             if (silent.isEmpty()) {
                 throw new FalseReport(
-                        "The agent reports backup "
-                                + piece
-                                + " as complete, and the storage does not have it");
+                        "The agent reports backup %s as complete, and the storage does not have it"
+                                .formatted(piece));
             }
             Silence first = silent.get();
             progressTracker.markBlocked(job.id(), "storage " + first.storage(), first.error());
             if (System.nanoTime() - startNanos > retryTimeout.toNanos()) {
                 throw new RemoteException.Unknown(
-                        "Storage "
-                                + first.storage()
-                                + " did not answer for "
-                                + TimeSpan.of(retryTimeout)
-                                + ", so the backup is not known to be stored: "
-                                + first.error().getMessage()
-                                + ". Start the storage, then back up again; see: holdfast status",
+                        "Storage %s did not answer for %s, so the backup is not known to be stored: %s. Start the storage, then back up again; see: holdfast status"
+                                .formatted(
+                                        first.storage(),
+                                        TimeSpan.of(retryTimeout),
+                                        first.error().getMessage()),
                         first.error());
             }
             Thread.sleep(RETRY_DELAY);
@@ -408,12 +404,11 @@ final class JobFinalizer {
             return found;
         }
         throw new FalseReport(
-                "The agent reports backup "
-                        + piece
-                        + " as complete, and names backup "
-                        + record.piece()
-                        + " of client "
-                        + AgentReportTruncator.truncateLine(record.clientName()));
+                "The agent reports backup %s as complete, and names backup %s of client %s"
+                        .formatted(
+                                piece,
+                                record.piece(),
+                                AgentReportTruncator.truncateLine(record.clientName())));
     }
 
     /** Writes the row in one transaction with its outbox entry. Retries until {@code retryTimeout}, and shows the wait. */
@@ -469,13 +464,11 @@ final class JobFinalizer {
                 progressTracker.markBlocked(job.id(), "catalog " + record.originCatalog(), e);
                 if (System.nanoTime() - startNanos > retryTimeout.toNanos()) {
                     throw new RemoteException.Unknown(
-                            "Catalog "
-                                    + record.originCatalog()
-                                    + " did not answer for "
-                                    + TimeSpan.of(retryTimeout)
-                                    + ", so the backup is not known to be listed: "
-                                    + e.getMessage()
-                                    + ". Start the catalog, then back up again; see: holdfast status",
+                            "Catalog %s did not answer for %s, so the backup is not known to be listed: %s. Start the catalog, then back up again; see: holdfast status"
+                                    .formatted(
+                                            record.originCatalog(),
+                                            TimeSpan.of(retryTimeout),
+                                            e.getMessage()),
                             e);
                 }
                 Thread.sleep(RETRY_DELAY);
@@ -499,13 +492,11 @@ final class JobFinalizer {
         fail(
                 job,
                 EndReason.AGENT_UNREACHABLE,
-                "The agent did not answer for "
-                        + TimeUnit.NANOSECONDS.toSeconds(silentNanos)
-                        + " s at "
-                        + JobPlanner.agentOf(queries, job)
-                        + ": "
-                        + queries.withDisplayNames(cause)
-                        + ". Start the agent, then run the job again");
+                "The agent did not answer for %s s at %s: %s. Start the agent, then run the job again"
+                        .formatted(
+                                TimeUnit.NANOSECONDS.toSeconds(silentNanos),
+                                JobPlanner.agentOf(queries, job),
+                                queries.withDisplayNames(cause)));
     }
 
     /** Commits the end of a job that produced no piece. */

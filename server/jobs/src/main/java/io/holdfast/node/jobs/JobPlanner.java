@@ -391,9 +391,8 @@ public final class JobPlanner {
     public static String singleSiteHint(StateQueries queries, UUID piece) {
         return queries.onlySiteKeeping(piece)
                 .map(site ->
-                        ". Only site "
-                                + site.word()
-                                + " keeps this backup: its storage must be reachable")
+                        ". Only site %s keeps this backup: its storage must be reachable"
+                                .formatted(site.word()))
                 .orElse("");
     }
 
@@ -589,13 +588,8 @@ public final class JobPlanner {
             var _ = parseGrant(grant);
         } else if (!row.client().equals(reader.id())) {
             throw ApiException.refused(
-                    "Backup "
-                            + row.piece()
-                            + " belongs to client "
-                            + row.clientName()
-                            + ": the agent of client "
-                            + reader.view().name()
-                            + " has no key for it",
+                    "Backup %s belongs to client %s: the agent of client %s has no key for it"
+                            .formatted(row.piece(), row.clientName(), reader.view().name()),
                     "Name the passphrase with --passphrase-file, or use client "
                             + row.clientName());
         }
@@ -607,11 +601,8 @@ public final class JobPlanner {
                 .map(queries::domainKey)
                 .orElseThrow(() ->
                         ApiException.refused(
-                                "Client "
-                                        + row.clientName()
-                                        + " of backup "
-                                        + row.piece()
-                                        + " is gone, and with it the name of its domain key",
+                                "Client %s of backup %s is gone, and with it the name of its domain key"
+                                        .formatted(row.clientName(), row.piece()),
                                 "Create the client again under the same id"));
     }
 

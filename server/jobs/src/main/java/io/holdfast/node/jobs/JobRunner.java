@@ -404,9 +404,8 @@ public final class JobRunner implements AutoCloseable {
             if (job.isPresent()) {
                 finalizer.fail(
                         job.get(),
-                        "The server could not complete the job: "
-                                + cause
-                                + ". This is a bug in holdfast; the node's log says more");
+                        "The server could not complete the job: %s. This is a bug in holdfast; the node's log says more"
+                                .formatted(cause));
                 return;
             }
         } catch (InterruptedException e) {
@@ -675,11 +674,8 @@ public final class JobRunner implements AutoCloseable {
                 }
             }
             throw new RemoteException.Unknown(
-                    "Agent "
-                            + endpoint
-                            + " ended the stream of job "
-                            + job.id()
-                            + " without outcome",
+                    "Agent %s ended the stream of job %s without outcome"
+                            .formatted(endpoint, job.id()),
                     null);
         } catch (StatusRuntimeException e) {
             RemoteException remote = AgentReportTruncator.wrapError(e);

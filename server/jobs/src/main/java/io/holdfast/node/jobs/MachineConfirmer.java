@@ -108,9 +108,8 @@ record MachineConfirmer(RaftClusterStateStore stateStore, NodeRpcClients rpcClie
         String machine = BackupFacts.of(row).machineName();
         if (JobMachine.isOnOtherMachine(backup)) {
             return Optional.of(
-                    "This is of the client's other machine ("
-                            + machine
-                            + "), which is still in service");
+                    "This is of the client's other machine (%s), which is still in service"
+                            .formatted(machine));
         }
         return Optional.of(
                         MachinesInService.of(stateStore.state(), row.client())

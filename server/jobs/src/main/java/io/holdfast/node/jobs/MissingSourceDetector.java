@@ -383,10 +383,8 @@ record MissingSourceDetector(String source, Kind kind, long previousCount, long 
         return switch (kind) {
             case GONE -> {
                 if (Source.isNamed(source)) {
-                    yield "Source "
-                            + source
-                            + " has failed, and is not in this backup; the job's"
-                            + " log says why. Earlier good backups are kept";
+                    yield "Source %s has failed, and is not in this backup; the job's log says why. Earlier good backups are kept"
+                            .formatted(source);
                 }
                 String others =
                         client.sources().stream()
@@ -430,14 +428,13 @@ record MissingSourceDetector(String source, Kind kind, long previousCount, long 
 
     private String shrinkMessage(
             String current, String previous, String location, String acceptCommand) {
-        return "Only "
-                + current
-                + (source.equals(location) ? "" : " in " + source)
-                + " where the last good backup had "
-                + previous
-                + (Source.isNamed(source) ? ": has it lost data?" : ": is a disk not mounted?")
-                + " Earlier good backups are kept. If this is intended, accept it with: "
-                + acceptCommand;
+        return "Only %s%s where the last good backup had %s%s Earlier good backups are kept. If this is intended, accept it with: %s"
+                .formatted(
+                        current,
+                        source.equals(location) ? "" : " in " + source,
+                        previous,
+                        Source.isNamed(source) ? ": has it lost data?" : ": is a disk not mounted?",
+                        acceptCommand);
     }
 
     static String shellQuote(String word) {

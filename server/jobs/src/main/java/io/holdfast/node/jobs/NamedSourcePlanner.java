@@ -89,9 +89,8 @@ public final class NamedSourcePlanner {
                 && !target.endsWith("/")) {
             throw ApiException.usage(
                     "%s would become a folder with the files of %s".formatted(target, source),
-                    "For a device or image, write the target as disk://"
-                            + target
-                            + ". For a folder, end it with a slash");
+                    "For a device or image, write the target as disk://%s. For a folder, end it with a slash"
+                            .formatted(target));
         }
     }
 
@@ -208,9 +207,8 @@ public final class NamedSourcePlanner {
                     "%s of backup %s cannot be restored to %s: it is not a backup of that method"
                             .formatted(source.orElse(path), row.piece(), target),
                     source.map(_ ->
-                                    "Name a target that begins with "
-                                            + restoreMethodFor(method)
-                                            + "://, or a folder for its files")
+                                    "Name a target that begins with %s://, or a folder for its files"
+                                            .formatted(restoreMethodFor(method)))
                             .or(() ->
                                     namedSources(row)
                                             .filter(one ->

@@ -506,19 +506,14 @@ public final class MethodPushService implements MethodApi, JobRunner.Preparation
                 agentAddress(client)
                         .orElseThrow(() ->
                                 ApiException.refused(
-                                        "Client "
-                                                + client.view().name()
-                                                + " has no agent that takes methods at site "
-                                                + site.word(),
+                                        "Client %s has no agent that takes methods at site %s"
+                                                .formatted(client.view().name(), site.word()),
                                         "See: holdfast client list"));
         String name = push.name();
         if (name != null && !statements.rollouts().containsKey(name)) {
             throw ApiException.notFound(
-                    "Node "
-                            + node
-                            + " knows no package of method '"
-                            + LogSanitizer.of(name, 40)
-                            + "'",
+                    "Node %s knows no package of method '%s'"
+                            .formatted(node, LogSanitizer.of(name, 40)),
                     "See: holdfast method list");
         }
         try {

@@ -207,25 +207,21 @@ final class MethodPusher {
         String title = rollout.name() + " " + version;
         if (lastReply.getPlatform().isEmpty()) {
             return failed(
-                    "Its agent is too old to take "
-                            + title
-                            + "; install a newer one manually, once");
+                    "Its agent is too old to take %s; install a newer one manually, once"
+                            .formatted(title));
         }
         Optional<MethodRollout.Item> item = rollout.findPackage(version, lastReply.getPlatform());
         if (item.isEmpty()) {
             return failed(
-                    "There is no package of "
-                            + title
-                            + " for "
-                            + LogSanitizer.of(lastReply.getPlatform(), 40));
+                    "There is no package of %s for %s"
+                            .formatted(title, LogSanitizer.of(lastReply.getPlatform(), 40)));
         }
         if (!lastReply.getWaiting().equals(item.get().sha256())) {
             Optional<Path> file = mirror.getOrFetch(item.get());
             if (file.isEmpty()) {
                 return failed(
-                        "No node that answers has the package of "
-                                + title
-                                + ". Add it again: holdfast method add FILE");
+                        "No node that answers has the package of %s. Add it again: holdfast method add FILE"
+                                .formatted(title));
             }
             PushReply reply = send(item.get(), file.get());
             if (!reply.getAcknowledged()) {
@@ -247,9 +243,8 @@ final class MethodPusher {
         }
         if (!lastReply.getFailure().isEmpty()) {
             return failed(
-                    title
-                            + " did not start. "
-                            + AgentReportTruncator.quoted(lastReply.getFailure()));
+                    "%s did not start. %s"
+                            .formatted(title, AgentReportTruncator.quoted(lastReply.getFailure())));
         }
         return lastReply.getWaiting().isEmpty()
                 ? failed("Its agent has acknowledged " + title + ", and does not use it")

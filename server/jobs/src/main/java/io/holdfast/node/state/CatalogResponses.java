@@ -161,10 +161,8 @@ public record CatalogResponses<T>(
                 stale ? ApiException.Kind.STALE_EPOCH : ApiException.Kind.UNAVAILABLE,
                 failures.entrySet().stream()
                         .map(s ->
-                                "Catalog "
-                                        + s.getKey()
-                                        + " did not answer: "
-                                        + s.getValue().getMessage())
+                                "Catalog %s did not answer: %s"
+                                        .formatted(s.getKey(), s.getValue().getMessage()))
                         .collect(Collectors.joining("; ")),
                 "Try again; see: holdfast status");
     }

@@ -75,24 +75,16 @@ public final class MasterBackupRecordFile implements AutoCloseable {
             Path file, Path identityDir, UUID cluster, Duration retryDelay) throws IOException {
         if (!Files.isRegularFile(file)) {
             throw new IOException(
-                    "There is no MBR at "
-                            + file
-                            + ". Copy it from another node, or name the right file with --mbr");
+                    "There is no MBR at %s. Copy it from another node, or name the right file with --mbr"
+                            .formatted(file));
         }
         try {
             String text = TextFiles.decode(InputFiles.read(file));
             Mbr claimed = MbrFormat.parseUnverified(text);
             if (!claimed.cluster().equals(cluster)) {
                 throw new IOException(
-                        "The MBR "
-                                + file
-                                + " is of cluster "
-                                + claimed.name()
-                                + " ("
-                                + claimed.cluster()
-                                + "), this node's certificate of cluster "
-                                + cluster
-                                + ". Copy the file from another node of the same cluster");
+                        "The MBR %s is of cluster %s (%s), this node's certificate of cluster %s. Copy the file from another node of the same cluster"
+                                .formatted(file, claimed.name(), claimed.cluster(), cluster));
             }
             Mbr mbr =
                     MbrFormat.parse(
@@ -110,11 +102,8 @@ public final class MasterBackupRecordFile implements AutoCloseable {
             return opened;
         } catch (FormatException e) {
             throw new IOException(
-                    "The MBR "
-                            + file
-                            + " is not usable: "
-                            + e.getMessage()
-                            + ". Copy it from another node of the same cluster",
+                    "The MBR %s is not usable: %s. Copy it from another node of the same cluster"
+                            .formatted(file, e.getMessage()),
                     e);
         }
     }

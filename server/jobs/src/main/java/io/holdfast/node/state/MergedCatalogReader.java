@@ -235,9 +235,8 @@ public final class MergedCatalogReader {
                                 at,
                                 error.getMessage(),
                                 hasFallback
-                                        ? "site "
-                                                + site.peer().word()
-                                                + " and the cluster state know them"
+                                        ? "site %s and the cluster state know them"
+                                                .formatted(site.peer().word())
                                         : "far as the cluster state remembers them"));
     }
 

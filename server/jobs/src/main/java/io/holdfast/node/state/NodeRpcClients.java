@@ -315,15 +315,10 @@ public final class NodeRpcClients implements AutoCloseable {
         return queries.addressAt(catalog.address(), site)
                 .orElseThrow(() ->
                         ApiException.refused(
-                                "Catalog "
-                                        + catalog.name()
-                                        + " at "
-                                        + catalog.address()
-                                        + " has no mapping to site "
-                                        + site.word(),
-                                "Add one with: holdfast replication add "
-                                        + catalog.address()
-                                        + " HOST:PORT"));
+                                "Catalog %s at %s has no mapping to site %s"
+                                        .formatted(catalog.name(), catalog.address(), site.word()),
+                                "Add one with: holdfast replication add %s HOST:PORT"
+                                        .formatted(catalog.address())));
     }
 
     /** Every catalog service of a site; at DR several local catalogs may be one. */

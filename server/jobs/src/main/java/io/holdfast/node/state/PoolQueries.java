@@ -118,10 +118,8 @@ public final class PoolQueries {
                             .orElseThrow(() ->
                                     refused(
                                             device,
-                                            "no node of site "
-                                                    + site.word()
-                                                    + " serves "
-                                                    + device.storage(),
+                                            "no node of site %s serves %s"
+                                                    .formatted(site.word(), device.storage()),
                                             "See: holdfast replication list"));
             Endpoint store = Endpoint.of(node.host(), name.requirePort());
             boolean ofAnotherPool =
@@ -173,12 +171,10 @@ public final class PoolQueries {
                         .anyMatch(id -> queries.mbr().siteOf(id).equals(Optional.of(site)))) {
                     throw refused(
                             device,
-                            "device "
-                                    + other.name()
-                                    + " has the same storage, and names its members",
-                            "Change that one: holdfast device set "
-                                    + other.name()
-                                    + " --storages NODES");
+                            "device %s has the same storage, and names its members"
+                                    .formatted(other.name()),
+                            "Change that one: holdfast device set %s --storages NODES"
+                                    .formatted(other.name()));
                 }
             }
         }

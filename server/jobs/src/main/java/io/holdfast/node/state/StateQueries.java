@@ -319,13 +319,8 @@ public final class StateQueries {
                 .map(VersionedResource::resource)
                 .orElseThrow(() ->
                         ApiException.refused(
-                                "Client "
-                                        + client.view().name()
-                                        + " names the "
-                                        + type.word()
-                                        + " '"
-                                        + name
-                                        + "', which does not exist",
+                                "Client %s names the %s '%s', which does not exist"
+                                        .formatted(client.view().name(), type.word(), name),
                                 "Create it, or change the client"));
     }
 
@@ -504,9 +499,8 @@ public final class StateQueries {
     public Optional<String> noBackupReason(Client client, Site site) {
         return client.view().retired()
                 ? Optional.of(
-                        "RETIRED: client "
-                                + client.view().name()
-                                + " is no longer backed up; its backups can be restored until they expire")
+                        "RETIRED: client %s is no longer backed up; its backups can be restored until they expire"
+                                .formatted(client.view().name()))
                 : suspensionReason(client, site);
     }
 

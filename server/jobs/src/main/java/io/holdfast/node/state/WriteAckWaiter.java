@@ -129,15 +129,12 @@ public final class WriteAckWaiter {
             addCount(Outcome.REFUSED, 1);
             throw new ApiException(
                     ApiException.Kind.REFUSED,
-                    "Refused "
-                            + subject
-                            + ": the cluster's ack policy is protection, and site "
-                            + state.epoch().site().peer().word()
-                            + " has acknowledged nothing since "
-                            + Moment.of(state.replicationStatus().sinceMicros()).iso()
-                            + " (replication is "
-                            + leader.replication()
-                            + ")",
+                    "Refused %s: the cluster's ack policy is protection, and site %s has acknowledged nothing since %s (replication is %s)"
+                            .formatted(
+                                    subject,
+                                    state.epoch().site().peer().word(),
+                                    Moment.of(state.replicationStatus().sinceMicros()).iso(),
+                                    leader.replication()),
                     "Bring it back (holdfast status), or continue alone: holdfast ack-policy availability",
                     state.epoch().toString(),
                     null,
@@ -239,15 +236,12 @@ public final class WriteAckWaiter {
                 ApiException.Kind.UNKNOWN,
                 "Saved at this site"
                         + (isLeader
-                                ? ", but site "
-                                        + state.epoch().site().peer().word()
-                                        + " has not acknowledged it in "
-                                        + waitedMillis
-                                        + " ms (replication is "
-                                        + leader.replication()
-                                        + ", ack policy "
-                                        + state.ackPolicy().word()
-                                        + ")"
+                                ? ", but site %s has not acknowledged it in %s ms (replication is %s, ack policy %s)"
+                                        .formatted(
+                                                state.epoch().site().peer().word(),
+                                                waitedMillis,
+                                                leader.replication(),
+                                                state.ackPolicy().word())
                                 : ", but this node is no longer the leader: it is unknown whether it is PROTECTED"),
                 "It may be lost with the active site. Check the result before you repeat it; see: holdfast status",
                 state.epoch().toString(),

@@ -39,10 +39,8 @@ final class NodeRecoveryCheck {
                                     node.identity().resolve("cluster-pub.pem")));
             if (MbrRecoveryKeys.fromMbrText(text).isEmpty()) {
                 run.addGap(
-                        "The MBR "
-                                + node.mbr()
-                                + " has no keys, so no recovery can begin with it. "
-                                + MbrRecoveryKeys.MISSING_KEYS_ADVICE);
+                        "The MBR %s has no keys, so no recovery can begin with it. %s"
+                                .formatted(node.mbr(), MbrRecoveryKeys.MISSING_KEYS_ADVICE));
             }
         } catch (IOException | FormatException e) {
             run.addProblem("The MBR " + node.mbr() + " is not usable: " + ErrorText.of(e));
@@ -54,9 +52,8 @@ final class NodeRecoveryCheck {
                         run::addProblem);
         if (copy.isEmpty()) {
             run.addProblem(
-                    "The store of node "
-                            + node.node()
-                            + " has no copy of the cluster state: nothing could be recovered from it alone");
+                    "The store of node %s has no copy of the cluster state: nothing could be recovered from it alone"
+                            .formatted(node.node()));
             return;
         }
         String rows =
@@ -101,16 +98,11 @@ final class NodeRecoveryCheck {
                         + state.lostPieces().size();
         if (same + elsewhere < listed) {
             run.addProblem(
-                    "A recovery from this store would list "
-                            + same
-                            + " of the catalog's "
-                            + listed
-                            + " backups. See: holdfast verify");
+                    "A recovery from this store would list %s of the catalog's %s backups. See: holdfast verify"
+                            .formatted(same, listed));
         }
-        return same
-                + " of "
-                + listed
-                + " rows from the store"
-                + rows.duplicatesWarning().map(note -> ". " + note).orElse("");
+        return "%s of %s rows from the store%s"
+                .formatted(
+                        same, listed, rows.duplicatesWarning().map(note -> ". " + note).orElse(""));
     }
 }

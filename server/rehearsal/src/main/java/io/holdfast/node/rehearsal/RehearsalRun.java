@@ -365,10 +365,8 @@ final class RehearsalRun {
             return true;
         } catch (ApiException e) {
             addProblem(
-                    "Critical client "
-                            + client.view().name()
-                            + " could not be backed up: "
-                            + e.getMessage());
+                    "Critical client %s could not be backed up: %s"
+                            .formatted(client.view().name(), e.getMessage()));
             return false;
         }
     }
@@ -385,16 +383,13 @@ final class RehearsalRun {
             if (row.isEmpty()) {
                 if (!isForgotten(production, piece)) {
                     addProblem(
-                            "Backup "
-                                    + piece
-                                    + " is shown as protected, and the catalog here lacks it."
-                                    + " See: holdfast catalog rebuild --help");
+                            "Backup %s is shown as protected, and the catalog here lacks it. See: holdfast catalog rebuild --help"
+                                    .formatted(piece));
                 }
             } else if (!sandbox.view().holds(row.get().row().header())) {
                 addProblem(
-                        "Backup "
-                                + piece
-                                + " is shown as protected, and the storage here lacks it");
+                        "Backup %s is shown as protected, and the storage here lacks it"
+                                .formatted(piece));
             } else {
                 rows.add(row.get().row());
             }
@@ -470,10 +465,8 @@ final class RehearsalRun {
             sandbox.requireNotStopped();
         }
         addGap(
-                "Backup "
-                        + row.piece()
-                        + " was not restored but checked chunk by chunk, without its key: "
-                        + why);
+                "Backup %s was not restored but checked chunk by chunk, without its key: %s"
+                        .formatted(row.piece(), why));
         return verifyFrames(sandbox, row);
     }
 
@@ -536,11 +529,8 @@ final class RehearsalRun {
             if (e.getStatus().getCode() == Status.Code.DEADLINE_EXCEEDED) {
                 sampleAgents.remove(holder.id());
                 throw new RemoteException.Unknown(
-                        "the agent of client "
-                                + holder.view().name()
-                                + " did not restore it within "
-                                + share.toSeconds()
-                                + " s, and is not asked again",
+                        "the agent of client %s did not restore it within %s s, and is not asked again"
+                                .formatted(holder.view().name(), share.toSeconds()),
                         e);
             }
             throw AgentReportTruncator.wrapError(e);
@@ -558,10 +548,9 @@ final class RehearsalRun {
             } else if (dump.getResult() != DumpCheck.Result.LOADED
                     && dump.getResult() != DumpCheck.Result.HOST_FITS) {
                 addGap(
-                        "A source of client "
-                                + holder.view().name()
-                                + ": "
-                                + AgentReportTruncator.quoted(text));
+                        "A source of client %s: %s"
+                                .formatted(
+                                        holder.view().name(), AgentReportTruncator.quoted(text)));
             }
             if (databases.size() < Math.max(1, MAX_DATABASES / maxSamples)) {
                 databases.add(
@@ -591,12 +580,8 @@ final class RehearsalRun {
                 errors.stream().limit(max).map(AgentReportTruncator::truncateLine).toList();
         kept.forEach(p ->
                 addProblem(
-                        "Backup "
-                                + row.piece()
-                                + " of client "
-                                + row.record().clientName()
-                                + ": "
-                                + p));
+                        "Backup %s of client %s: %s"
+                                .formatted(row.piece(), row.record().clientName(), p)));
         return kept;
     }
 
@@ -622,11 +607,8 @@ final class RehearsalRun {
                         sandbox, row.header(), System.nanoTime() + sampleTimeout().toNanos());
         if (!found.whole()) {
             addGap(
-                    "Backup "
-                            + row.piece()
-                            + " is checked in part: its share of "
-                            + TIME_LIMIT.toMinutes()
-                            + " minutes had passed");
+                    "Backup %s is checked in part: its share of %s minutes had passed"
+                            .formatted(row.piece(), TIME_LIMIT.toMinutes()));
         }
         return new RehearsalView.Sample(
                 row.piece(),

@@ -169,9 +169,8 @@ public final class RehearsalRunner implements AutoCloseable {
                         .orElseThrow(() ->
                                 refused(
                                         "it has no certificate of role rehearsal",
-                                        "Name its folder with rehearsalIdentity in node.yml,"
-                                                + " and enrol the node again: holdfast node enrol "
-                                                + config.node()));
+                                        "Name its folder with rehearsalIdentity in node.yml, and enrol the node again: holdfast node enrol %s"
+                                                .formatted(config.node())));
         try {
             TlsMaterial tls = TlsMaterial.load(identity, clock);
             if (!tls.identity().role().equals(PeerIdentity.REHEARSAL)) {
@@ -242,10 +241,8 @@ public final class RehearsalRunner implements AutoCloseable {
         Map<String, String> after = fingerprint();
         if (!after.equals(before)) {
             run.addProblem(
-                    "Production changed at this node while it was rehearsed: "
-                            + before
-                            + " became "
-                            + after);
+                    "Production changed at this node while it was rehearsed: %s became %s"
+                            .formatted(before, after));
         }
         return run.view(guard.max(), after.equals(before));
     }

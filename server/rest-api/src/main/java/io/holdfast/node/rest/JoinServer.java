@@ -138,13 +138,11 @@ public final class JoinServer implements AutoCloseable {
         if (!bound.isSuccess()) {
             server.close();
             throw new IOException(
-                    "The join service cannot listen at "
-                            + address.getHostString()
-                            + ":"
-                            + address.getPort()
-                            + ", two ports above the REST API: "
-                            + bound.cause().getMessage()
-                            + ". Stop what holds the port",
+                    "The join service cannot listen at %s:%s, two ports above the REST API: %s. Stop what holds the port"
+                            .formatted(
+                                    address.getHostString(),
+                                    address.getPort(),
+                                    bound.cause().getMessage()),
                     bound.cause());
         }
         server.port = ((InetSocketAddress) bound.channel().localAddress()).getPort();

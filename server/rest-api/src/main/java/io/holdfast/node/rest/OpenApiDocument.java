@@ -52,11 +52,8 @@ final class OpenApiDocument {
             type = Class.forName(NodeApi.class.getPackageName() + "." + name.replace('.', '$'));
         } catch (ClassNotFoundException e) {
             throw new IOException(
-                    "the request "
-                            + name
-                            + " in "
-                            + GENERATED_RESOURCE
-                            + " is not a class of the API",
+                    "the request %s in %s is not a class of the API"
+                            .formatted(name, GENERATED_RESOURCE),
                     e);
         }
         List<String> optional =

@@ -67,9 +67,8 @@ final class RequestSignatureCheck {
             throw refused(
                     request,
                     "it is not what operator " + signer.id() + " has signed",
-                    "Somebody between operator and node "
-                            + tls.identity().id()
-                            + " has changed it, or signs wrongly; see docs/api.md.");
+                    "Somebody between operator and node %s has changed it, or signs wrongly; see docs/api.md."
+                            .formatted(tls.identity().id()));
         }
         requireRecent(request, signer);
         synchronized (contentByOperation) {
@@ -95,17 +94,13 @@ final class RequestSignatureCheck {
         if (Duration.between(request.time(), now).abs().compareTo(MAX_CLOCK_SKEW) > 0) {
             throw refused(
                     request,
-                    "operator "
-                            + signer.id()
-                            + " signed it at "
-                            + request.time()
-                            + ", and at node "
-                            + tls.identity().id()
-                            + " it is "
-                            + now
-                            + ", more than "
-                            + MAX_CLOCK_SKEW.toMinutes()
-                            + " minutes apart",
+                    "operator %s signed it at %s, and at node %s it is %s, more than %s minutes apart"
+                            .formatted(
+                                    signer.id(),
+                                    request.time(),
+                                    tls.identity().id(),
+                                    now,
+                                    MAX_CLOCK_SKEW.toMinutes()),
                     "Compare the clocks of both machines (timedatectl), then repeat it.");
         }
     }

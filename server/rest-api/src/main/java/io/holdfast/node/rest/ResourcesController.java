@@ -57,13 +57,8 @@ class ResourcesController {
         Caller caller = RestAuthFilter.caller(request);
         if (caller.isNode() && !isRehearsalReportOf(caller.id(), resource)) {
             throw new Forbidden(
-                    " "
-                            + resource.type()
-                            + " "
-                            + resource.name()
-                            + " of node "
-                            + caller.id()
-                            + ": on its own behalf it keeps the reports of its rehearsals alone.",
+                    " %s %s of node %s: on its own behalf it keeps the reports of its rehearsals alone."
+                            .formatted(resource.type(), resource.name(), caller.id()),
                     "Let an operator sign it.");
         }
         return ControllerSupport.asCaller(request, () -> api.putResource(resource));

@@ -89,9 +89,8 @@ final class RestAuthFilter {
                         .filter(who -> !bodyLimiter.tryAcquire(who, bytes))
                         .isPresent()) {
             throw ApiException.unavailable(
-                    "You have sent this node more than "
-                            + (RequestBodyLimiter.MAX_BYTES_PER_MINUTE >> 20)
-                            + " MiB in a minute.",
+                    "You have sent this node more than %s MiB in a minute."
+                            .formatted(RequestBodyLimiter.MAX_BYTES_PER_MINUTE >> 20),
                     "Try again in a minute.");
         }
     }
@@ -158,10 +157,8 @@ final class RestAuthFilter {
         boolean isNode = peer.role().equals(PeerIdentity.NODE);
         if (!isNode && !peer.role().equals(PeerIdentity.OPERATOR)) {
             throw new Forbidden(
-                    ": the REST API is for operators and nodes, and this certificate is of "
-                            + Letters.lower(peer.role())
-                            + " "
-                            + peer.id(),
+                    ": the REST API is for operators and nodes, and this certificate is of %s %s"
+                            .formatted(Letters.lower(peer.role()), peer.id()),
                     CONTEXT_ADVICE);
         }
         String from = request.getRemoteAddress().getHostString();
@@ -180,13 +177,8 @@ final class RestAuthFilter {
                                         : Caller.operator(peer.id(), rights, from));
         if (caller.isNode() && !allowsNodes(request)) {
             throw new Forbidden(
-                    ": node "
-                            + peer.id()
-                            + " may not "
-                            + request.getMethodName()
-                            + " "
-                            + request.getPath()
-                            + " on its own behalf",
+                    ": node %s may not %s %s on its own behalf"
+                            .formatted(peer.id(), request.getMethodName(), request.getPath()),
                     "Send it as an operator: the holdfast command signs what it changes.");
         }
         return caller;
@@ -204,12 +196,8 @@ final class RestAuthFilter {
                 .filter(route -> route.getAnnotationMetadata().hasAnnotation(AllowOwners.class))
                 .isEmpty()) {
             throw new Forbidden(
-                    ": portal "
-                            + portal.id()
-                            + " may not "
-                            + request.getMethodName()
-                            + " "
-                            + request.getPath(),
+                    ": portal %s may not %s %s"
+                            .formatted(portal.id(), request.getMethodName(), request.getPath()),
                     CONTEXT_ADVICE);
         }
         Identity owner =

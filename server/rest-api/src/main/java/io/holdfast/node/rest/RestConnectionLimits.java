@@ -82,11 +82,8 @@ final class RestConnectionLimits
             alarms.raise(
                     peer.uri(),
                     SecurityAlarmSink.REQUEST,
-                    "Refused a connection of "
-                            + peer
-                            + ": it has "
-                            + HttpConnectionLimiter.MAX_CONNECTIONS_PER_PEER
-                            + " open");
+                    "Refused a connection of %s: it has %s open"
+                            .formatted(peer, HttpConnectionLimiter.MAX_CONNECTIONS_PER_PEER));
         }
         channel.pipeline()
                 .addAfter(

@@ -142,13 +142,8 @@ public final class RestServer implements AutoCloseable {
                 cause = cause.getCause();
             }
             throw new IOException(
-                    "The REST API cannot listen at "
-                            + host
-                            + ":"
-                            + port
-                            + ": "
-                            + cause.getMessage()
-                            + ". Stop what holds the port, or change listen.rest in node.yml",
+                    "The REST API cannot listen at %s:%s: %s. Stop what holds the port, or change listen.rest in node.yml"
+                            .formatted(host, port, cause.getMessage()),
                     e);
         }
     }

@@ -51,9 +51,8 @@ final class FailedAttemptCounter {
                             INITIAL_DELAY.toSeconds() << Math.min(failures - freeAttempts, 10));
             if (since.toSeconds() < pause) {
                 throw new SignInDeniedException(
-                        "Too many failed attempts. Try again in "
-                                + (pause - since.toSeconds())
-                                + " s, or at another node.",
+                        "Too many failed attempts. Try again in %s s, or at another node."
+                                .formatted(pause - since.toSeconds()),
                         true);
             }
         }

@@ -81,10 +81,8 @@ final class OidcHttpClient implements AutoCloseable {
                             .get(REQUEST_TIMEOUT.toSeconds(), TimeUnit.SECONDS);
             if (response.statusCode() != 200) {
                 throw new IOException(
-                        "it answers HTTP "
-                                + response.statusCode()
-                                + " at "
-                                + response.uri().getPath());
+                        "it answers HTTP %s at %s"
+                                .formatted(response.statusCode(), response.uri().getPath()));
             }
             return response.body();
         } catch (ExecutionException e) {

@@ -149,16 +149,14 @@ public final class OidcSignInService {
             UserAccount own =
                     account.orElseThrow(() ->
                             new SignInDeniedException(
-                                    "The provider knows you as "
-                                            + token.userName()
-                                            + ", who is not a user here. Ask an administrator to add you."));
+                                    "The provider knows you as %s, who is not a user here. Ask an administrator to add you."
+                                            .formatted(token.userName())));
             SealingKey opener =
                     provider.unwrapAccountKey(own, token.key(), sessions.clusterKey)
                             .orElseThrow(() ->
                                     new SignInDeniedException(
-                                            "Your account was made for another provider, or that has not sent its key. Ask for: holdfast user set "
-                                                    + own.name()
-                                                    + " --sso WHO"));
+                                            "Your account was made for another provider, or that has not sent its key. Ask for: holdfast user set %s --sso WHO"
+                                                    .formatted(own.name())));
             attemptsBySource.reset(SignInThrottle.sourceKey(from));
             return new Callback(
                     signInService.completeSignIn(
@@ -248,11 +246,8 @@ public final class OidcSignInService {
                             ? "its answer lacks " + wrong.expected()
                             : e.getMessage();
             throw new SignInDeniedException(
-                    "Single sign-on at "
-                            + provider.issuer()
-                            + " has failed: "
-                            + why
-                            + ". Users with a password can still sign in.");
+                    "Single sign-on at %s has failed: %s. Users with a password can still sign in."
+                            .formatted(provider.issuer(), why));
         } finally {
             callPermits.release();
         }

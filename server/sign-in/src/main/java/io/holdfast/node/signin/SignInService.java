@@ -222,9 +222,8 @@ public final class SignInService {
         SignedIn signedIn = issueCookies(account, opener);
         if (sessions.find(signedIn.sessionCookie()).isEmpty()) {
             throw new SignInDeniedException(
-                    "The certificate of "
-                            + account.name()
-                            + " is revoked, or not valid now. An administrator can check: holdfast user list");
+                    "The certificate of %s is revoked, or not valid now. An administrator can check: holdfast user list"
+                            .formatted(account.name()));
         }
         recordAudit(account.name(), LOG_IN_ACTION, Deed.Result.DONE, method);
         return signedIn;

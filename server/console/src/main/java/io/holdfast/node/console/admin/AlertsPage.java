@@ -77,9 +77,7 @@ public record AlertsPage(List<Need> problems, Optional<List<Channel>> channels) 
         long failed = results.stream().filter(t -> t.problem() != null).count();
         return failed == 0
                 ? "Every node has sent the test"
-                : failed
-                        + " of "
-                        + PageFormat.count(results.size(), "node")
-                        + " could not send the test";
+                : "%s of %s could not send the test"
+                        .formatted(failed, PageFormat.count(results.size(), "node"));
     }
 }

@@ -93,10 +93,7 @@ public record AuditLogPage(Filters filters, AuditApi.AuditPage results) {
                 ? "The audit log is not intact"
                 : answered == proofs.size()
                         ? "The audit log is intact at every node"
-                        : "The audit log is intact at "
-                                + answered
-                                + " of "
-                                + proofs.size()
-                                + " nodes; the rest is unknown";
+                        : "The audit log is intact at %s of %s nodes; the rest is unknown"
+                                .formatted(answered, proofs.size());
     }
 }

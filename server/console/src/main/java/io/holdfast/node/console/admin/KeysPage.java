@@ -69,9 +69,8 @@ public record KeysPage(
         return soon > 0
                 ? PageFormat.count(soon, "certificate") + " must be renewed"
                 : unknown > 0
-                        ? "No certificate is known to expire soon; "
-                                + PageFormat.count(unknown)
-                                + " could not be checked"
+                        ? "No certificate is known to expire soon; %s could not be checked"
+                                .formatted(PageFormat.count(unknown))
                         : "No certificate expires soon";
     }
 

@@ -65,9 +65,8 @@ public record ClientsPage(
         }
         String silent = inUse.getFirst().silentSite();
         if (silent != null) {
-            return "Backups can be restored at one site only: "
-                    + (silent.equals("dr") ? "DR" : "local")
-                    + " does not answer";
+            return "Backups can be restored at one site only: %s does not answer"
+                    .formatted(silent.equals("dr") ? "DR" : "local");
         }
         long safe =
                 inUse.stream().filter(c -> hasTwoSites ? c.atBoth() : c.newest() != null).count();

@@ -58,9 +58,8 @@ public record ClusterPage(SiteStatusSummary sites, List<Member> members, List<Ne
                         + sites.statusLabel(sites.active())
                         + "."
                         + (versions > 1
-                                ? " The nodes run "
-                                        + PageFormat.count(versions, "version")
-                                        + " of Holdfast."
+                                ? " The nodes run %s of Holdfast."
+                                        .formatted(PageFormat.count(versions, "version"))
                                 : ""));
     }
 

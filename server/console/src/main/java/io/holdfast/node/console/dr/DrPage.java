@@ -47,9 +47,8 @@ public record DrPage(
                     sites.isDrActive()
                             ? "The cluster has moved to DR"
                             : "The cluster is back at the local site",
-                    "No data was lost. "
-                            + SiteStatusSummary.capitalizedName(sites.active())
-                            + " is active.");
+                    "No data was lost. %s is active."
+                            .formatted(SiteStatusSummary.capitalizedName(sites.active())));
         }
         return switch (isSwitchingSites() ? Phase.MOVING : sites.phase()) {
             case MOVING ->
@@ -59,17 +58,15 @@ public record DrPage(
             case ACTIVE_SILENT ->
                     new PageHeadline(
                             "The " + active + " site does not answer",
-                            "It is the active site and has been unreachable for "
-                                    + sites.outageDuration(sites.active())
-                                    + ". Start it again; if it is lost, take over.");
+                            "It is the active site and has been unreachable for %s. Start it again; if it is lost, take over."
+                                    .formatted(sites.outageDuration(sites.active())));
             case AWAITING_CONFIRMATION ->
                     new PageHeadline(
                             SiteStatusSummary.capitalizedName(sites.active())
                                     + " waits to hear from "
                                     + passive,
-                            "It starts no job until it knows that "
-                                    + passive
-                                    + " has not taken over. Start a node there.");
+                            "It starts no job until it knows that %s has not taken over. Start a node there."
+                                    .formatted(passive));
             case NO_LEADER ->
                     new PageHeadline(
                             "There is no leader at " + active,
@@ -96,9 +93,8 @@ public record DrPage(
             case AWAITING_SIGN_OFF ->
                     new PageHeadline(
                             other + " is back, with changes to review",
-                            "They never reached "
-                                    + active
-                                    + ". Apply those that you want, then sign the report.");
+                            "They never reached %s. Apply those that you want, then sign the report."
+                                    .formatted(active));
             case CATCHING_UP ->
                     new PageHeadline(
                             other + " is catching up",
@@ -147,9 +143,8 @@ public record DrPage(
                                                 known.criticalWaiting().size(), "critical client")),
                 known.atRisk().isEmpty()
                         ? "Both sites have the same configuration and backups. A loss of local would cost none of them."
-                        : "A loss of local now would cost "
-                                + PageFormat.count(known.atRisk().size(), "job")
-                                + ", running or not at DR.");
+                        : "A loss of local now would cost %s, running or not at DR."
+                                .formatted(PageFormat.count(known.atRisk().size(), "job")));
     }
 
     private String sinceSuffix() {

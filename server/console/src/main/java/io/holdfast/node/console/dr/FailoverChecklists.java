@@ -161,9 +161,8 @@ public final class FailoverChecklists {
         }
         return new ChecklistItem(
                 "warn",
-                "What has not reached "
-                        + SiteStatusSummary.name(sites.passive())
-                        + " would be lost",
+                "What has not reached %s would be lost"
+                        .formatted(SiteStatusSummary.name(sites.passive())),
                 count,
                 clientNames,
                 "/jobs");

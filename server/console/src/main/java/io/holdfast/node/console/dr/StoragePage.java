@@ -80,10 +80,8 @@ public record StoragePage(
         Store tightest =
                 stores.stream().min(Comparator.comparingLong(Store::freeBytes)).orElseThrow();
         String usage =
-                Sizes.of(tightest.packBytes())
-                        + " stored, "
-                        + Sizes.of(tightest.freeBytes())
-                        + " free";
+                "%s stored, %s free"
+                        .formatted(Sizes.of(tightest.packBytes()), Sizes.of(tightest.freeBytes()));
         if (!problems.isEmpty()) {
             return new PageHeadline(
                     hasProblem("damage") ? "A store is damaged" : "The stores need attention",

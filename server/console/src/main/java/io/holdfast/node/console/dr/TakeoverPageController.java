@@ -74,9 +74,8 @@ class TakeoverPageController {
                             ""),
                     new ChecklistItem(
                             "warn",
-                            "If "
-                                    + SiteStatusSummary.name(sites.otherSite())
-                                    + " is active meanwhile, both sites will be active",
+                            "If %s is active meanwhile, both sites will be active"
+                                    .formatted(SiteStatusSummary.name(sites.otherSite())),
                             "",
                             "When they reconnect, one of them is fenced, and its backups are merged."));
         }

@@ -108,12 +108,11 @@ public record OverviewPage(
 
     public String subtitle() {
         if (status.mode().equals("DR") && isReachable("dr")) {
-            return (isReachable("local") ? "Local answers. " : "")
-                    + "Backed up here: "
-                    + PageFormat.count(countClientsInState("ACTIVE"), "client")
-                    + ". Suspended: "
-                    + PageFormat.count(countClientsInState("SUSPENDED"))
-                    + ".";
+            return "%sBacked up here: %s. Suspended: %s."
+                    .formatted(
+                            isReachable("local") ? "Local answers. " : "",
+                            PageFormat.count(countClientsInState("ACTIVE"), "client"),
+                            PageFormat.count(countClientsInState("SUSPENDED")));
         }
         if (!status.needs().isEmpty()) {
             return ActionItem.toPageText(status.needs().getFirst().what()) + ".";

@@ -82,9 +82,8 @@ public record RestoreBrowsePage(
                         history.hits().stream()
                                 .filter(hit -> hit.allVersions() > hit.versions().size())
                                 .map(hit ->
-                                        "These are the newest of "
-                                                + hit.allVersions()
-                                                + " versions"))
+                                        "These are the newest of %s versions"
+                                                .formatted(hit.allVersions())))
                 .toList();
     }
 

@@ -224,9 +224,8 @@ public record ReplicationTable(
                         new Tried(
                                 text,
                                 List.of(),
-                                "Refused: neither a row nor a client's DR address maps "
-                                        + address
-                                        + ". No connection would be made.");
+                                "Refused: neither a row nor a client's DR address maps %s. No connection would be made."
+                                        .formatted(address));
             };
         } catch (FormatException e) {
             return new Tried(

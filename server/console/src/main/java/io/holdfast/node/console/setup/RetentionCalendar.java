@@ -80,9 +80,8 @@ public record RetentionCalendar(List<Day> days) {
         return "Of a year of daily backups it keeps "
                 + (kept.size() == days.size()
                         ? "all."
-                        : kept.size()
-                                + ", the oldest of "
-                                + DATE_FORMAT.format(kept.getFirst().date())
-                                + ".");
+                        : "%s, the oldest of %s."
+                                .formatted(
+                                        kept.size(), DATE_FORMAT.format(kept.getFirst().date())));
     }
 }

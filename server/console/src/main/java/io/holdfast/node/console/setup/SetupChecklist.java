@@ -160,10 +160,8 @@ public record SetupChecklist(List<Step> steps) {
                                 name,
                                 "Node " + m.node() + " at DR does not answer",
                                 false,
-                                m.node()
-                                        + " does not answer at "
-                                        + m.address()
-                                        + ". If it is new, paste its join command there and start it; this page notices it automatically.",
+                                "%s does not answer at %s. If it is new, paste its join command there and start it; this page notices it automatically."
+                                        .formatted(m.node(), m.address()),
                                 "node enrol",
                                 "New join command",
                                 PageLinks.to("/do/node/enrol", "0", m.node(), "back", "/start")))
