@@ -54,7 +54,7 @@ public final class CatalogDatabaseCopier {
     }
 
     /** An order-independent checksum of a table: its row count, and the sum of the rows' hashes. */
-    private record Sum(long rows, BigInteger hashes) {}
+    private record Checksum(long rows, BigInteger hashes) {}
 
     private interface RowConsumer {
         void accept(List<Object> row) throws SQLException;
@@ -100,7 +100,7 @@ public final class CatalogDatabaseCopier {
     private static void requireDistinct(
             Connection source, Connection target, CatalogDatabaseConfig to)
             throws SQLException, IOException {
-        Sum before = scanTable(source, "fence", _ -> {});
+        Checksum before = scanTable(source, "fence", _ -> {});
         update(target, "UPDATE fence SET transactions = transactions + 1");
         if (!scanTable(source, "fence", _ -> {}).equals(before)) {
             throw new IOException("The catalog is in " + to + " already; nothing was moved.");
@@ -126,7 +126,7 @@ public final class CatalogDatabaseCopier {
             update(target, "DELETE FROM " + table);
         }
         for (String table : TABLES) {
-            Sum sent = copyTable(source, target, table, progress);
+            Checksum sent = copyTable(source, target, table, progress);
             progress.accept("Table " + table + ": comparing " + sent.rows() + " rows");
             if (!scanTable(target, table, _ -> {}).equals(sent)) {
                 throw new SQLException("table " + table + " does not read back as it was written");
@@ -137,7 +137,7 @@ public final class CatalogDatabaseCopier {
         return rows;
     }
 
-    private static Sum copyTable(
+    private static Checksum copyTable(
             Connection source, Connection target, String table, Consumer<String> progress)
             throws SQLException {
         String placeholders;
@@ -151,7 +151,7 @@ public final class CatalogDatabaseCopier {
                 target.prepareStatement(
                         "INSERT INTO " + table + " VALUES (" + placeholders + ")")) {
             AtomicLong count = new AtomicLong();
-            Sum sum =
+            Checksum sum =
                     scanTable(
                             source,
                             table,
@@ -171,7 +171,7 @@ public final class CatalogDatabaseCopier {
         }
     }
 
-    private static Sum scanTable(Connection database, String table, RowConsumer consumer)
+    private static Checksum scanTable(Connection database, String table, RowConsumer consumer)
             throws SQLException {
         long rows = 0;
         BigInteger hashes = BigInteger.ZERO;
@@ -195,7 +195,7 @@ public final class CatalogDatabaseCopier {
                 }
             }
         }
-        return new Sum(rows, hashes);
+        return new Checksum(rows, hashes);
     }
 
     private static BigInteger hash(List<Object> row) {

@@ -184,7 +184,7 @@ final class ApiNodeSelector {
     }
 
     /** The result of probing a node; the epoch is -1 if the node did not answer. */
-    private record Seen(
+    private record NodeStatus(
             Endpoint node,
             long epoch,
             boolean isLeader,
@@ -193,7 +193,7 @@ final class ApiNodeSelector {
             List<Endpoint> clusterNodes) {}
 
     private void refreshRanking() {
-        List<Seen> seen =
+        List<NodeStatus> seen =
                 rankedNodes.stream()
                         .map(node ->
                                 CompletableFuture.supplyAsync(
@@ -202,11 +202,11 @@ final class ApiNodeSelector {
                         .stream()
                         .map(CompletableFuture::join)
                         .sorted(
-                                Comparator.comparingLong(Seen::epoch)
-                                        .thenComparing(Seen::isLeader)
+                                Comparator.comparingLong(NodeStatus::epoch)
+                                        .thenComparing(NodeStatus::isLeader)
                                         .reversed())
                         .toList();
-        Seen best = seen.getFirst();
+        NodeStatus best = seen.getFirst();
         if (best.epoch() >= 0) {
             clusterName = best.cluster();
             ssoHost = best.ssoHost();
@@ -214,7 +214,7 @@ final class ApiNodeSelector {
             known.addAll(best.clusterNodes());
             rankedNodes =
                     Stream.concat(
-                                    seen.stream().filter(s -> s.epoch() >= 0).map(Seen::node),
+                                    seen.stream().filter(s -> s.epoch() >= 0).map(NodeStatus::node),
                                     known.stream())
                             .filter(known::contains)
                             .distinct()
@@ -225,10 +225,10 @@ final class ApiNodeSelector {
         }
     }
 
-    private Seen probe(Endpoint node) {
+    private NodeStatus probe(Endpoint node) {
         try {
             PortalApi.Greeting greeting = nodeClient.apiAt(node, PortalApi.class, "").greet();
-            return new Seen(
+            return new NodeStatus(
                     node,
                     Epoch.parse(greeting.epoch()).encoded(),
                     greeting.leads(),
@@ -240,7 +240,7 @@ final class ApiNodeSelector {
                     && !Objects.equals(lastWarning.getAndSet(e.getMessage()), e.getMessage())) {
                 LOG.warn("{}", e.getMessage());
             }
-            return new Seen(node, -1, false, "", "", List.of());
+            return new NodeStatus(node, -1, false, "", "", List.of());
         }
     }
 }

@@ -41,13 +41,13 @@ public final class VirtualNetwork implements AutoCloseable {
             }
             """;
 
-    private final Map<String, Cable> cablesByMachine = new LinkedHashMap<>();
+    private final Map<String, VethPair> cablesByMachine = new LinkedHashMap<>();
     private final NetworkDelays delays = new NetworkDelays();
     private final @Nullable Process hubHolder;
     private long droppedAtLastHeal;
 
     /** A machine's attachment: the process that holds its namespace, its bridge port, and its addresses. */
-    private record Cable(Process holder, String port, List<String> addresses) {}
+    private record VethPair(Process holder, String port, List<String> addresses) {}
 
     /**
      * @param hubHolder holds the hub's namespace; null for this process' own
@@ -125,7 +125,7 @@ public final class VirtualNetwork implements AutoCloseable {
         }
         Process holder = startNamespaceHolder();
         String port = "port" + cablesByMachine.size();
-        cablesByMachine.put(machine, new Cable(holder, port, List.copyOf(addresses)));
+        cablesByMachine.put(machine, new VethPair(holder, port, List.copyOf(addresses)));
         String pid = Long.toString(holder.pid());
         runAtHub("ip", "link", "add", port, "type", "veth", "peer", "name", "eth0", "netns", pid);
         runAtHub("ip", "link", "set", port, "master", "switch");
@@ -137,8 +137,8 @@ public final class VirtualNetwork implements AutoCloseable {
         runOn(machine, "ip", "link", "set", "eth0", "up");
     }
 
-    private Cable cable(String machine) {
-        Cable cable = cablesByMachine.get(machine);
+    private VethPair cable(String machine) {
+        VethPair cable = cablesByMachine.get(machine);
         if (cable == null) {
             throw new IllegalArgumentException("no machine " + machine + " on this network");
         }

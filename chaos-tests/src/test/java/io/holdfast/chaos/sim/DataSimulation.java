@@ -1165,8 +1165,8 @@ final class DataSimulation implements SimStore.Sweeping {
                         && (site.state.role() == SiteRole.ACTIVE
                                 || site.state.role() == SiteRole.STANDBY)
                         && site.state.epoch().equals(leader.state.epoch());
-        GcEvent.Standing standing =
-                new GcEvent.Standing(
+        GcEvent.SyncState standing =
+                new GcEvent.SyncState(
                         settled,
                         site.state.role().name(),
                         outOfSyncMillis(leader),
@@ -1621,7 +1621,7 @@ final class DataSimulation implements SimStore.Sweeping {
     private void sweepAtRest(SimSite leader, SimSite site) {
         site.store.order(
                 new GcEvent.SweepOrdered(
-                        order(leader, site), GcEvent.Standing.unfrozen(site.state.role().name())),
+                        order(leader, site), GcEvent.SyncState.unfrozen(site.state.role().name())),
                 0);
     }
 

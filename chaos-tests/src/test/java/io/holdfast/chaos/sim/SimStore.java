@@ -274,7 +274,8 @@ final class SimStore {
         gc = decision.state();
         switch (order) {
             case GcEvent.MarkOrdered(GcEvent.Order o) -> accepted(o, decision);
-            case GcEvent.SweepOrdered(GcEvent.Order o, GcEvent.Standing s) -> accepted(o, decision);
+            case GcEvent.SweepOrdered(GcEvent.Order o, GcEvent.SyncState s) ->
+                    accepted(o, decision);
             default -> {}
         }
         for (GcEffect effect : decision.effects()) {

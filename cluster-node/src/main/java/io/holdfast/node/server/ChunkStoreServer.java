@@ -71,9 +71,9 @@ final class ChunkStoreServer {
         BucketSyncStatus report = uploader.status();
         return new HostHealthReport.BucketState(
                 uploader.settings().location().toString(),
-                report.trouble().map(BucketSyncStatus.Trouble::why).orElse(""),
+                report.trouble().map(BucketSyncStatus.SyncError::why).orElse(""),
                 report.trouble()
-                        .map(BucketSyncStatus.Trouble::since)
+                        .map(BucketSyncStatus.SyncError::since)
                         .or(report::waitingSince)
                         .map(since -> Micros.of(since))
                         .orElse(0L),

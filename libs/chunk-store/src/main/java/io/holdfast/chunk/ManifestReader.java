@@ -44,7 +44,7 @@ public final class ManifestReader {
     }
 
     /** Checks whether there is enough memory to continue. Called from any thread. */
-    public interface Room {
+    public interface MemoryBudget {
         /**
          * @param bytes an upper bound of the next allocation
          * @throws IOException to abort reading
@@ -81,7 +81,7 @@ public final class ManifestReader {
     private static final Object LARGE_NODE_LOCK = new Object();
 
     private final NodeSource source;
-    private final Room memoryGuard;
+    private final MemoryBudget memoryGuard;
 
     /** Creates a reader without memory checks, for callers that retain little of what they read. */
     public ManifestReader(NodeSource source) {
@@ -89,7 +89,7 @@ public final class ManifestReader {
     }
 
     /** @param memoryGuard called before each node is parsed and each entry is returned */
-    public ManifestReader(NodeSource source, Room memoryGuard) {
+    public ManifestReader(NodeSource source, MemoryBudget memoryGuard) {
         this.source = source;
         this.memoryGuard = memoryGuard;
     }

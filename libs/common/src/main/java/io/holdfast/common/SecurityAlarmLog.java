@@ -28,7 +28,7 @@ public final class SecurityAlarmLog implements SecurityAlarmSink {
 
     private final InstantSource clock;
     private final UnaryOperator<String> displayNames;
-    private final Map<Key, Kept> alarmsByKey = new HashMap<>();
+    private final Map<Key, AlarmCounter> alarmsByKey = new HashMap<>();
 
     /**
      * All occurrences of one kind of alarm about one subject.
@@ -46,12 +46,12 @@ public final class SecurityAlarmLog implements SecurityAlarmSink {
 
     private record Key(String subject, String kind) {}
 
-    private static final class Kept {
+    private static final class AlarmCounter {
         private Alarm alarm;
         private Instant lastLoggedAt;
         private long unloggedCount;
 
-        private Kept(Alarm alarm) {
+        private AlarmCounter(Alarm alarm) {
             this.alarm = alarm;
             this.lastLoggedAt = alarm.last();
         }
@@ -85,7 +85,7 @@ public final class SecurityAlarmLog implements SecurityAlarmSink {
     /** Records an occurrence, and returns how many occurrences to log now; 0 while logging is suppressed. */
     private synchronized long recordOccurrence(Key key, String message) {
         Instant now = clock.instant();
-        @Nullable Kept known = alarmsByKey.get(key);
+        @Nullable AlarmCounter known = alarmsByKey.get(key);
         if (known == null) {
             if (alarmsByKey.size() >= MAX_ALARMS) {
                 alarmsByKey.entrySet().stream()
@@ -93,7 +93,8 @@ public final class SecurityAlarmLog implements SecurityAlarmSink {
                         .map(Map.Entry::getKey)
                         .ifPresent(alarmsByKey::remove);
             }
-            alarmsByKey.put(key, new Kept(new Alarm(key.subject(), key.kind(), 1, now, message)));
+            alarmsByKey.put(
+                    key, new AlarmCounter(new Alarm(key.subject(), key.kind(), 1, now, message)));
             return 1;
         }
         known.alarm = new Alarm(key.subject(), key.kind(), known.alarm.count() + 1, now, message);

@@ -73,9 +73,9 @@ public final class DeviceSettingsHandler {
     /** Durably stores the last accepted group order. */
     public interface OrderStore {
         /** Returns the last accepted order, if any. */
-        Optional<Obeyed> last() throws IOException;
+        Optional<AppliedOrder> last() throws IOException;
 
-        void save(Obeyed order) throws IOException;
+        void save(AppliedOrder order) throws IOException;
     }
 
     /**
@@ -83,7 +83,7 @@ public final class DeviceSettingsHandler {
      *
      * @param changed whether the order changed the settings
      */
-    public record Obeyed(UUID job, Instant expiry, boolean changed) {}
+    public record AppliedOrder(UUID job, Instant expiry, boolean changed) {}
 
     public DeviceSettingsHandler(
             Supplier<ClientKeys> keys, Trust trust, OrderStore orderStore, InstantSource clock) {
@@ -179,7 +179,7 @@ public final class DeviceSettingsHandler {
                             }
                             return root;
                         });
-        Optional<Obeyed> last = orderStore.last();
+        Optional<AppliedOrder> last = orderStore.last();
         if (last.isPresent() && last.get().job().equals(order.job())) {
             return reply(last.get().changed(), document);
         }
@@ -189,7 +189,7 @@ public final class DeviceSettingsHandler {
         }
         WriteSettingsReply reply = apply(request, adapter, document);
         if (!request.getDryRun()) {
-            orderStore.save(new Obeyed(order.job(), order.expiry(), reply.getChanged()));
+            orderStore.save(new AppliedOrder(order.job(), order.expiry(), reply.getChanged()));
         }
         return reply;
     }

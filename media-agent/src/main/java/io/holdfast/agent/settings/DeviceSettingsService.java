@@ -91,14 +91,14 @@ public final class DeviceSettingsService extends SettingsGrpc.SettingsImplBase {
 
     record Note(Path file) implements DeviceSettingsHandler.OrderStore {
         @Override
-        public Optional<DeviceSettingsHandler.Obeyed> last() throws IOException {
+        public Optional<DeviceSettingsHandler.AppliedOrder> last() throws IOException {
             if (Files.notExists(file)) {
                 return Optional.empty();
             }
             try {
                 JsonView note = Json.parse(Files.readString(file)).view();
                 return Optional.of(
-                        new DeviceSettingsHandler.Obeyed(
+                        new DeviceSettingsHandler.AppliedOrder(
                                 note.uuid("job"),
                                 Instant.parse(note.string("end")),
                                 note.bool("changed")));
@@ -108,7 +108,7 @@ public final class DeviceSettingsService extends SettingsGrpc.SettingsImplBase {
         }
 
         @Override
-        public void save(DeviceSettingsHandler.Obeyed order) throws RemoteException {
+        public void save(DeviceSettingsHandler.AppliedOrder order) throws RemoteException {
             Json note =
                     Json.object()
                             .put("job", order.job())

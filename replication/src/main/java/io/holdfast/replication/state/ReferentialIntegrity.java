@@ -37,17 +37,17 @@ public final class ReferentialIntegrity {
     /** Denotes a client's catalog column, which is not a key of its info map. */
     private static final String CATALOG_COLUMN = "catalog";
 
-    private record Naming(Resource.Type from, String key, Resource.Type to) {}
+    private record ForeignKey(Resource.Type from, String key, Resource.Type to) {}
 
-    private static final List<Naming> REFERENCES =
+    private static final List<ForeignKey> REFERENCES =
             List.of(
-                    new Naming(Resource.Type.CLIENT, "domainKey", Resource.Type.DOMAIN_KEY),
-                    new Naming(Resource.Type.CLIENT, "group", Resource.Type.GROUP),
-                    new Naming(Resource.Type.CLIENT, CATALOG_COLUMN, Resource.Type.CATALOG),
-                    new Naming(Resource.Type.ALERT, "group", Resource.Type.GROUP),
-                    new Naming(Resource.Type.GROUP, "schedule", Resource.Type.SCHEDULE),
-                    new Naming(Resource.Type.GROUP, "policy", Resource.Type.POLICY),
-                    new Naming(Resource.Type.GROUP, "device", Resource.Type.DEVICE));
+                    new ForeignKey(Resource.Type.CLIENT, "domainKey", Resource.Type.DOMAIN_KEY),
+                    new ForeignKey(Resource.Type.CLIENT, "group", Resource.Type.GROUP),
+                    new ForeignKey(Resource.Type.CLIENT, CATALOG_COLUMN, Resource.Type.CATALOG),
+                    new ForeignKey(Resource.Type.ALERT, "group", Resource.Type.GROUP),
+                    new ForeignKey(Resource.Type.GROUP, "schedule", Resource.Type.SCHEDULE),
+                    new ForeignKey(Resource.Type.GROUP, "policy", Resource.Type.POLICY),
+                    new ForeignKey(Resource.Type.GROUP, "device", Resource.Type.DEVICE));
 
     /** The info keys that determine retention, directly or by reference. */
     private static final Set<String> RETENTION_KEYS =
@@ -143,7 +143,7 @@ public final class ReferentialIntegrity {
                                                         item.theirs().get().info().get(key))));
     }
 
-    private static Optional<String> referencedName(Resource resource, Naming naming) {
+    private static Optional<String> referencedName(Resource resource, ForeignKey naming) {
         return (naming.key().equals(CATALOG_COLUMN)
                         ? resource.catalog()
                         : Optional.ofNullable(resource.info().get(naming.key())))

@@ -610,7 +610,7 @@ final class PoolSimulation {
             var _ =
                     member.store.sweep(
                             order,
-                            new GcEvent.Standing(
+                            new GcEvent.SyncState(
                                     true,
                                     "ACTIVE",
                                     0,

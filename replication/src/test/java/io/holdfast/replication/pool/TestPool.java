@@ -397,7 +397,7 @@ final class TestPool implements AutoCloseable {
             var _ =
                     store.sweep(
                             new GcEvent.Order(ONE, now + 1_000_000, now + 1_000_000, 0),
-                            GcEvent.Standing.unfrozen("ACTIVE"));
+                            GcEvent.SyncState.unfrozen("ACTIVE"));
             return marked;
         }
 

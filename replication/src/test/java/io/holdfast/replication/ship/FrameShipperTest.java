@@ -610,7 +610,7 @@ class FrameShipperTest {
                 "the sweep",
                 () -> {
                     to.mark(order(), Set.of(header), EndedJobPieces.NONE);
-                    return to.sweep(order(), GcEvent.Standing.unfrozen("STANDBY")).getLast()
+                    return to.sweep(order(), GcEvent.SyncState.unfrozen("STANDBY")).getLast()
                             instanceof GcEffect.Delete;
                 });
         assertThat(to.inventory()).isEmpty();

@@ -17,15 +17,15 @@ final class Poller {
         this.cli = cli;
     }
 
-    interface Asked<T> {
+    interface Query<T> {
         T get() throws CommandFailed;
     }
 
-    interface Wished<T> {
+    interface Condition<T> {
         boolean test(T value) throws DrillFailed;
     }
 
-    interface Shown<T> {
+    interface Description<T> {
         String describe(T value);
     }
 
@@ -40,7 +40,7 @@ final class Poller {
             String description,
             List<String> requiredProcesses,
             double timeoutSeconds,
-            Wished<StatusView> condition)
+            Condition<StatusView> condition)
             throws DrillFailed, InterruptedException {
         double deadline = nowSeconds() + timeoutSeconds;
         String last = "no answer";
@@ -74,9 +74,9 @@ final class Poller {
     <T> T await(
             String description,
             double timeoutSeconds,
-            Asked<T> query,
-            Wished<T> condition,
-            Shown<T> formatter)
+            Query<T> query,
+            Condition<T> condition,
+            Description<T> formatter)
             throws DrillFailed, CommandFailed, InterruptedException {
         double deadline = nowSeconds() + timeoutSeconds;
         while (true) {

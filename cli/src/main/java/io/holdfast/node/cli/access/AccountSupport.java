@@ -69,7 +69,7 @@ public final class AccountSupport {
     private final Instant now = InstantSource.system().instant().truncatedTo(ChronoUnit.SECONDS);
 
     /** An account with a new key that is not encrypted yet. */
-    record Fresh(UserAccount account, AccountSecrets secrets) {}
+    record NewAccount(UserAccount account, AccountSecrets secrets) {}
 
     public AccountSupport(ClusterClient cluster) {
         this.cluster = cluster;
@@ -165,7 +165,7 @@ public final class AccountSupport {
     }
 
     /** Generates a key pair and issues its certificate. */
-    Fresh createWithNewKey(
+    NewAccount createWithNewKey(
             String name, Optional<AccountView> old, CertificateAuthority issuer, Duration validity)
             throws IOException {
         KeyPair pair = EcKeys.generate(new SecureRandom());
@@ -177,7 +177,7 @@ public final class AccountSupport {
                         validityStart(name, old),
                         now.plus(validity),
                         List.of());
-        return new Fresh(
+        return new NewAccount(
                 UserAccount.create(
                         old.map(AccountView::id).orElseGet(JobCommandSupport::newId),
                         name,

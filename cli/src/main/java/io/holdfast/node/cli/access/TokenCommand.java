@@ -89,7 +89,7 @@ public final class TokenCommand {
             }
             AccountSupport accounts = new AccountSupport(cluster);
             accounts.requireAvailableName(accountName(name));
-            AccountSupport.Fresh fresh =
+            AccountSupport.NewAccount fresh =
                     accounts.createWithNewKey(
                             accountName(name),
                             Optional.empty(),

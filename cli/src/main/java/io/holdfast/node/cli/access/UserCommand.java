@@ -66,7 +66,7 @@ public final class UserCommand {
 
         /** Encrypts a new account's key under the chosen credential, saves the account, and prints how to sign in. */
         int saveWithCredential(
-                AccountSupport.Fresh fresh,
+                AccountSupport.NewAccount fresh,
                 ClusterClient cluster,
                 AccountSupport accounts,
                 Function<UserAccount, Saved<AccountView>> write,

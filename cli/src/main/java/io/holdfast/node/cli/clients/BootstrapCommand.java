@@ -105,7 +105,7 @@ public final class BootstrapCommand {
             Path archive = findAgentArchive();
             boolean isNew =
                     !ResourceFieldOptions.givenFields(spec, EditableResourceType.CLIENT).isEmpty();
-            ClientCommand.Keyed client =
+            ClientCommand.ClientWithKeys client =
                     isNew
                             ? ClientCommand.Add.prepareClient(
                                     cluster, spec, name, false, passphraseFile)
@@ -169,7 +169,8 @@ public final class BootstrapCommand {
         }
 
         /** Loads an existing client without affecting its running agents. Only a revoked client gets a new secret. */
-        private ClientCommand.Keyed existingClient(ClusterClient cluster) throws IOException {
+        private ClientCommand.ClientWithKeys existingClient(ClusterClient cluster)
+                throws IOException {
             ResourceView view =
                     cluster.read(api -> api.resources(Resource.Type.CLIENT.word())).stream()
                             .filter(client -> client.name().equals(name))
@@ -180,7 +181,7 @@ public final class BootstrapCommand {
                                             "To add it, specify what to back up: --source /srv"));
             Resource client = view.toResource();
 
-            return new ClientCommand.Keyed(
+            return new ClientCommand.ClientWithKeys(
                     view,
                     AgentEnroller.keysFromPassphrase(
                             cluster,

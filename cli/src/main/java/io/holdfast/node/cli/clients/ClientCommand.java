@@ -76,7 +76,7 @@ public final class ClientCommand {
     private static final List<Site> BOTH_SITES = List.of(Site.LOCAL, Site.DR);
 
     /** A client, with the keys that its agents are to get. */
-    record Keyed(ResourceView view, ClientKeys keys) {}
+    record ClientWithKeys(ResourceView view, ClientKeys keys) {}
 
     /** Fills in the defaults of a new client's fields. */
     static Map<String, String> withDefaults(
@@ -233,7 +233,7 @@ public final class ClientCommand {
         }
 
         /** Builds a new client and its keys from the command's options. Saves nothing yet, except a private dedup domain's key. */
-        static Keyed prepareClient(
+        static ClientWithKeys prepareClient(
                 ClusterClient cluster,
                 CommandSpec spec,
                 String name,
@@ -273,7 +273,7 @@ public final class ClientCommand {
             Resource key = domains.requireKey(client.domainKey());
             UUID id = Uuid7.of(InstantSource.system().millis(), new SecureRandom());
             Resource resource = client.toResource(id);
-            return new Keyed(
+            return new ClientWithKeys(
                     ResourceView.of(resource, 0),
                     AgentEnroller.createInitialKeys(cluster, resource, key, passphraseFile));
         }
@@ -288,7 +288,7 @@ public final class ClientCommand {
                         "--dry-run needs --from; nothing was added.",
                         "Name a CSV file with --from, or omit --dry-run.");
             }
-            Keyed fresh = prepareClient(cluster, spec, name, isPrivate, passphraseFile);
+            ClientWithKeys fresh = prepareClient(cluster, spec, name, isPrivate, passphraseFile);
             ResourceView added = fresh.view();
             ClientKeys keys = fresh.keys();
             UUID id = added.id();

@@ -29,10 +29,10 @@ public final class FilledCommandForm {
     private static final List<String> FORCED_OPTIONS = List.of("--invite", "--check");
 
     /** One option or parameter; a flag has no value. */
-    private record Given(FormField input, String value) {}
+    private record FieldValue(FormField input, String value) {}
 
     private final CommandFormSpec command;
-    private final List<Given> fieldValues = new ArrayList<>();
+    private final List<FieldValue> fieldValues = new ArrayList<>();
     private final Map<String, String> files = new HashMap<>();
     private final Map<String, String> nonSecretValues = new HashMap<>();
 
@@ -48,7 +48,7 @@ public final class FilledCommandForm {
             String value = values.get(input.key());
             if (value != null) {
                 toArgumentValues(input, value)
-                        .forEach(word -> fieldValues.add(new Given(input, word)));
+                        .forEach(word -> fieldValues.add(new FieldValue(input, word)));
                 if (input.form() != FormField.Form.SECRET) {
                     nonSecretValues.put(input.key(), value);
                 }
@@ -179,7 +179,7 @@ public final class FilledCommandForm {
     List<String> arguments(List<String> extraOptions, boolean forShell) {
         List<String> parameters = new ArrayList<>();
         List<String> options = new ArrayList<>(extraOptions);
-        for (Given one : fieldValues) {
+        for (FieldValue one : fieldValues) {
             String option = one.input().option();
             String value = one.value();
             if (option.isEmpty()) {

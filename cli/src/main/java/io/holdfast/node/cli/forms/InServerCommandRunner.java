@@ -96,7 +96,7 @@ public final class InServerCommandRunner implements AutoCloseable {
                 throw e;
             }
         });
-        return ScopedValue.where(InServerTerminal.CURRENT, new Answers())
+        return ScopedValue.where(InServerTerminal.CURRENT, new FormTerminal())
                 .call(() -> HoldfastCommand.run(line, out, err, args));
     }
 
@@ -142,7 +142,7 @@ public final class InServerCommandRunner implements AutoCloseable {
         scratchFileSystem.close();
     }
 
-    private final class Answers implements InServerTerminal {
+    private final class FormTerminal implements InServerTerminal {
         @Override
         public void markAwaitingApproval() {
             awaitingApproval = true;

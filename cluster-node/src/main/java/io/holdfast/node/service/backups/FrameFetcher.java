@@ -75,7 +75,7 @@ final class FrameFetcher {
     }
 
     /** Thrown by the frame consumer to stop a read once the response is full. */
-    private static final class Enough extends IOException {
+    private static final class LimitReached extends IOException {
         private static final long serialVersionUID = 1;
     }
 
@@ -168,10 +168,10 @@ final class FrameFetcher {
                                 }
                                 frames.add(Base64.getEncoder().encodeToString(frame));
                                 if (bytes.addAndGet(frame.length) >= RESPONSE_BYTES) {
-                                    throw new Enough();
+                                    throw new LimitReached();
                                 }
                             });
-        } catch (Enough e) {
+        } catch (LimitReached e) {
             // The caller asks again for the rest.
         } catch (IOException e) {
             String damage = PieceReader.damage(e);

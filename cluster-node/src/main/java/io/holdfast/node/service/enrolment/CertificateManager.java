@@ -86,10 +86,10 @@ public final class CertificateManager implements AutoCloseable {
     private final BiConsumer<StateCommand, UUID> submit;
     private final Supplier<String> role;
     private final InstantSource clock;
-    private final Map<UUID, Seen> lastPollByClient = new ConcurrentHashMap<>();
+    private final Map<UUID, AgentPoll> lastPollByClient = new ConcurrentHashMap<>();
     private List<VersionedResource> appliedRevocations = List.of();
     private @Nullable List<VersionedResource> previousClients;
-    private volatile @Nullable Endings expiryCache;
+    private volatile @Nullable ExpiringCertificates expiryCache;
     private final Semaphore pushPermits = new Semaphore(MAX_CONCURRENT_PUSHES);
     private final AgentCertPollThrottle throttle = new AgentCertPollThrottle();
 
@@ -98,7 +98,8 @@ public final class CertificateManager implements AutoCloseable {
 
     private final ExecutorService executor = Executors.newVirtualThreadPerTaskExecutor();
 
-    private record Endings(Instant at, List<HostHealthReport.ExpiringCertificate> all) {}
+    private record ExpiringCertificates(
+            Instant at, List<HostHealthReport.ExpiringCertificate> all) {}
 
     /**
      * The result of the last poll of an agent.
@@ -109,7 +110,7 @@ public final class CertificateManager implements AutoCloseable {
      * @param nextNanos when to poll again, unless there is an update to deliver
      * @param isReached whether the last poll returned a valid certificate
      */
-    private record Seen(
+    private record AgentPoll(
             @Nullable Validity validity,
             String digest,
             boolean busy,
@@ -207,7 +208,7 @@ public final class CertificateManager implements AutoCloseable {
         }
         // Revocations bypass the throttle.
         for (VersionedResource client : clients) {
-            Seen last = lastPollByClient.get(client.resource().id());
+            AgentPoll last = lastPollByClient.get(client.resource().id());
             if ((last == null
                             ? isNew
                             : !last.busy()
@@ -267,7 +268,7 @@ public final class CertificateManager implements AutoCloseable {
     }
 
     private boolean isPollDue(Resource client, long nowNanos) {
-        Seen last = lastPollByClient.get(client.id());
+        AgentPoll last = lastPollByClient.get(client.id());
         return (last == null || !last.busy() && nowNanos - last.nextNanos() >= 0) && hasKey(client);
     }
 
@@ -276,8 +277,8 @@ public final class CertificateManager implements AutoCloseable {
                 client.id(),
                 (_, last) ->
                         last == null
-                                ? new Seen(null, "", true, 0, null, false)
-                                : new Seen(
+                                ? new AgentPoll(null, "", true, 0, null, false)
+                                : new AgentPoll(
                                         last.validity(),
                                         last.digest(),
                                         true,
@@ -301,10 +302,10 @@ public final class CertificateManager implements AutoCloseable {
     }
 
     private void pollAgent(Resource client) {
-        Seen last =
+        AgentPoll last =
                 lastPollByClient.getOrDefault(
-                        client.id(), new Seen(null, "", true, 0, null, false));
-        Seen next;
+                        client.id(), new AgentPoll(null, "", true, 0, null, false));
+        AgentPoll next;
         try {
             next = updateAgent(client);
         } catch (StatusRuntimeException e) {
@@ -321,8 +322,8 @@ public final class CertificateManager implements AutoCloseable {
         lastPollByClient.put(client.id(), next);
     }
 
-    private static Seen failedPoll(Seen last, String why) {
-        return new Seen(
+    private static AgentPoll failedPoll(AgentPoll last, String why) {
+        return new AgentPoll(
                 last.validity(),
                 last.digest(),
                 false,
@@ -346,13 +347,13 @@ public final class CertificateManager implements AutoCloseable {
                 : config.site();
     }
 
-    private Seen updateAgent(Resource client) throws CertificateException {
+    private AgentPoll updateAgent(Resource client) throws CertificateException {
         ClientResource view = ClientResource.of(client);
         Endpoint address =
                 config.site() == Site.DR ? view.drAddress().orElse(view.address()) : view.address();
         String digest = updateDigest(revocations.digest(), client);
         AgentCredentialUpdater.Result result = updater.update(client, keySite(client), address);
-        return new Seen(
+        return new AgentPoll(
                 result.certificate().map(Validity::of).orElse(null),
                 digest,
                 false,
@@ -518,7 +519,7 @@ public final class CertificateManager implements AutoCloseable {
                             null));
         }
         for (VersionedResource client : state.resources(Resource.Type.CLIENT)) {
-            Seen last = lastPollByClient.get(client.resource().id());
+            AgentPoll last = lastPollByClient.get(client.resource().id());
             if (last != null) {
                 all.add(agentView(client.resource(), last));
             }
@@ -533,7 +534,7 @@ public final class CertificateManager implements AutoCloseable {
                 .isPresent();
     }
 
-    private CertificateView agentView(Resource client, Seen last) {
+    private CertificateView agentView(Resource client, AgentPoll last) {
         String name = client.name() + " (" + config.site().word() + ")";
         String subject = "agent/" + client.id();
         Validity validity = last.validity();
@@ -588,12 +589,12 @@ public final class CertificateManager implements AutoCloseable {
 
     /** Returns the certificates that expire soon and need attention. Cached for a minute. */
     public List<HostHealthReport.ExpiringCertificate> expiringSoon() {
-        Endings last = expiryCache;
+        ExpiringCertificates last = expiryCache;
         Instant now = clock.instant();
         if (last == null
                 || Duration.between(last.at(), now).abs().compareTo(EXPIRY_CACHE_TTL) >= 0) {
             last =
-                    new Endings(
+                    new ExpiringCertificates(
                             now,
                             knownCertificates().stream()
                                     .filter(CertificateView::endsSoon)

@@ -36,10 +36,11 @@ public final class OwnerHealthCollector {
                     Resource.Type.PORTAL);
 
     /** The cache entry is attached to the client list, so a client change invalidates it. */
-    private static final DerivedValueCache.Key<Found> CACHE_KEY = new DerivedValueCache.Key<>();
+    private static final DerivedValueCache.Key<CachedFacts> CACHE_KEY =
+            new DerivedValueCache.Key<>();
 
     /** @param inputs the lists of {@link #INPUT_TYPES}, compared by identity */
-    private record Found(
+    private record CachedFacts(
             List<? extends List<VersionedResource>> inputs, Instant at, List<Fact> facts) {}
 
     private OwnerHealthCollector() {}
@@ -59,7 +60,7 @@ public final class OwnerHealthCollector {
                                         && IntStream.range(0, lists.size())
                                                 .allMatch(i ->
                                                         lists.get(i) == before.inputs().get(i)),
-                        () -> new Found(lists, now, collect(state, now)))
+                        () -> new CachedFacts(lists, now, collect(state, now)))
                 .facts()
                 .stream();
     }

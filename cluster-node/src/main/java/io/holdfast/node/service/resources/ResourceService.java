@@ -402,7 +402,7 @@ public final class ResourceService implements ResourceApi {
 
     /** Makes all changes, or none when one would be refused. */
     private List<ResourceView> applyAll(Requests.Changes changes) {
-        Tried tried = dryRun(stateStore.state(), changes);
+        DryRunResult tried = dryRun(stateStore.state(), changes);
         if (!tried.refused().isEmpty()) {
             ForecastView.Refusal first = tried.refused().getFirst();
             throw ApiException.refused(
@@ -426,7 +426,7 @@ public final class ResourceService implements ResourceApi {
     @Override
     public ForecastView forecast(Requests.Changes changes) {
         ClusterState now = stateStore.state();
-        Tried tried = dryRun(now, changes);
+        DryRunResult tried = dryRun(now, changes);
         StateQueries before = StateQueries.of(now);
         StateQueries after = StateQueries.of(tried.state());
         return new ForecastView(
@@ -453,10 +453,10 @@ public final class ResourceService implements ResourceApi {
                 .anyMatch(c -> !before.retentionOf(c.id()).equals(after.retentionOf(c.id())));
     }
 
-    private record Tried(ClusterState state, List<ForecastView.Refusal> refused) {}
+    private record DryRunResult(ClusterState state, List<ForecastView.Refusal> refused) {}
 
     /** Applies the changes to a copy of the cluster state, and collects the refusals. */
-    private Tried dryRun(ClusterState now, Requests.Changes changes) {
+    private DryRunResult dryRun(ClusterState now, Requests.Changes changes) {
         if (changes.put().size() + changes.delete().size() > Requests.MOST_CHANGES) {
             throw ApiException.usage(
                     "More than " + Requests.MOST_CHANGES + " changes in one request",
@@ -509,6 +509,6 @@ public final class ResourceService implements ResourceApi {
                                             AgentAddressCheck.CONFLICT_HINT)));
         }
         AddressChainCheck.refusal(now, trial.state()).ifPresent(refused::add);
-        return new Tried(trial.state(), refused);
+        return new DryRunResult(trial.state(), refused);
     }
 }

@@ -48,13 +48,13 @@ public final class AgentLivenessMonitor implements AutoCloseable {
 
     private static final Duration NEW_AGENT_MAX_AGE = Duration.ofHours(1);
 
-    private record Silence(Endpoint address, long sinceMicros, long triedMicros) {}
+    private record Outage(Endpoint address, long sinceMicros, long triedMicros) {}
 
     private final Site site;
     private final Supplier<ClusterState> clusterState;
     private final Predicate<Endpoint> isListening;
     private final InstantSource clock;
-    private final Map<UUID, Silence> silentClients = new ConcurrentHashMap<>();
+    private final Map<UUID, Outage> silentClients = new ConcurrentHashMap<>();
 
     /** Clients without a backup whose agents have answered this node. */
     private final Set<UUID> reachedNewClients = ConcurrentHashMap.newKeySet();
@@ -170,10 +170,10 @@ public final class AgentLivenessMonitor implements AutoCloseable {
         } else {
             silentClients.merge(
                     client,
-                    new Silence(address, now, now),
+                    new Outage(address, now, now),
                     (was, is) ->
                             was.address().equals(address)
-                                    ? new Silence(address, was.sinceMicros(), now)
+                                    ? new Outage(address, was.sinceMicros(), now)
                                     : is);
         }
     }
@@ -211,7 +211,7 @@ public final class AgentLivenessMonitor implements AutoCloseable {
                 .map(Fact.class::cast);
     }
 
-    private Optional<Fact.AgentSilent> fact(StateQueries queries, UUID id, Silence silence) {
+    private Optional<Fact.AgentSilent> fact(StateQueries queries, UUID id, Outage silence) {
         return monitoredAddress(queries, id)
                 .filter(silence.address()::equals)
                 .filter(_ -> silence.triedMicros() > silence.sinceMicros())

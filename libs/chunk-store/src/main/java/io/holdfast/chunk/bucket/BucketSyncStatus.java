@@ -13,11 +13,11 @@ import java.util.Optional;
  * @param traffic since the store was opened
  */
 public record BucketSyncStatus(
-        Optional<Trouble> trouble,
+        Optional<SyncError> trouble,
         long waitingBytes,
         Optional<Instant> waitingSince,
         long storedBytes,
         Bucket.Traffic traffic) {
     /** The last error message, and the time since which all attempts have failed. */
-    public record Trouble(String why, Instant since) {}
+    public record SyncError(String why, Instant since) {}
 }

@@ -70,7 +70,7 @@ public final class BucketUploader {
     private final Map<Kind, ClusterStateUploader> fileUploaders = new EnumMap<>(Kind.class);
     private final Thread thread = Thread.ofPlatform().daemon().name("bucket").unstarted(this::run);
 
-    private volatile Optional<BucketSyncStatus.Trouble> lastFailure = Optional.empty();
+    private volatile Optional<BucketSyncStatus.SyncError> lastFailure = Optional.empty();
     private volatile Consumer<String> eventListener = _ -> {};
     private volatile boolean closed;
 
@@ -232,8 +232,8 @@ public final class BucketUploader {
                 eventListener.accept(why + ". Nothing is lost, and it is tried again");
             }
             Instant since =
-                    lastFailure.map(BucketSyncStatus.Trouble::since).orElseGet(clock::instant);
-            lastFailure = Optional.of(new BucketSyncStatus.Trouble(why, since));
+                    lastFailure.map(BucketSyncStatus.SyncError::since).orElseGet(clock::instant);
+            lastFailure = Optional.of(new BucketSyncStatus.SyncError(why, since));
             throw new IOException(why, e);
         }
     }

@@ -429,7 +429,8 @@ public final class FolderChunkStore implements CollectableStore {
 
     /** Seals the tail first, and works on later packs before earlier ones. */
     @Override
-    public List<GcEffect> sweep(GcEvent.Order order, GcEvent.Standing standing) throws IOException {
+    public List<GcEffect> sweep(GcEvent.Order order, GcEvent.SyncState standing)
+            throws IOException {
         if (collector.canSweep(order, standing)) {
             writer.seal();
         }
@@ -457,7 +458,7 @@ public final class FolderChunkStore implements CollectableStore {
     }
 
     @Override
-    public GcPlan explain(GcEvent.Order order, GcEvent.Standing standing, GcPlan.Fates fates)
+    public GcPlan explain(GcEvent.Order order, GcEvent.SyncState standing, GcPlan.Fates fates)
             throws IOException {
         return collector.explain(order, standing, fates);
     }

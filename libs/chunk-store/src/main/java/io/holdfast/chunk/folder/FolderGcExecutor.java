@@ -439,7 +439,7 @@ final class FolderGcExecutor {
         return Arrays.copyOf(numbers, held);
     }
 
-    synchronized boolean canSweep(GcEvent.Order order, GcEvent.Standing standing) {
+    synchronized boolean canSweep(GcEvent.Order order, GcEvent.SyncState standing) {
         return GcStateMachine.step(state, new GcEvent.SweepOrdered(order, standing))
                         .effects()
                         .getLast()
@@ -447,7 +447,7 @@ final class FolderGcExecutor {
     }
 
     /** Deletes the fossils that are due and frees their space. Every pack with fossils must be sealed. */
-    List<GcEffect> sweep(GcEvent.Order order, GcEvent.Standing standing) throws IOException {
+    List<GcEffect> sweep(GcEvent.Order order, GcEvent.SyncState standing) throws IOException {
         beginWork();
         try {
             List<GcEffect> effects = spareAndDelete(new GcEvent.SweepOrdered(order, standing));
@@ -597,7 +597,7 @@ final class FolderGcExecutor {
 
     // ---- Dry run
 
-    GcPlan explain(GcEvent.Order order, GcEvent.Standing standing, GcPlan.Fates fates)
+    GcPlan explain(GcEvent.Order order, GcEvent.SyncState standing, GcPlan.Fates fates)
             throws IOException {
         FrameGcStates fossilsNow;
         GcState stateNow;

@@ -34,12 +34,12 @@ final class PackLocationMapStore {
         T run() throws IOException;
     }
 
-    private record Remembered(PackLocationMap map, long fileMillis, long fileBytes) {}
+    private record CachedMap(PackLocationMap map, long fileMillis, long fileBytes) {}
 
     private final Path packsFolder;
     private final DiskIo disk;
     private final BiConsumer<PackLocationMap, PackLocationMap> changeListener;
-    private final Map<Integer, Remembered> cache = new LinkedHashMap<>(16, 0.75f, true);
+    private final Map<Integer, CachedMap> cache = new LinkedHashMap<>(16, 0.75f, true);
     private final ReentrantLock updateLock = new ReentrantLock();
     private boolean closed;
 
@@ -60,12 +60,12 @@ final class PackLocationMapStore {
     /** Returns a pack's map, or an empty one if it has none. The caller must not modify it. */
     synchronized PackLocationMap get(int pack) throws IOException {
         long fileMillis = file(pack).toFile().lastModified();
-        Remembered known = cache.get(pack);
+        CachedMap known = cache.get(pack);
         if (known == null || known.fileMillis() != fileMillis) {
-            known = new Remembered(read(pack), fileMillis, file(pack).toFile().length());
+            known = new CachedMap(read(pack), fileMillis, file(pack).toFile().length());
             cache.put(pack, known);
             while (cache.size() > MAX_CACHED_MAPS
-                    || cache.values().stream().mapToLong(Remembered::fileBytes).sum()
+                    || cache.values().stream().mapToLong(CachedMap::fileBytes).sum()
                             > MAX_CACHED_BYTES) {
                 cache.remove(cache.keySet().iterator().next());
             }

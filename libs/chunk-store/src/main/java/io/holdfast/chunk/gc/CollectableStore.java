@@ -31,7 +31,7 @@ public interface CollectableStore extends ChunkStore {
      *
      * @throws IllegalStateException while another mark or sweep is in progress
      */
-    List<GcEffect> sweep(GcEvent.Order order, GcEvent.Standing standing) throws IOException;
+    List<GcEffect> sweep(GcEvent.Order order, GcEvent.SyncState standing) throws IOException;
 
     /** Counts the damaged frames that are not repaired yet, in time proportional to the damage. */
     long damagedFrames();
@@ -67,7 +67,7 @@ public interface CollectableStore extends ChunkStore {
      * @param order the order that a sweep would be given now
      * @param fates tells whether each piece is kept, and why
      */
-    GcPlan explain(GcEvent.Order order, GcEvent.Standing standing, GcPlan.Fates fates)
+    GcPlan explain(GcEvent.Order order, GcEvent.SyncState standing, GcPlan.Fates fates)
             throws IOException;
 
     /**

@@ -25,7 +25,7 @@ public sealed interface GcEvent {
     record WalkFailed(long run) implements GcEvent {}
 
     /** The leader orders a sweep. */
-    record SweepOrdered(Order order, Standing standing) implements GcEvent {}
+    record SweepOrdered(Order order, SyncState standing) implements GcEvent {}
 
     /** No fossil of these runs is left. */
     record Emptied(Set<Long> runs) implements GcEvent {
@@ -57,15 +57,15 @@ public sealed interface GcEvent {
      * @param forced whether the epoch was forced, and the peer is neither reconciled nor declared lost
      * @param pins rehearsals and returns in progress that must find everything, by name
      */
-    record Standing(
+    record SyncState(
             boolean settled, String role, long outOfSyncMillis, boolean forced, Set<String> pins) {
-        public Standing {
+        public SyncState {
             pins = java.util.Collections.unmodifiableSet(new TreeSet<>(pins));
         }
 
         /** Returns a site state that allows sweeping. */
-        public static Standing unfrozen(String role) {
-            return new Standing(true, role, 0, false, Set.of());
+        public static SyncState unfrozen(String role) {
+            return new SyncState(true, role, 0, false, Set.of());
         }
     }
 }

@@ -122,7 +122,7 @@ public record GcPlan(
             FrameGcStates fossils,
             GcState state,
             GcEvent.Order order,
-            GcEvent.Standing standing,
+            GcEvent.SyncState standing,
             Fates fates,
             IntConsumer unneeded)
             throws IOException {

@@ -85,7 +85,7 @@ public final class GcStateMachine {
 
     /** Returns the human-readable reasons why a run cannot be swept now; empty if it can. */
     public static List<String> sweepBlockers(
-            GcState state, long number, GcEvent.Order order, GcEvent.Standing standing) {
+            GcState state, long number, GcEvent.Order order, GcEvent.SyncState standing) {
         List<String> reasons = new ArrayList<>(refusalReasons(state, order, Rules.ALL));
         reasons.addAll(freezeReasons(state, standing, Rules.ALL));
         for (Run run : state.runs()) {
@@ -196,7 +196,7 @@ public final class GcStateMachine {
     // ---- sweeping
 
     private static GcStepResult sweep(
-            GcState state, GcEvent.Order order, GcEvent.Standing standing, Rules rules) {
+            GcState state, GcEvent.Order order, GcEvent.SyncState standing, Rules rules) {
         List<String> reasons = new ArrayList<>(refusalReasons(state, order, rules));
         reasons.addAll(freezeReasons(state, standing, rules));
         if (!reasons.isEmpty()) {
@@ -240,7 +240,7 @@ public final class GcStateMachine {
     }
 
     private static List<String> freezeReasons(
-            GcState state, GcEvent.Standing standing, Rules rules) {
+            GcState state, GcEvent.SyncState standing, Rules rules) {
         List<String> reasons = new ArrayList<>();
         if (rules.freezeUnsettled() && !standing.settled()) {
             reasons.add(

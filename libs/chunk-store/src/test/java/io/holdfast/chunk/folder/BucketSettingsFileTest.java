@@ -51,7 +51,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** A store and its bucket: outages, sweeps, thieves, lost machines. The tests run the mover's rounds themselves. */
 @Tag("slow")
 class BucketSettingsFileTest {
-    private static final GcEvent.Standing CALM = GcEvent.Standing.unfrozen("ACTIVE");
+    private static final GcEvent.SyncState CALM = GcEvent.SyncState.unfrozen("ACTIVE");
     private static final long DAY = 86_400_000_000L;
 
     @TempDir Path temp;

@@ -44,7 +44,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class FolderSweepTest {
     private static final FolderChunkStore.Options SMALL = new FolderChunkStore.Options(6000);
     private static final Epoch ONE = Epoch.parse("1.local");
-    private static final GcEvent.Standing CALM = GcEvent.Standing.unfrozen("ACTIVE");
+    private static final GcEvent.SyncState CALM = GcEvent.SyncState.unfrozen("ACTIVE");
     private static final long DAY = 86_400_000_000L;
 
     @TempDir Path folder;

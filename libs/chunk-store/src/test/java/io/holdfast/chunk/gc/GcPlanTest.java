@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.holdfast.chunk.ChunkId;
 import io.holdfast.chunk.ReachableFrames;
 import io.holdfast.chunk.gc.GcEvent.Order;
-import io.holdfast.chunk.gc.GcEvent.Standing;
+import io.holdfast.chunk.gc.GcEvent.SyncState;
 import io.holdfast.chunk.gc.GcPlan.Group;
 import io.holdfast.chunk.gc.GcPlan.Outcome;
 import io.holdfast.chunk.gc.GcPlan.Root;
@@ -24,7 +24,7 @@ import org.junit.jupiter.api.Test;
 class GcPlanTest {
     private static final Epoch ONE = Epoch.parse("1.local");
     private static final Order ORDER = new Order(ONE, 0, 0, 0);
-    private static final Standing CALM = Standing.unfrozen("ACTIVE");
+    private static final SyncState CALM = SyncState.unfrozen("ACTIVE");
 
     @Test
     void everyByteStandsInExactlyOneGroup() throws IOException {

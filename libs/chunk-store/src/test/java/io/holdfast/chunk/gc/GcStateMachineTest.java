@@ -3,7 +3,7 @@ package io.holdfast.chunk.gc;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.holdfast.chunk.gc.GcEvent.Order;
-import io.holdfast.chunk.gc.GcEvent.Standing;
+import io.holdfast.chunk.gc.GcEvent.SyncState;
 import io.holdfast.standard.Epoch;
 import java.time.Duration;
 import java.util.BitSet;
@@ -18,7 +18,7 @@ class GcStateMachineTest {
     private static final Epoch TWO = Epoch.parse("2.dr");
     private static final long HOUR = 3_600_000_000L;
     private static final UUID SESSION = new UUID(5, 5);
-    private static final Standing CALM = Standing.unfrozen("ACTIVE");
+    private static final SyncState CALM = SyncState.unfrozen("ACTIVE");
 
     private GcState state = GcState.initial(GcState.Config.DEFAULT, ONE);
 
@@ -138,12 +138,12 @@ class GcStateMachineTest {
         mark(0);
         mark(24);
         long day = Duration.ofHours(24).toMillis();
-        List<Standing> frozen =
+        List<SyncState> frozen =
                 List.of(
-                        new Standing(false, "FENCED", 0, false, Set.of()),
-                        new Standing(true, "ACTIVE", day + 1, false, Set.of()),
-                        new Standing(true, "ACTIVE", 0, true, Set.of()),
-                        new Standing(true, "ACTIVE", 0, false, Set.of("rehearsal r1")));
+                        new SyncState(false, "FENCED", 0, false, Set.of()),
+                        new SyncState(true, "ACTIVE", day + 1, false, Set.of()),
+                        new SyncState(true, "ACTIVE", 0, true, Set.of()),
+                        new SyncState(true, "ACTIVE", 0, false, Set.of("rehearsal r1")));
         List<String> words = List.of("FENCED", "not been SYNC", "forced", "rehearsal r1");
         for (int i = 0; i < frozen.size(); i++) {
             List<GcEffect> effects = step(new GcEvent.SweepOrdered(at(24, ONE), frozen.get(i)));

@@ -410,7 +410,7 @@ final class BackupTreeReader implements PieceWriter.Source {
 
         private void processEntries(FolderInProgress folder, byte[] path, List<byte[]> found)
                 throws IOException {
-            Map<FileCache.Name, FileCache.Known> cached =
+            Map<FileCache.Name, FileCache.CachedFile> cached =
                     found.isEmpty() ? Map.of() : cache.cachedFiles(folder.cachePath());
             folder.previousNodes = lostChunks.isEmpty() ? cached.get(FileCache.NODES_ENTRY) : null;
             parts.begun(folder);
@@ -446,7 +446,7 @@ final class BackupTreeReader implements PieceWriter.Source {
                 FolderInProgress folder,
                 byte[] path,
                 byte[] name,
-                Map<FileCache.Name, FileCache.Known> cached)
+                Map<FileCache.Name, FileCache.CachedFile> cached)
                 throws IOException {
             byte[] relative = PathBytes.join(path, name);
             if (!sources.includes(relative) && !sources.leadsToInclude(relative)) {
@@ -569,8 +569,9 @@ final class BackupTreeReader implements PieceWriter.Source {
                 FolderInProgress folder,
                 byte[] name,
                 FileScanner.Stat stat,
-                Map<FileCache.Name, FileCache.Known> cached) {
-            FileCache.Known before = cached.isEmpty() ? null : cached.get(new FileCache.Name(name));
+                Map<FileCache.Name, FileCache.CachedFile> cached) {
+            FileCache.CachedFile before =
+                    cached.isEmpty() ? null : cached.get(new FileCache.Name(name));
             FileToRead file =
                     new FileToRead(
                             folder,
@@ -590,9 +591,9 @@ final class BackupTreeReader implements PieceWriter.Source {
 
         /** Takes a file or bundle from the cache if no file was changed, added or removed; otherwise queues it for reading. */
         private void reuseOrQueue(List<FileToRead> files) {
-            List<FileCache.Known> unchanged = new ArrayList<>(files.size());
+            List<FileCache.CachedFile> unchanged = new ArrayList<>(files.size());
             for (FileToRead file : files) {
-                FileCache.Known before = file.before();
+                FileCache.CachedFile before = file.before();
                 if (before != null && spec.incremental() && isUnchanged(file.stat(), before)) {
                     unchanged.add(before);
                     unchangedCount.increment();
@@ -618,13 +619,13 @@ final class BackupTreeReader implements PieceWriter.Source {
             }
         }
 
-        private boolean isUnchanged(FileScanner.Stat now, FileCache.Known before) {
+        private boolean isUnchanged(FileScanner.Stat now, FileCache.CachedFile before) {
 
             return before.isUnchanged(now.size(), now.mtimeNanos(), now.ctimeNanos(), now.inode())
                     && (lostChunks.isEmpty() || hasAllChunks(before));
         }
 
-        private boolean hasAllChunks(FileCache.Known file) {
+        private boolean hasAllChunks(FileCache.CachedFile file) {
             return file.content().stream().noneMatch(c -> lostChunks.contains(c.reference().id()));
         }
 

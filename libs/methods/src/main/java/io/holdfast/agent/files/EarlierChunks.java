@@ -48,7 +48,7 @@ final class EarlierChunks implements PieceWriter.Earlier {
     }
 
     /** @param lostChunks chunks that the storage has lost, which are never returned */
-    static PieceWriter.Earlier of(FileCache.@Nullable Known before, Set<ChunkId> lostChunks) {
+    static PieceWriter.Earlier of(FileCache.@Nullable CachedFile before, Set<ChunkId> lostChunks) {
         return before == null
                 ? PieceWriter.Earlier.NONE
                 : new EarlierChunks(before.content(), lostChunks);

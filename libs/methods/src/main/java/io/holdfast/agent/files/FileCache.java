@@ -135,7 +135,7 @@ public final class FileCache implements Closeable {
      * @param noXattrs whether it is known to have no extended attributes; adding one changes its ctime
      */
     @SuppressWarnings("ArrayRecordComponent")
-    public record Known(
+    public record CachedFile(
             byte[] name,
             long size,
             long mtimeNanos,
@@ -147,14 +147,14 @@ public final class FileCache implements Closeable {
             List<Hole> holes,
             List<KnownChunk> content,
             SmallFileBundler.Place place) {
-        public Known {
+        public CachedFile {
             holes = List.copyOf(holes);
             content = ChunkList.copyOf(content);
         }
 
         /** A folder's own entry. */
-        static Known ofNodes(List<KnownChunk> nodes) {
-            return new Known(
+        static CachedFile ofNodes(List<KnownChunk> nodes) {
+            return new CachedFile(
                     NODES_ENTRY.bytes(),
                     0,
                     0,
@@ -179,7 +179,7 @@ public final class FileCache implements Closeable {
 
     /** Indexes an entry's chunks by fingerprint, except lost ones. For short lists only. */
     static Map<ByteBuffer, Reference> byFingerprint(
-            @Nullable Known before, Set<ChunkId> lostChunks) {
+            @Nullable CachedFile before, Set<ChunkId> lostChunks) {
         if (before == null) {
             return Map.of();
         }
@@ -257,12 +257,12 @@ public final class FileCache implements Closeable {
      * @param folder path below the source; empty for the source itself
      * @throws IOException if its block is damaged; treat the folder as not cached
      */
-    public Map<Name, Known> readFolder(byte[] folder) throws IOException {
+    public Map<Name, CachedFile> readFolder(byte[] folder) throws IOException {
         List<Long> blocks = index.blockOffsets(hash(folder));
         if (blocks.isEmpty()) {
             return Map.of();
         }
-        Map<Name, Known> found = new HashMap<>();
+        Map<Name, CachedFile> found = new HashMap<>();
         try {
             for (long offset : blocks) {
                 readBlock(offset, folder, found);
@@ -293,7 +293,8 @@ public final class FileCache implements Closeable {
         }
     }
 
-    private void readBlock(long offset, byte[] folder, Map<Name, Known> into) throws IOException {
+    private void readBlock(long offset, byte[] folder, Map<Name, CachedFile> into)
+            throws IOException {
         ByteBuffer head = readBuffer(file, offset, 8);
         int length = head.getInt();
         int crc = head.getInt();
@@ -337,7 +338,7 @@ public final class FileCache implements Closeable {
             List<KnownChunk> content = readChunks(payload);
             into.put(
                     new Name(name),
-                    new Known(
+                    new CachedFile(
                             name,
                             size,
                             mtime,
@@ -477,7 +478,7 @@ public final class FileCache implements Closeable {
          *
          * @param folder path below the source; empty for the source itself
          */
-        public void addFolder(byte[] folder, List<Known> files) throws IOException {
+        public void addFolder(byte[] folder, List<CachedFile> files) throws IOException {
             if (folder.length > MAX_PATH_BYTES) {
                 return;
             }
@@ -487,9 +488,9 @@ public final class FileCache implements Closeable {
             }
         }
 
-        private void writeBlock(byte[] folder, List<Known> files) throws IOException {
+        private void writeBlock(byte[] folder, List<CachedFile> files) throws IOException {
             long length = 8L + folder.length;
-            for (Known known : files) {
+            for (CachedFile known : files) {
                 length += FILE_ENTRY_BYTES + known.name().length + 16L * known.holes().size();
                 int chunks = known.content().size();
                 length +=
@@ -507,7 +508,7 @@ public final class FileCache implements Closeable {
             }
             ByteBuffer data = ByteBuffer.allocate((int) length);
             data.putInt(folder.length).put(folder).putInt(files.size());
-            for (Known known : files) {
+            for (CachedFile known : files) {
                 encode(known, data);
             }
             byte[] payload = data.array();
@@ -518,7 +519,7 @@ public final class FileCache implements Closeable {
             }
         }
 
-        private void encode(Known known, ByteBuffer data) throws IOException {
+        private void encode(CachedFile known, ByteBuffer data) throws IOException {
             data.putShort((short) known.name().length).put(known.name());
             data.putLong(known.size()).putLong(known.mtimeNanos()).putLong(known.ctimeNanos());
             data.putLong(known.inode()).putLong(known.digest());
@@ -570,7 +571,7 @@ public final class FileCache implements Closeable {
          * @param unfinished the files of incomplete folders, by path
          */
         public synchronized void saveCopy(
-                Path to, ChunkId piece, int blocks, Map<Name, List<Known>> unfinished)
+                Path to, ChunkId piece, int blocks, Map<Name, List<CachedFile>> unfinished)
                 throws IOException {
             out.flush();
             try (Writer copy = new Writer(to)) {
@@ -581,7 +582,7 @@ public final class FileCache implements Closeable {
                 }
                 copy.position = position;
                 copy.index.copyFirst(index, blocks);
-                for (Map.Entry<Name, List<Known>> folder : unfinished.entrySet()) {
+                for (Map.Entry<Name, List<CachedFile>> folder : unfinished.entrySet()) {
                     copy.addFolder(folder.getKey().bytes(), folder.getValue());
                 }
                 copy.commit(piece);

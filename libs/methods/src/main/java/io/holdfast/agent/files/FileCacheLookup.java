@@ -68,11 +68,11 @@ final class FileCacheLookup implements AutoCloseable {
         return new FileCacheLookup(used, completeCache);
     }
 
-    Map<FileCache.Name, FileCache.Known> cachedFiles(byte[] folder) {
-        Map<FileCache.Name, FileCache.Known> known = Map.of();
+    Map<FileCache.Name, FileCache.CachedFile> cachedFiles(byte[] folder) {
+        Map<FileCache.Name, FileCache.CachedFile> known = Map.of();
         for (FileCache cache : caches.reversed()) {
             try {
-                Map<FileCache.Name, FileCache.Known> more = cache.readFolder(folder);
+                Map<FileCache.Name, FileCache.CachedFile> more = cache.readFolder(folder);
                 if (!cache.equals(completeCache) && !more.isEmpty()) {
                     more.remove(FileCache.NODES_ENTRY);
                 }

@@ -65,7 +65,7 @@ final class FileCacheWriter implements PartPieces.Notes {
     }
 
     private void write(FolderInProgress folder) throws IOException {
-        List<FileCache.Known> known = folder.cacheEntriesSoFar();
+        List<FileCache.CachedFile> known = folder.cacheEntriesSoFar();
         if (!known.isEmpty()) {
             cache.addFolder(folder.cachePath(), known);
         }
@@ -75,9 +75,9 @@ final class FileCacheWriter implements PartPieces.Notes {
     @Override
     public PartPieces.Note take(Predicate<ChunkId> unsent) {
         int blocks = cache.blockCount();
-        Map<FileCache.Name, List<FileCache.Known>> known = new HashMap<>();
+        Map<FileCache.Name, List<FileCache.CachedFile>> known = new HashMap<>();
         for (FolderInProgress folder : unfinished) {
-            List<FileCache.Known> inFolder = folder.cacheEntriesSoFar();
+            List<FileCache.CachedFile> inFolder = folder.cacheEntriesSoFar();
             inFolder.removeIf(file ->
                     file.content().stream().anyMatch(chunk -> unsent.test(chunk.reference().id())));
             byte[] path = inFolder.isEmpty() ? new byte[0] : folder.cachePath();

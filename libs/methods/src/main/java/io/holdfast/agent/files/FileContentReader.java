@@ -67,7 +67,10 @@ final class FileContentReader {
 
     /** Reads a file; logs and returns empty if it vanished or is unreadable. */
     Optional<FileReadResult> read(
-            FolderInProgress folder, byte[] name, byte[] relative, FileCache.@Nullable Known known)
+            FolderInProgress folder,
+            byte[] name,
+            byte[] relative,
+            FileCache.@Nullable CachedFile known)
             throws IOException {
         return read(folder, name, relative, EarlierChunks.of(known, lostChunks), false);
     }
@@ -78,7 +81,7 @@ final class FileContentReader {
         Map<ByteBuffer, Reference> earlierChunks = new HashMap<>();
         int total = 0;
         for (FileToRead file : files) {
-            FileCache.Known before = file.before();
+            FileCache.CachedFile before = file.before();
             if (before != null && before.content().size() == 1) {
                 earlierChunks.putAll(FileCache.byFingerprint(before, lostChunks));
             }

@@ -61,9 +61,9 @@ final class FileContentWriter implements AutoCloseable {
      * A chunk to fetch: number {@code index} of the batch's file number {@code file}, shared by {@code files} consecutive
      * files.
      */
-    private record Wanted(Reference chunk, int file, int index, int files) {
-        Wanted withOneMoreFile() {
-            return new Wanted(chunk, file, index, files + 1);
+    private record PendingChunk(Reference chunk, int file, int index, int files) {
+        PendingChunk withOneMoreFile() {
+            return new PendingChunk(chunk, file, index, files + 1);
         }
     }
 
@@ -110,7 +110,7 @@ final class FileContentWriter implements AutoCloseable {
         int fileAt = 0;
         int chunkAt = 0;
         while (fileAt < withContent.size()) {
-            List<Wanted> wanted = new ArrayList<>();
+            List<PendingChunk> wanted = new ArrayList<>();
             int f = fileAt;
             int c = chunkAt;
             while (f < withContent.size() && wanted.size() < MAX_CHUNKS_PER_FETCH) {
@@ -123,7 +123,7 @@ final class FileContentWriter implements AutoCloseable {
                         f++;
                         continue;
                     }
-                    wanted.add(new Wanted(content.get(c), f, c, 1));
+                    wanted.add(new PendingChunk(content.get(c), f, c, 1));
                 } catch (UncheckedIOException e) {
                     if (wanted.isEmpty()) {
                         handleDamagedList(
@@ -143,12 +143,12 @@ final class FileContentWriter implements AutoCloseable {
             int[] done = {0};
             try {
                 fetcher.fetch(
-                        wanted.stream().map(Wanted::chunk).toList(),
+                        wanted.stream().map(PendingChunk::chunk).toList(),
                         withContent.size() == 1
                                 && wanted.size() > 1
                                 && hasLargeChunks(withContent.getFirst().entry()),
                         chunk -> {
-                            Wanted one = wanted.get(done[0]++);
+                            PendingChunk one = wanted.get(done[0]++);
                             for (int i = 0; i < one.files(); i++) {
                                 writeChunk(withContent.get(one.file() + i), one.index(), chunk);
                             }
@@ -163,7 +163,7 @@ final class FileContentWriter implements AutoCloseable {
                 if (damage == null || done[0] >= wanted.size()) {
                     throw e;
                 }
-                Wanted lost = wanted.get(done[0]);
+                PendingChunk lost = wanted.get(done[0]);
                 FileToRestore file = withContent.get(lost.file());
                 if (lost.index() == 0) {
                     beginFile(file);

@@ -20,7 +20,7 @@ record FileReadResult(
         long digest,
         boolean cacheable) {
     /** Returns the result for an unchanged file, from its cache entry. */
-    static FileReadResult of(FileScanner.Stat stat, FileCache.Known known) {
+    static FileReadResult of(FileScanner.Stat stat, FileCache.CachedFile known) {
         return new FileReadResult(
                 stat,
                 known.flags(),
@@ -39,8 +39,8 @@ record FileReadResult(
     }
 
     /** @param seesAllXattrs whether the agent can see extended attributes of every namespace */
-    FileCache.Known toCacheEntry(byte[] name, boolean seesAllXattrs) {
-        return new FileCache.Known(
+    FileCache.CachedFile toCacheEntry(byte[] name, boolean seesAllXattrs) {
+        return new FileCache.CachedFile(
                 name,
                 stat.size(),
                 stat.mtimeNanos(),

@@ -14,7 +14,7 @@ record FileToRead(
         byte[] name,
         FileScanner.Stat stat,
         @Nullable HardLinkedFile inode,
-        FileCache.@Nullable Known before) {
+        FileCache.@Nullable CachedFile before) {
     /** Returns the path relative to the source. */
     byte[] path() {
         return PathBytes.join(folder.path(), name);

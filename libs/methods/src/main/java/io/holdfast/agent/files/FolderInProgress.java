@@ -29,10 +29,10 @@ final class FolderInProgress implements PartPieces.Unfinished {
     final FileScanner.Stat stat;
     final AtomicInteger pendingCount = new AtomicInteger(1);
     final List<ManifestEntry> entries = new ArrayList<>();
-    final List<FileCache.Known> cacheEntries = new ArrayList<>();
+    final List<FileCache.CachedFile> cacheEntries = new ArrayList<>();
 
     /** The folder's manifest nodes from the last backup; null if the storage may have lost any. */
-    FileCache.@Nullable Known previousNodes;
+    FileCache.@Nullable CachedFile previousNodes;
 
     // Heap use of this folder, and of its ancestors when it began. Used only by FolderHeapBudget.
     long heapBytes;
@@ -83,7 +83,7 @@ final class FolderInProgress implements PartPieces.Unfinished {
         entries.add(entry);
     }
 
-    synchronized void addCacheEntry(FileCache.Known file) {
+    synchronized void addCacheEntry(FileCache.CachedFile file) {
         cacheEntries.add(file);
     }
 
@@ -101,7 +101,7 @@ final class FolderInProgress implements PartPieces.Unfinished {
         Reference node =
                 lane.folder(sorted, FileCache.byFingerprint(previousNodes, Set.of()), nodes);
         if (!sorted.isEmpty()) {
-            addCacheEntry(FileCache.Known.ofNodes(nodes));
+            addCacheEntry(FileCache.CachedFile.ofNodes(nodes));
         }
         return node;
     }
@@ -122,7 +122,7 @@ final class FolderInProgress implements PartPieces.Unfinished {
         return List.copyOf(entries);
     }
 
-    synchronized List<FileCache.Known> cacheEntriesSoFar() {
+    synchronized List<FileCache.CachedFile> cacheEntriesSoFar() {
         return new ArrayList<>(cacheEntries);
     }
 }

@@ -49,7 +49,7 @@ final class RestoreTreeWriter {
     /** Whether existing folders keep their attributes. */
     private final boolean keepFolderAttributes;
 
-    private final List<Made> completedFolders = new ArrayList<>();
+    private final List<CreatedFolder> completedFolders = new ArrayList<>();
     private PrivilegedFileCounts privileged = PrivilegedFileCounts.NONE;
     private long pendingKilobytes;
     private long completeKilobytes;
@@ -60,7 +60,7 @@ final class RestoreTreeWriter {
      * @param stat its status when created or found, to detect replacement
      * @param existed whether it existed before the restore
      */
-    private record Made(
+    private record CreatedFolder(
             TreePath treePath, ManifestEntry entry, FileScanner.Stat stat, boolean existed) {
         int kilobytes() {
             return RestoreJob.heapKilobytes(entry);
@@ -73,8 +73,8 @@ final class RestoreTreeWriter {
 
     /** A folder being restored, with its current batch of subfolders. */
     private static final class Level {
-        private final Made folder;
-        private final List<Made> subfolders = new ArrayList<>();
+        private final CreatedFolder folder;
+        private final List<CreatedFolder> subfolders = new ArrayList<>();
         private int nextSubfolder;
 
         /** The entries to read after {@link #subfolders} are done; null if there are none. */
@@ -83,7 +83,7 @@ final class RestoreTreeWriter {
         /** The heap use of the subfolders and remaining entries. */
         private long kilobytes;
 
-        Level(Made folder) {
+        Level(CreatedFolder folder) {
             this.folder = folder;
         }
     }
@@ -149,7 +149,7 @@ final class RestoreTreeWriter {
             try {
                 if (top.type() == ManifestEntry.Type.DIRECTORY) {
                     FileScanner.Stat stat = Posix.fstat(targetFd, EMPTY_PATH);
-                    restoreTree(new Made(TreePath.ROOT, top, stat, true));
+                    restoreTree(new CreatedFolder(TreePath.ROOT, top, stat, true));
                 } else {
                     restoreSingleFile(top);
                 }
@@ -185,7 +185,7 @@ final class RestoreTreeWriter {
     }
 
     /** Walks depth first, with a folder's files before its subfolders unless there are very many of those. */
-    private void restoreTree(Made top) throws IOException {
+    private void restoreTree(CreatedFolder top) throws IOException {
         Deque<Level> levels = new ArrayDeque<>();
         levels.push(advance(new Level(top)));
         while (!levels.isEmpty()) {
@@ -197,9 +197,9 @@ final class RestoreTreeWriter {
                                 .subfolders
                                 .subList(level.nextSubfolder, level.subfolders.size())
                                 .stream()
-                                .map(Made::entry),
+                                .map(CreatedFolder::entry),
                         include.includesEverything() || include.includes(level.folder.path()));
-                Made next = level.subfolders.get(level.nextSubfolder++);
+                CreatedFolder next = level.subfolders.get(level.nextSubfolder++);
                 levels.push(advance(new Level(next)));
                 continue;
             }
@@ -230,7 +230,7 @@ final class RestoreTreeWriter {
 
     /** Queues a folder's next files and creates its next batch of subfolders. */
     private Level advance(Level level) throws IOException {
-        Made folder = level.folder;
+        CreatedFolder folder = level.folder;
         byte[] path = folder.path();
         ManifestReader.EntryIterator entries = level.remaining;
         level.remaining = null;
@@ -262,7 +262,7 @@ final class RestoreTreeWriter {
                 boolean wanted = include.includes(name);
                 TreePath treePath = folder.treePath().child(entry.name());
                 if (entry.type() == ManifestEntry.Type.DIRECTORY) {
-                    Made made =
+                    CreatedFolder made =
                             wanted || include.leadsToInclude(name)
                                     ? makeFolder(treePath, entry)
                                     : null;
@@ -316,7 +316,7 @@ final class RestoreTreeWriter {
         monitor.error(path, "the list of this folder is damaged, rest skipped: " + damage);
     }
 
-    private @Nullable Made makeFolder(TreePath treePath, ManifestEntry entry) {
+    private @Nullable CreatedFolder makeFolder(TreePath treePath, ManifestEntry entry) {
         byte[] path = treePath.bytes();
         if (treePath.depth() > RestoreJob.MAX_DEPTH
                 || pendingKilobytes >= RestoreJob.MAX_PENDING_FOLDERS_KB) {
@@ -330,7 +330,7 @@ final class RestoreTreeWriter {
         }
         context.pendingFsyncs().add(treePath, entry);
         try {
-            Made folder =
+            CreatedFolder folder =
                     spec.overwrite() == Overwrite.REFUSE
                             ? null
                             : existingFolder(treePath, path, entry);
@@ -341,10 +341,10 @@ final class RestoreTreeWriter {
         }
     }
 
-    private @Nullable Made existingFolder(TreePath treePath, byte[] path, ManifestEntry entry)
-            throws Posix.Failure {
+    private @Nullable CreatedFolder existingFolder(
+            TreePath treePath, byte[] path, ManifestEntry entry) throws Posix.Failure {
         try {
-            return new Made(treePath, entry, Posix.fstat(folders.open(path), path), true);
+            return new CreatedFolder(treePath, entry, Posix.fstat(folders.open(path), path), true);
         } catch (Posix.Failure e) {
             if (e.errno() == Posix.ENOENT) {
                 return null;
@@ -353,14 +353,14 @@ final class RestoreTreeWriter {
         }
     }
 
-    private Made newFolder(TreePath treePath, byte[] path, ManifestEntry entry)
+    private CreatedFolder newFolder(TreePath treePath, byte[] path, ManifestEntry entry)
             throws Posix.Failure {
         RestoreFolderManager.Place place = folders.stage(path, false);
         Posix.mkdirat(place.folder(), place.name(), 0700);
         try {
             FileScanner.Stat stat = Posix.stat(place.folder(), place.name());
             folders.publish(place, path, false, true);
-            return new Made(treePath, entry, stat, false);
+            return new CreatedFolder(treePath, entry, stat, false);
         } catch (Posix.Failure e) {
             RestoreFolderManager.discard(place, true);
             throw e;
@@ -455,7 +455,7 @@ final class RestoreTreeWriter {
     }
 
     private void finishFolders() {
-        for (Made folder : completedFolders) {
+        for (CreatedFolder folder : completedFolders) {
             byte[] path = folder.path();
             try {
                 int fd = folders.open(path);

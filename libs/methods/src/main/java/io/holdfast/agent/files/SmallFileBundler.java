@@ -60,13 +60,13 @@ public final class SmallFileBundler {
     }
 
     /** Whether these files, in this order, form exactly one complete bundle or one unbundled file. */
-    static boolean isCompleteBundle(List<FileCache.Known> files) {
-        FileCache.Known first = files.getFirst();
+    static boolean isCompleteBundle(List<FileCache.CachedFile> files) {
+        FileCache.CachedFile first = files.getFirst();
         if (first.place().total() == 0) {
             return files.size() == 1;
         }
         int offset = 0;
-        for (FileCache.Known file : files) {
+        for (FileCache.CachedFile file : files) {
             // A cache of an earlier release has no digests: such a bundle is read once more.
             if (file.digest() == 0
                     || file.place().offset() != offset
@@ -80,7 +80,7 @@ public final class SmallFileBundler {
         return offset == first.place().total();
     }
 
-    private static ChunkId chunk(FileCache.Known file) {
+    private static ChunkId chunk(FileCache.CachedFile file) {
         return file.content().get(0).reference().id();
     }
 }

@@ -39,7 +39,7 @@ class FileCacheTest {
         return text.getBytes(StandardCharsets.UTF_8);
     }
 
-    private static FileCache.Known known(int seed) {
+    private static FileCache.CachedFile known(int seed) {
         List<KnownChunk> content = new ArrayList<>();
         for (int i = 0; i < seed % 7; i++) {
             byte[] bytes = TestTree.random(seed * 10L + i, 32);
@@ -48,7 +48,7 @@ class FileCacheTest {
                             Reference.of(ChunkId.of(bytes), bytes),
                             ByteBuffer.wrap(Arrays.copyOf(bytes, 16))));
         }
-        return new FileCache.Known(
+        return new FileCache.CachedFile(
                 bytes("name" + seed),
                 seed * 1000L,
                 seed,
@@ -68,7 +68,7 @@ class FileCacheTest {
         try (FileCache.Writer writer = new FileCache.Writer(file, key)) {
             writer.addFolder(bytes(""), List.of(known(1), known(2)));
             writer.addFolder(bytes("a/b"), List.of(known(3)));
-            List<FileCache.Known> many = new ArrayList<>();
+            List<FileCache.CachedFile> many = new ArrayList<>();
             for (int i = 0; i < 10_000; i++) {
                 many.add(known(i));
             }
@@ -85,9 +85,9 @@ class FileCacheTest {
         try (FileCache cache = FileCache.open(file, key)) {
             assertThat(cache.piece()).isEqualTo(PIECE);
             assertThat(cache.readFolder(bytes("nowhere"))).isEmpty();
-            Map<FileCache.Name, FileCache.Known> root = cache.readFolder(bytes(""));
+            Map<FileCache.Name, FileCache.CachedFile> root = cache.readFolder(bytes(""));
             assertThat(root).hasSize(2);
-            FileCache.Known two = root.get(new FileCache.Name(bytes("name2")));
+            FileCache.CachedFile two = root.get(new FileCache.Name(bytes("name2")));
             assertThat(two.content()).isEqualTo(known(2).content());
             assertThat(two.holes()).isEqualTo(known(2).holes());
             assertThat(two.place()).isEqualTo(known(2).place());
@@ -111,7 +111,7 @@ class FileCacheTest {
         try (FileCache cache = FileCache.open(file, key)) {
             for (int i = 0; i < 1_000; i++) {
                 assertThat(cache.readFolder(bytes("folder" + i)).values())
-                        .map(FileCache.Known::content)
+                        .map(FileCache.CachedFile::content)
                         .containsExactly(known(i).content());
                 assertThat(cache.readFolder(bytes("other" + i))).isEmpty();
             }
@@ -132,7 +132,8 @@ class FileCacheTest {
                 """;
         Files.write(file, Base64.getMimeDecoder().decode(old));
         try (FileCache cache = FileCache.open(file, key)) {
-            FileCache.Known a = cache.readFolder(bytes("")).get(new FileCache.Name(bytes("a")));
+            FileCache.CachedFile a =
+                    cache.readFolder(bytes("")).get(new FileCache.Name(bytes("a")));
             assertThat(a.isUnchanged(5, 1, 2, 3)).isTrue();
             assertThat(a.digest()).isZero();
             assertThat(a.noXattrs()).as("its ACLs are looked for again").isFalse();
@@ -179,7 +180,7 @@ class FileCacheTest {
     @Test
     void damageIsNoticed() throws Exception {
         byte[] whole = Files.readAllBytes(write());
-        Map<FileCache.Name, FileCache.Known> truth;
+        Map<FileCache.Name, FileCache.CachedFile> truth;
         try (FileCache cache = FileCache.open(dir.resolve("cache"), key)) {
             truth = cache.readFolder(bytes(""));
         }
@@ -195,7 +196,7 @@ class FileCacheTest {
             }
             Files.write(file, bytes);
             try (FileCache cache = FileCache.open(file, key)) {
-                Map<FileCache.Name, FileCache.Known> found = cache.readFolder(bytes(""));
+                Map<FileCache.Name, FileCache.CachedFile> found = cache.readFolder(bytes(""));
                 assertThat(found.keySet()).isEqualTo(truth.keySet());
                 cache.readFolder(bytes("many"));
             } catch (IOException expected) {

@@ -141,7 +141,7 @@ class LargeFilesTest {
             IntStream.range(0, 160_000).forEach(i -> list.add(chunk(i)));
             PieceWriter.Earlier earlier =
                     EarlierChunks.of(
-                            FileCache.Known.ofNodes(list), Set.of(chunk(7).reference().id()));
+                            FileCache.CachedFile.ofNodes(list), Set.of(chunk(7).reference().id()));
             assertThat(missed(earlier, 0, 50_000)).as("the storage lacks it").containsExactly(7);
             assertThat(missed(earlier, 100_007, 160_000))
                     .containsExactly(100_007, 100_008, 100_009);

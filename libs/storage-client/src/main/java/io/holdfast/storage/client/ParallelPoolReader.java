@@ -36,7 +36,7 @@ final class ParallelPoolReader {
     private sealed interface Event {}
 
     @SuppressWarnings("ArrayRecordComponent")
-    private record Came(byte[] frame) implements Event {}
+    private record Received(byte[] frame) implements Event {}
 
     private record Failed(RemoteException why) implements Event {}
 
@@ -77,7 +77,7 @@ final class ParallelPoolReader {
                 ChunkId id = ids.get(i);
                 String node = owner.apply(id);
                 switch (Objects.requireNonNull(queues.get(node)).take()) {
-                    case Came came -> sink.accept(id, came.frame());
+                    case Received came -> sink.accept(id, came.frame());
                     case Failed(RemoteException why) when isMissingOrCorrupt(why) -> {
                         sink.accept(id, readFromOtherMembers(id, node, why));
                         return i + 1;
@@ -104,7 +104,7 @@ final class ParallelPoolReader {
                             pool.sessionAt(node),
                             ids,
                             (_, frame) -> {
-                                if (!offer(queue, new Came(frame))) {
+                                if (!offer(queue, new Received(frame))) {
                                     throw new InterruptedIOException("nobody waits for it");
                                 }
                             });

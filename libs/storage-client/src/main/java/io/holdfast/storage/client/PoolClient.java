@@ -159,7 +159,7 @@ public final class PoolClient implements StorageTarget {
         }
     }
 
-    private record Had(BitSet missing, BitSet shared) {}
+    private record Presence(BitSet missing, BitSet shared) {}
 
     /**
      * Asks each member about the ids at its indexes.
@@ -173,7 +173,7 @@ public final class PoolClient implements StorageTarget {
             BitSet missing,
             BitSet shared)
             throws RemoteException {
-        PoolResponses<Had> answers =
+        PoolResponses<Presence> answers =
                 PoolResponses.of(
                         indexes.keySet(),
                         PoolResponses.UNLIMITED_GRACE,
@@ -183,7 +183,7 @@ public final class PoolClient implements StorageTarget {
                                     indexes.getOrDefault(node, List.of()).stream()
                                             .map(ids::get)
                                             .toList();
-                            return new Had(
+                            return new Presence(
                                     member(node).missing(pool.sessionAt(node), own, kinds), kinds);
                         });
         answers.successes()

@@ -361,11 +361,11 @@ public final class GcService extends CollectorGrpc.CollectorImplBase implements 
                 epoch, order.getLeaderMicros(), Micros.now(clock), order.getPeersSkewMillis());
     }
 
-    private GcEvent.Standing combinedStanding(Epoch epoch, GcStanding given) {
+    private GcEvent.SyncState combinedStanding(Epoch epoch, GcStanding given) {
         Local here = localState.apply(epoch);
         Set<String> pins = new TreeSet<>(given.getPinsList());
         pins.addAll(here.pins());
-        return new GcEvent.Standing(
+        return new GcEvent.SyncState(
                 given.getSettled() && here.settled(),
                 here.settled() ? given.getRole() : here.role(),
                 given.getOutOfSyncMillis(),
@@ -395,7 +395,7 @@ public final class GcService extends CollectorGrpc.CollectorImplBase implements 
         markFailed = failed;
     }
 
-    private CollectedWork sweep(UUID run, GcEvent.Order order, GcEvent.Standing standing)
+    private CollectedWork sweep(UUID run, GcEvent.Order order, GcEvent.SyncState standing)
             throws IOException {
         CollectableStore.GcStatus before = store.gcStatus();
         GcEffect effect = store.sweep(order, standing).getLast();

@@ -37,14 +37,14 @@ final class PoolCommitCoordinator {
     private static final Logger log = LoggerFactory.getLogger(StorageService.class);
 
     /** Handles a share request on this member, without an RPC. */
-    interface Own {
+    interface LocalCommit {
         ProveShareReply handle(ProveShareRequest request) throws IOException;
     }
 
     private final String storageId;
     private final PoolAssignment poolAssignment;
     private final CommitPieceRequest request;
-    private final Own localHandler;
+    private final LocalCommit localHandler;
     private final List<String> members;
     private final ProveShareRequest baseRequest;
     private final Set<String> unresponsive = new TreeSet<>();
@@ -54,7 +54,7 @@ final class PoolCommitCoordinator {
             PoolAssignment poolAssignment,
             StorageSessionRegistry.Session session,
             CommitPieceRequest request,
-            Own localHandler) {
+            LocalCommit localHandler) {
         List<String> all = PoolMap.parse(session.ticket.getPool()).nodes();
         this.storageId = storageId;
         this.poolAssignment = poolAssignment;

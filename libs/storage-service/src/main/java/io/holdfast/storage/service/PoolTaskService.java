@@ -43,11 +43,11 @@ public final class PoolTaskService extends PoolTasksGrpc.PoolTasksImplBase {
         GridTask execute(TaskKind kind, byte[] order, Collection<String> members);
     }
 
-    private record Asked(GridTask task, long lastPolledNanos) {}
+    private record RequestedTask(GridTask task, long lastPolledNanos) {}
 
     private final Grid grid;
     private final RequestContextCheck contextCheck;
-    private final Map<UUID, Asked> tasksById = new HashMap<>();
+    private final Map<UUID, RequestedTask> tasksById = new HashMap<>();
 
     public PoolTaskService(Grid grid, RequestContextCheck contextCheck) {
         this.grid = grid;
@@ -82,9 +82,9 @@ public final class PoolTaskService extends PoolTasksGrpc.PoolTasksImplBase {
 
     private synchronized GridTask getOrStartTask(PoolTaskRequest request) {
         UUID id = WireCodec.uuid(request.getTask(), "task id");
-        Asked known = tasksById.get(id);
+        RequestedTask known = tasksById.get(id);
         GridTask task = known == null ? begin(request) : known.task();
-        tasksById.put(id, new Asked(task, System.nanoTime()));
+        tasksById.put(id, new RequestedTask(task, System.nanoTime()));
         if (known == null) {
             scheduleExpiry(id);
         }
@@ -121,7 +121,7 @@ public final class PoolTaskService extends PoolTasksGrpc.PoolTasksImplBase {
     }
 
     private synchronized void expireIfIdle(UUID id) {
-        Asked asked = tasksById.get(id);
+        RequestedTask asked = tasksById.get(id);
         if (asked != null && System.nanoTime() - asked.lastPolledNanos() < POLL_TIMEOUT.toNanos()) {
             scheduleExpiry(id);
         } else if (asked != null) {

@@ -49,7 +49,7 @@ public final class DialInService implements BindableService, DialInGrpc.AsyncSer
 
     private final BiFunction<String, PublicKey, Optional<String>> admissionCheck;
     private final Map<String, Attachment> attachmentsByClient = new ConcurrentHashMap<>();
-    private final Map<ByteString, Wanted> pendingTunnels = new ConcurrentHashMap<>();
+    private final Map<ByteString, PendingTunnel> pendingTunnels = new ConcurrentHashMap<>();
     private volatile List<Endpoint> servers = List.of();
 
     /** @param admissionCheck maps a client id and key to the reason for refusing the agent; empty to admit it */
@@ -58,7 +58,7 @@ public final class DialInService implements BindableService, DialInGrpc.AsyncSer
     }
 
     /** A tunnel that has been requested from an agent. */
-    private record Wanted(
+    private record PendingTunnel(
             String client,
             TunnelBridge bridge,
             CompletableFuture<@Nullable ServerCallStreamObserver<TunnelData>> opened) {}
@@ -157,7 +157,8 @@ public final class DialInService implements BindableService, DialInGrpc.AsyncSer
     Optional<Tunnel> open(String client, Socket socket) {
         Attachment agent = attachmentsByClient.get(client);
         ByteString id = WireCodec.bytes(UUID.randomUUID());
-        Wanted tunnel = new Wanted(client, new TunnelBridge(socket), new CompletableFuture<>());
+        PendingTunnel tunnel =
+                new PendingTunnel(client, new TunnelBridge(socket), new CompletableFuture<>());
         pendingTunnels.put(id, tunnel);
         try {
             if (agent == null || !agent.send(AttachEvent.newBuilder().setTunnel(id).build())) {
@@ -203,7 +204,7 @@ public final class DialInService implements BindableService, DialInGrpc.AsyncSer
                 return;
             }
             idReceived = true;
-            Wanted tunnel = pendingTunnels.get(message.getTunnel());
+            PendingTunnel tunnel = pendingTunnels.get(message.getTunnel());
             if (tunnel != null
                     && tunnel.client().equals(client)
                     && tunnel.opened().complete(call)) {

@@ -35,11 +35,11 @@ public final class ChannelCache implements AutoCloseable {
             Optional<Instant> revokedUntil) {}
 
     /** @param generation when the channel was last requested */
-    private record Kept(ManagedChannel channel, long generation) {}
+    private record CachedChannel(ManagedChannel channel, long generation) {}
 
     private final TlsMaterial tls;
     private final SecurityAlarmSink alarms;
-    private final Map<Key, Kept> channels = new ConcurrentHashMap<>();
+    private final Map<Key, CachedChannel> channels = new ConcurrentHashMap<>();
     private final AtomicLong createdCount = new AtomicLong();
 
     /** Creates a cache that raises no alarms. */
@@ -87,7 +87,8 @@ public final class ChannelCache implements AutoCloseable {
         long now = currentGeneration();
         return channels.compute(
                         key,
-                        (k, cached) -> new Kept(cached == null ? open(k) : cached.channel(), now))
+                        (k, cached) ->
+                                new CachedChannel(cached == null ? open(k) : cached.channel(), now))
                 .channel();
     }
 
@@ -107,7 +108,7 @@ public final class ChannelCache implements AutoCloseable {
     }
 
     /** Evicts only agent channels: callers request those for each call, but may hold on to the others. */
-    private @Nullable Kept evictIfUnused(Key key, Kept cached) {
+    private @Nullable CachedChannel evictIfUnused(Key key, CachedChannel cached) {
         if (key.roles().contains(PeerIdentity.AGENT)
                 && cached.generation() < currentGeneration() - 1
                 && cached.channel().getState(false) == ConnectivityState.IDLE) {

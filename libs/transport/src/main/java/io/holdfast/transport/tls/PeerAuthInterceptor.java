@@ -42,7 +42,7 @@ import org.slf4j.LoggerFactory;
 final class PeerAuthInterceptor implements ServerInterceptor {
     private static final Logger log = LoggerFactory.getLogger(PeerAuthInterceptor.class);
     private static final RefusalLogger REFUSAL_LOG = new RefusalLogger(log, System::nanoTime);
-    private static final Attributes.Key<Judged> VERIFICATION_KEY =
+    private static final Attributes.Key<AuthResult> VERIFICATION_KEY =
             Attributes.Key.create("holdfast-judged-peer");
 
     /** Gives a handler its server's alarm sink. */
@@ -68,14 +68,14 @@ final class PeerAuthInterceptor implements ServerInterceptor {
     }
 
     /** The result of verifying a connection's certificates: the peer, or the reason for refusal. */
-    private record Judged(PeerVerifier.@Nullable Verified peer, String refusal) {}
+    private record AuthResult(PeerVerifier.@Nullable Verified peer, String refusal) {}
 
     /** Returns a filter that verifies the certificates of each new connection. */
     static ServerTransportFilter verifyingFilter(TlsMaterial tls, EnrolledKeys enrolled) {
         return new ServerTransportFilter() {
             @Override
             public Attributes transportReady(Attributes transport) {
-                Judged result =
+                AuthResult result =
                         verifySession(
                                 tls, enrolled, transport.get(Grpc.TRANSPORT_ATTR_SSL_SESSION));
                 SocketAddress from = transport.get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR);
@@ -91,7 +91,7 @@ final class PeerAuthInterceptor implements ServerInterceptor {
 
     /** Whether the peer of a new connection may call anything: its certificate is valid now, and not revoked. */
     static boolean isAllowed(TlsMaterial tls, EnrolledKeys enrolled, SSLSession session) {
-        Judged result = verifySession(tls, enrolled, session);
+        AuthResult result = verifySession(tls, enrolled, session);
         if (result.peer() == null) {
             return false;
         }
@@ -106,7 +106,7 @@ final class PeerAuthInterceptor implements ServerInterceptor {
 
     /** Whether an admitted peer's certificate has since been revoked. */
     static boolean isRevoked(TlsMaterial tls, EnrolledKeys enrolled, SSLSession session) {
-        Judged result = verifySession(tls, enrolled, session);
+        AuthResult result = verifySession(tls, enrolled, session);
         try {
             if (result.peer() != null) {
                 result.peer().requireNotRevoked(tls.revocations());
@@ -117,10 +117,10 @@ final class PeerAuthInterceptor implements ServerInterceptor {
         }
     }
 
-    private static Judged verifySession(
+    private static AuthResult verifySession(
             TlsMaterial tls, EnrolledKeys enrolled, @Nullable SSLSession session) {
         if (session == null) {
-            return new Judged(null, "Refused a connection without TLS");
+            return new AuthResult(null, "Refused a connection without TLS");
         }
         try {
             List<X509Certificate> chain = new ArrayList<>();
@@ -128,15 +128,15 @@ final class PeerAuthInterceptor implements ServerInterceptor {
                 chain.add((X509Certificate) certificate);
             }
             PeerVerifier.Verified peer = tls.verifier().verify(chain, tls.clock().instant());
-            return new Judged(
+            return new AuthResult(
                     enrolled.since(peer.identity(), chain.getFirst().getPublicKey())
                             .map(peer::byKeyEnrolledAt)
                             .orElse(peer),
                     "");
         } catch (SSLPeerUnverifiedException e) {
-            return new Judged(null, "Refused a peer without certificate");
+            return new AuthResult(null, "Refused a peer without certificate");
         } catch (CertificateException e) {
-            return new Judged(null, String.valueOf(e.getMessage()));
+            return new AuthResult(null, String.valueOf(e.getMessage()));
         }
     }
 
@@ -353,7 +353,7 @@ final class PeerAuthInterceptor implements ServerInterceptor {
     }
 
     private PeerVerifier.Verified admit(ServerCall<?, ?> call) {
-        Judged result = call.getAttributes().get(VERIFICATION_KEY);
+        AuthResult result = call.getAttributes().get(VERIFICATION_KEY);
         if (result == null || result.peer() == null) {
             throw unauthorized(result == null ? "Refused an unjudged peer" : result.refusal());
         }

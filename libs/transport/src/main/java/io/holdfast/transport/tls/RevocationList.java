@@ -33,12 +33,12 @@ public final class RevocationList implements RevocationLookup {
 
     private final Path file;
     private final TlsMaterial tls;
-    private volatile Known snapshot = new Known(Map.of(), List.of());
+    private volatile Snapshot snapshot = new Snapshot(Map.of(), List.of());
     private volatile long version;
     private volatile boolean current = true;
     private volatile Predicate<String> isClient = _ -> true;
 
-    private record Known(Map<String, Instant> until, List<Revocation> all) {}
+    private record Snapshot(Map<String, Instant> until, List<Revocation> all) {}
 
     private RevocationList(Path file, TlsMaterial tls) {
         this.file = file;
@@ -69,7 +69,7 @@ public final class RevocationList implements RevocationLookup {
         if (had.containsAll(lines)) {
             return false;
         }
-        Known next = merge(lines, true);
+        Snapshot next = merge(lines, true);
         if (next.until().equals(snapshot.until())) {
             return false;
         }
@@ -83,7 +83,7 @@ public final class RevocationList implements RevocationLookup {
         return true;
     }
 
-    private Known merge(Collection<String> lines, boolean rejectFuture) {
+    private Snapshot merge(Collection<String> lines, boolean rejectFuture) {
         Map<String, Instant> until = new TreeMap<>(snapshot.until());
         List<Revocation> all = new java.util.ArrayList<>(snapshot.all());
         for (String line : lines) {
@@ -111,7 +111,7 @@ public final class RevocationList implements RevocationLookup {
             }
         }
         all.removeIf(r -> r.subjects().stream().allMatch(s -> isSuperseded(until, s, r.until())));
-        return new Known(Map.copyOf(until), List.copyOf(all));
+        return new Snapshot(Map.copyOf(until), List.copyOf(all));
     }
 
     private static boolean isNewer(Map<String, Instant> until, String subject, Instant at) {

@@ -99,7 +99,7 @@ final class AnswerCache {
      * @param maxAge the age at which the query is repeated
      * @param changedAt when the query's inputs last changed; an earlier answer is outdated
      */
-    record Wanted(Duration maxAge, Instant changedAt) {}
+    record Freshness(Duration maxAge, Instant changedAt) {}
 
     /**
      * Returns how fresh an answer must be, for a query whose result changes only with its inputs.
@@ -107,15 +107,15 @@ final class AnswerCache {
      * @param inputs the current value of those inputs
      * @param urgent whether a user is waiting for the page
      */
-    Wanted requiredFreshness(String userKey, String queryKey, Object inputs, boolean urgent) {
+    Freshness requiredFreshness(String userKey, String queryKey, Object inputs, boolean urgent) {
         Slot slot = slots.computeIfAbsent(new Key(userKey, queryKey), _ -> new Slot());
         Instant changedAt = slot.updateInputs(inputs);
         CachedAnswer<?> lastAnswer = slot.lastAnswer;
         if (lastAnswer == null || lastAnswer.requestedAt().isBefore(changedAt)) {
             Duration pause = Comparators.min(slot.loadTime.multipliedBy(300), MAX_RELOAD_INTERVAL);
-            return new Wanted(urgent ? Duration.ZERO : pause, changedAt);
+            return new Freshness(urgent ? Duration.ZERO : pause, changedAt);
         }
-        return new Wanted(
+        return new Freshness(
                 lastAnswer.requestedAt().isBefore(changedAt.plus(CATALOG_DELAY))
                         ? CATALOG_DELAY
                         : UNCHANGED_TTL,

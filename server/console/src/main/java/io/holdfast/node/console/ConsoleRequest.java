@@ -139,7 +139,7 @@ public final class ConsoleRequest extends WebExchange {
                         now.protectedIndex(),
                         now.catalogs(),
                         now.needs().stream().map(need -> need.kind() + need.subject()).toList());
-        AnswerCache.Wanted wanted =
+        AnswerCache.Freshness wanted =
                 context.answerCache()
                         .requiredFreshness(userCacheKey(), queryKey, inputs, !isRefresh());
         return trackStaleness(cached(queryKey, wanted.maxAge(), query), wanted.changedAt());

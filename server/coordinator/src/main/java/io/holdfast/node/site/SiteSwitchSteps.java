@@ -208,11 +208,12 @@ public final class SiteSwitchSteps implements SiteDependencies.Steps {
             }
             wanted.removeAll(tailsByMember.keySet());
         }
-        List<Done<LogTail>> asked = callInParallel(wanted, member -> fetchTail(member, epoch));
+        List<MemberResult<LogTail>> asked =
+                callInParallel(wanted, member -> fetchTail(member, epoch));
         synchronized (tailsByMember) {
             Map<String, String> text = new TreeMap<>();
             boolean still = tailsEpoch.equals(Optional.of(epoch));
-            for (Done<LogTail> one : asked) {
+            for (MemberResult<LogTail> one : asked) {
                 one.failure()
                         .ifPresent(why -> {
                             text.put(one.member(), "not read: " + why.getMessage());
@@ -255,28 +256,30 @@ public final class SiteSwitchSteps implements SiteDependencies.Steps {
                 : peerMonitor.client(node(member)).readNewestTail(epoch);
     }
 
-    private interface Asked<T> {
+    private interface MemberCall<T> {
         T call(String member) throws IOException;
     }
 
-    private record Done<T>(String member, Optional<T> result, Optional<IOException> failure) {}
+    private record MemberResult<T>(
+            String member, Optional<T> result, Optional<IOException> failure) {}
 
     /** Calls all members in parallel, and returns each one's result or failure. */
-    private static <T> List<Done<T>> callInParallel(Collection<String> members, Asked<T> request)
-            throws IOException {
-        List<Callable<Done<T>>> calls = new ArrayList<>();
+    private static <T> List<MemberResult<T>> callInParallel(
+            Collection<String> members, MemberCall<T> request) throws IOException {
+        List<Callable<MemberResult<T>>> calls = new ArrayList<>();
         for (String member : members) {
             calls.add(() -> {
                 try {
-                    return new Done<>(member, Optional.of(request.call(member)), Optional.empty());
+                    return new MemberResult<>(
+                            member, Optional.of(request.call(member)), Optional.empty());
                 } catch (IOException e) {
-                    return new Done<>(member, Optional.empty(), Optional.of(e));
+                    return new MemberResult<>(member, Optional.empty(), Optional.of(e));
                 }
             });
         }
-        List<Done<T>> all = new ArrayList<>();
+        List<MemberResult<T>> all = new ArrayList<>();
         try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
-            for (Future<Done<T>> one : threads.invokeAll(calls)) {
+            for (Future<MemberResult<T>> one : threads.invokeAll(calls)) {
                 all.add(one.get());
             }
         } catch (InterruptedException e) {
@@ -424,7 +427,7 @@ public final class SiteSwitchSteps implements SiteDependencies.Steps {
         RaftGroupSpec spec = new RaftGroupSpec(lineage, members);
         closeLineages(lineage);
         raft.createLineage(spec);
-        for (Done<Long> one :
+        for (MemberResult<Long> one :
                 callInParallel(
                         others, m -> peerMonitor.client(node(m)).openLineage(spec, epoch, false))) {
             if (one.failure().isPresent()) {

@@ -30,34 +30,36 @@ final class CatalogPruner {
     }
 
     /** A catalog database and its current status. */
-    private record Seen(CatalogClient client, CatalogStatus status) {}
+    private record PolledCatalog(CatalogClient client, CatalogStatus status) {}
 
     /**
      * Sweeps all databases of both sites. Tombstones are read before the cluster state, so that an expiry in progress is seen.
      * A piece is pruned only if the previous sweep found it too, because a deposed leader may not know the newest expiries.
      */
     void run(StateQueries queries) throws RemoteException {
-        List<Seen> local = databasesAt(queries, Site.LOCAL);
-        List<Seen> dr = databasesAt(queries, Site.DR);
+        List<PolledCatalog> local = databasesAt(queries, Site.LOCAL);
+        List<PolledCatalog> dr = databasesAt(queries, Site.DR);
         Set<UUID> candidates = new HashSet<>();
         sweep(local, dr, candidates);
         sweep(dr, local, candidates);
         previousCandidates = candidates;
     }
 
-    private List<Seen> databasesAt(StateQueries queries, Site site) throws RemoteException {
-        List<Seen> all = new ArrayList<>();
+    private List<PolledCatalog> databasesAt(StateQueries queries, Site site)
+            throws RemoteException {
+        List<PolledCatalog> all = new ArrayList<>();
         for (Endpoint endpoint :
                 NodeRpcClients.resolveAll(queries, queries.catalogAddresses(), site)) {
             CatalogClient client = rpcClients.catalog(endpoint);
-            all.add(new Seen(client, client.status()));
+            all.add(new PolledCatalog(client, client.status()));
         }
         return all;
     }
 
-    private void sweep(List<Seen> databases, List<Seen> others, Set<UUID> candidates)
+    private void sweep(
+            List<PolledCatalog> databases, List<PolledCatalog> others, Set<UUID> candidates)
             throws RemoteException {
-        for (Seen one : databases) {
+        for (PolledCatalog one : databases) {
             UUID origin = one.status().database();
             // With one site nobody reads the outbox: a database that comes later gets a copy.
             long applied =

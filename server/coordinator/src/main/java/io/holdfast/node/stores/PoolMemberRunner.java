@@ -71,14 +71,14 @@ public final class PoolMemberRunner
     private volatile IntSupplier writerCount = () -> 0;
     private volatile Function<UUID, FrameRepairer.Budget> budgets;
     private volatile Assignment cachedAssignment = new Assignment(List.of(), Optional.empty());
-    private volatile Over cachedEnded =
-            new Over(ClusterState.empty(), 0, new Ended(Set.of(), EndedJobPieces.NONE));
+    private volatile EndedJobs cachedEnded =
+            new EndedJobs(ClusterState.empty(), 0, new Ended(Set.of(), EndedJobPieces.NONE));
 
     /** Caches this store's pool for one list of all pools. */
     private record Assignment(List<PoolResource> allPools, Optional<PoolResource> ownPool) {}
 
     /** Caches the expired and leftover pieces for one cluster state and one minute. */
-    private record Over(ClusterState state, long minute, Ended ended) {}
+    private record EndedJobs(ClusterState state, long minute, Ended ended) {}
 
     /**
      * @param endpoint this store's address
@@ -202,7 +202,7 @@ public final class PoolMemberRunner
         ClusterState state = clusterState.get();
         long now = Micros.now(clock);
         long minute = TimeUnit.MICROSECONDS.toMinutes(now);
-        Over known = cachedEnded;
+        EndedJobs known = cachedEnded;
         if (known.minute() != minute
                 || known.state() != state && !known.state().expiries().equals(state.expiries())) {
             Set<ChunkId> expired =
@@ -211,12 +211,12 @@ public final class PoolMemberRunner
                             .map(ExpiredPiece::header)
                             .collect(Collectors.toSet());
             known =
-                    new Over(
+                    new EndedJobs(
                             state,
                             minute,
                             new Ended(expired, StoreGcClients.endedJobPieces(state, now)));
         }
-        cachedEnded = new Over(state, minute, known.ended());
+        cachedEnded = new EndedJobs(state, minute, known.ended());
         return known.ended();
     }
 

@@ -247,9 +247,9 @@ public final class StoreGcClients {
      * their time counts from when they were first seen.
      */
     public static final class UnknownJobs {
-        private record At(Endpoint store, UUID job) {}
+        private record JobAtStore(Endpoint store, UUID job) {}
 
-        private final Map<At, Long> firstSeenMicros = new HashMap<>();
+        private final Map<JobAtStore, Long> firstSeenMicros = new HashMap<>();
 
         /** Returns the jobs with sessions at a store that ended more than {@link #SESSION_GRACE} ago. */
         public synchronized List<UUID> staleJobs(
@@ -264,7 +264,7 @@ public final class StoreGcClients {
                                     .orElseGet(() ->
                                             nowMicros
                                                             - firstSeenMicros.computeIfAbsent(
-                                                                    new At(store, id),
+                                                                    new JobAtStore(store, id),
                                                                     _ -> nowMicros)
                                                     > Micros.of(SESSION_GRACE)))
                     .toList();

@@ -14,9 +14,10 @@ import java.util.List;
  */
 public final class BackupFreshnessCache {
     private static final Duration CACHE_TTL = Duration.ofSeconds(30);
-    private static final DerivedValueCache.Key<Found> CACHE_KEY = new DerivedValueCache.Key<>();
+    private static final DerivedValueCache.Key<CachedFacts> CACHE_KEY =
+            new DerivedValueCache.Key<>();
 
-    private record Found(Instant at, List<Fact> facts) {}
+    private record CachedFacts(Instant at, List<Fact> facts) {}
 
     private BackupFreshnessCache() {}
 
@@ -34,7 +35,9 @@ public final class BackupFreshnessCache {
                                                         .abs()
                                                         .compareTo(CACHE_TTL)
                                                 < 0,
-                        () -> new Found(now, List.copyOf(BackupFreshness.facts(queries, now))))
+                        () ->
+                                new CachedFacts(
+                                        now, List.copyOf(BackupFreshness.facts(queries, now))))
                 .facts();
     }
 }

@@ -11,6 +11,7 @@ import io.holdfast.replication.site.HostHealthReport;
 import io.holdfast.standard.DeviceResource;
 import io.holdfast.standard.EndReason;
 import io.holdfast.standard.Endpoint;
+import io.holdfast.standard.Micros;
 import io.holdfast.standard.Site;
 import io.holdfast.storage.service.ClientBudgets;
 import io.holdfast.transport.tls.HandshakeLimiter.Flood;
@@ -481,9 +482,7 @@ class HealthChecksTest {
                 List.of(new HealthChecks.Fact.NotShipped(21, 0, "db1", true));
         assertThat(HealthChecks.evaluate(facts, 60_000_000)).isEmpty();
         assertThat(
-                        HealthChecks.evaluate(
-                                        facts,
-                                        HealthChecks.micros(HealthChecks.MAX_REPLICATION_LAG))
+                        HealthChecks.evaluate(facts, Micros.of(HealthChecks.MAX_REPLICATION_LAG))
                                 .getFirst()
                                 .what())
                 .contains("21 backups have not reached the other site", "of client db1");
@@ -492,8 +491,7 @@ class HealthChecksTest {
     private static String notShipped(TestCluster cluster) {
         Fact fact = Fact.NotShipped.of(cluster.state()).orElseThrow();
         return HealthChecks.evaluate(
-                        List.of(fact),
-                        cluster.now() + HealthChecks.micros(HealthChecks.MAX_REPLICATION_LAG))
+                        List.of(fact), cluster.now() + Micros.of(HealthChecks.MAX_REPLICATION_LAG))
                 .getFirst()
                 .what();
     }

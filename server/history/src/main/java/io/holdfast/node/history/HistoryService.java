@@ -216,13 +216,13 @@ public final class HistoryService implements HistoryApi {
         return site == Site.WITNESS ? queries.state().epoch().site() : site;
     }
 
-    private interface Question<T> {
+    private interface Query<T> {
         T execute(BackupHistoryStore database) throws RemoteException;
     }
 
     /** Returns the result from the first database that responds, and adds those that fail to {@code unreachable}. */
     private <T> Optional<T> queryFirstReachable(
-            StateQueries queries, Set<Endpoint> unreachable, Question<T> query) {
+            StateQueries queries, Set<Endpoint> unreachable, Query<T> query) {
         for (Endpoint at : HistoryWriter.databases(queries, nearestSite(queries))) {
             try {
                 return Optional.of(query.execute(catalogs.apply(at)));

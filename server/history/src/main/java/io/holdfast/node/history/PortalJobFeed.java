@@ -55,14 +55,14 @@ public final class PortalJobFeed implements FeedApi {
     private final Semaphore requestPermit = new Semaphore(1, true);
 
     /** Guarded by {@code requestPermit}. */
-    private @Nullable Known cachedRoster;
+    private @Nullable CachedRoster cachedRoster;
 
     /**
      * A cached roster.
      *
      * @param inputs the resource lists that it was built from, compared by identity
      */
-    private record Known(
+    private record CachedRoster(
             List<? extends List<VersionedResource>> inputs,
             Roster roster,
             Map<String, Followed> byClient) {}
@@ -105,12 +105,12 @@ public final class PortalJobFeed implements FeedApi {
     }
 
     @SuppressWarnings("ReferenceEquality") // a changed list is a new instance
-    private Known currentRoster(ClusterState state) {
+    private CachedRoster currentRoster(ClusterState state) {
         List<? extends List<VersionedResource>> inputs =
                 Stream.of(Resource.Type.CLIENT, Resource.Type.OWNER, Resource.Type.OWNER_NOTE)
                         .map(state::resources)
                         .toList();
-        Known before = cachedRoster;
+        CachedRoster before = cachedRoster;
         if (before != null
                 && IntStream.range(0, inputs.size())
                         .allMatch(i -> inputs.get(i) == before.inputs().get(i))) {
@@ -130,8 +130,9 @@ public final class PortalJobFeed implements FeedApi {
                 byClient.values().stream()
                         .sorted(Comparator.comparingLong(Followed::system))
                         .toList();
-        Known now =
-                new Known(inputs, new Roster(sealingKey.keyedHash("roster " + all), all), byClient);
+        CachedRoster now =
+                new CachedRoster(
+                        inputs, new Roster(sealingKey.keyedHash("roster " + all), all), byClient);
         cachedRoster = now;
         return now;
     }
@@ -150,7 +151,7 @@ public final class PortalJobFeed implements FeedApi {
         return withPermit(queries -> page(queries, currentRoster(queries.state()), request));
     }
 
-    private Page page(StateQueries queries, Known systems, Ask request) {
+    private Page page(StateQueries queries, CachedRoster systems, Ask request) {
         String roster = systems.roster().digest();
         Long wanted = request.system();
         List<String> only =
@@ -208,7 +209,7 @@ public final class PortalJobFeed implements FeedApi {
         return places;
     }
 
-    private Optional<Run> toFeedRun(HistoryRun run, Known systems) {
+    private Optional<Run> toFeedRun(HistoryRun run, CachedRoster systems) {
         long day = BackupHistoryStore.epochDay(run.getMicros());
         return Optional.ofNullable(systems.byClient().get(run.getClient()))
                 .filter(system ->

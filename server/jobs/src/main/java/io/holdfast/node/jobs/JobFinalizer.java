@@ -339,7 +339,7 @@ final class JobFinalizer {
         while (true) {
             StateQueries queries = StateQueries.of(stateStore.state());
             Identifier location = JobPlanner.location(job.job());
-            Optional<Silence> silent = Optional.empty();
+            Optional<UnreachableStorage> silent = Optional.empty();
             for (Endpoint storage : storageEndpoints(queries, location)) {
                 try {
                     Optional<StoredPiece> found = rpcClients.findPiece(storage, header);
@@ -350,7 +350,7 @@ final class JobFinalizer {
                     if (e instanceof RemoteException.Refused refused) {
                         stateStore.onRefusal("storage " + storage, refused);
                     }
-                    silent = Optional.of(silent.orElse(new Silence(storage, e)));
+                    silent = Optional.of(silent.orElse(new UnreachableStorage(storage, e)));
                 }
             }
             if (silent.isEmpty()) {
@@ -358,7 +358,7 @@ final class JobFinalizer {
                         "The agent reports backup %s as complete, and the storage does not have it"
                                 .formatted(piece));
             }
-            Silence first = silent.get();
+            UnreachableStorage first = silent.get();
             progressTracker.markBlocked(job.id(), "storage " + first.storage(), first.error());
             if (System.nanoTime() - startNanos > retryTimeout.toNanos()) {
                 throw new RemoteException.Unknown(
@@ -373,7 +373,7 @@ final class JobFinalizer {
         }
     }
 
-    private record Silence(Endpoint storage, RemoteException error) {}
+    private record UnreachableStorage(Endpoint storage, RemoteException error) {}
 
     /** Returns a storage's current address and, if it has ever moved, its address at the other site. */
     private static List<Endpoint> storageEndpoints(StateQueries queries, Identifier location) {

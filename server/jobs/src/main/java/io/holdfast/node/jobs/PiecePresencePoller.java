@@ -30,15 +30,15 @@ final class PiecePresencePoller {
     private final Duration waitTimeout;
     private final LongSupplier nanoClock;
     private final Semaphore permits = new Semaphore(MAX_CONCURRENT_REQUESTS, true);
-    private final Map<UUID, Question> pendingByClient = new HashMap<>();
+    private final Map<UUID, Query> pendingByClient = new HashMap<>();
 
     private record Answer(List<JobRecord> stored, long receivedNanos) {}
 
-    private static final class Question {
+    private static final class Query {
         final Object topologyVersion;
         volatile @Nullable Answer answer;
 
-        Question(Object topologyVersion) {
+        Query(Object topologyVersion) {
             this.topologyVersion = topologyVersion;
         }
     }
@@ -64,7 +64,7 @@ final class PiecePresencePoller {
                         .collect(Collectors.groupingBy(JobRecord::client));
         CountDownLatch answered = new CountDownLatch(fresh.size());
         fresh.forEach((client, jobs) -> {
-            Question question = new Question(topologyVersion);
+            Query question = new Query(topologyVersion);
             pendingByClient.put(client, question);
             Thread.ofVirtual()
                     .name("client-proof")
@@ -83,7 +83,7 @@ final class PiecePresencePoller {
         var _ = answered.await(waitTimeout.toNanos(), TimeUnit.NANOSECONDS);
 
         Set<JobRecord> stored = new HashSet<>();
-        for (Map.Entry<UUID, Question> one : new ArrayList<>(pendingByClient.entrySet())) {
+        for (Map.Entry<UUID, Query> one : new ArrayList<>(pendingByClient.entrySet())) {
             Answer answer = one.getValue().answer;
             if (answer != null) {
                 pendingByClient.remove(one.getKey());

@@ -79,16 +79,16 @@ public record RpoCompliance(
 
         Optional<JobRecord> newestGreen = Optional.empty();
 
-        private final Question criteria;
+        private final Query criteria;
 
         /** The inputs of a history other than the jobs. The current time matters only if a job is dated in the future. */
-        private record Question(String source, boolean atBothSites) {}
+        private record Query(String source, boolean atBothSites) {}
 
         /** Caches the history until the client's job list changes, because the scheduler asks every second. */
         private static final DerivedValueCache.Key<History> CACHE_KEY =
                 new DerivedValueCache.Key<>();
 
-        static History of(StateList<JobRecord> jobs, Question criteria, long nowMicros) {
+        static History of(StateList<JobRecord> jobs, Query criteria, long nowMicros) {
             if (jobs.isEmpty() || Moment.isToCome(jobs.getFirst().openedMicros(), nowMicros)) {
                 return new History(jobs, criteria, nowMicros);
             }
@@ -99,7 +99,7 @@ public record RpoCompliance(
                             () -> new History(jobs, criteria, nowMicros));
         }
 
-        private History(List<JobRecord> jobs, Question criteria, long nowMicros) {
+        private History(List<JobRecord> jobs, Query criteria, long nowMicros) {
             this.criteria = criteria;
             for (JobRecord job : jobs) {
                 if (goodBackups.size() == DURATION_SAMPLES && newestGreen.isPresent()) {
@@ -161,7 +161,7 @@ public record RpoCompliance(
         History history =
                 History.of(
                         queries.state().jobsOf(client.id()),
-                        new History.Question(client.view().sourcePath(), atBothSites),
+                        new History.Query(client.view().sourcePath(), atBothSites),
                         nowMicros);
         List<JobRecord> good = history.goodBackups;
         long durationMicros = history.slowestMicros();

@@ -169,7 +169,7 @@ public final class MergedCatalogReader {
                                 pair.output().param("catalog").equals(Optional.of(catalog.name())));
     }
 
-    private List<CatalogPiece> queryBothSites(CatalogResource catalog, Question query) {
+    private List<CatalogPiece> queryBothSites(CatalogResource catalog, Query query) {
         CatalogResponses<CatalogPiece> responses =
                 CatalogResponses.queryAll(
                         Stream.of(site, site.peer())
@@ -187,12 +187,12 @@ public final class MergedCatalogReader {
                 server -> rpcClients.catalog(server).listNewest(filter, limit));
     }
 
-    private interface Question {
+    private interface Query {
         List<CatalogPiece> execute(CatalogClient catalog) throws RemoteException;
     }
 
     /** Returns empty if the catalog has no address at the other site, or is unreachable there too. */
-    private Optional<List<CatalogPiece>> queryOtherSite(CatalogResource catalog, Question query) {
+    private Optional<List<CatalogPiece>> queryOtherSite(CatalogResource catalog, Query query) {
         Optional<Endpoint> there =
                 site == Site.WITNESS
                         ? Optional.empty()

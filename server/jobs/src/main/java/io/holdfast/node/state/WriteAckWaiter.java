@@ -83,9 +83,9 @@ public final class WriteAckWaiter {
     }
 
     /** The oldest write that was answered UNPROTECTED and has not been acknowledged since. */
-    private @Nullable Alone oldestUnprotected;
+    private @Nullable UnprotectedWrite oldestUnprotected;
 
-    private record Alone(UUID lineage, long index, long micros) {}
+    private record UnprotectedWrite(UUID lineage, long index, long micros) {}
 
     public WriteAckWaiter(Leader leader, Duration degradeTimeout) {
         this.leader = leader;
@@ -209,15 +209,15 @@ public final class WriteAckWaiter {
     }
 
     private synchronized void recordUnprotected(UUID lineage, long index, long micros) {
-        Alone known = oldestUnprotected;
+        UnprotectedWrite known = oldestUnprotected;
         if (known == null || !known.lineage().equals(lineage) || known.index() > index) {
-            oldestUnprotected = new Alone(lineage, index, micros);
+            oldestUnprotected = new UnprotectedWrite(lineage, index, micros);
         }
     }
 
     /** Returns the time of the oldest write that is still unprotected, but at most {@code defaultMicros}. */
     private synchronized long unprotectedSinceMicros(long defaultMicros) {
-        Alone known = oldestUnprotected;
+        UnprotectedWrite known = oldestUnprotected;
         if (known == null) {
             return defaultMicros;
         }

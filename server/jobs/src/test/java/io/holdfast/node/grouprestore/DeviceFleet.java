@@ -219,7 +219,7 @@ public final class DeviceFleet implements GroupRestorer.ActiveSite {
         Pair pair = PAIRS.get(houses.size() % PAIRS.size());
         private final DeviceSettingsHandler device =
                 new DeviceSettingsHandler(() -> anyKeys, this, this, () -> now);
-        private volatile Optional<DeviceSettingsHandler.Obeyed> last = Optional.empty();
+        private volatile Optional<DeviceSettingsHandler.AppliedOrder> last = Optional.empty();
 
         private House(UUID id, String name, Endpoint address, String tag) {
             this.address = address;
@@ -303,12 +303,12 @@ public final class DeviceFleet implements GroupRestorer.ActiveSite {
         }
 
         @Override
-        public Optional<DeviceSettingsHandler.Obeyed> last() {
+        public Optional<DeviceSettingsHandler.AppliedOrder> last() {
             return last;
         }
 
         @Override
-        public void save(DeviceSettingsHandler.Obeyed order) {
+        public void save(DeviceSettingsHandler.AppliedOrder order) {
             last = Optional.of(order);
         }
     }

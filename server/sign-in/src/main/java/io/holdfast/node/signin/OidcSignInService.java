@@ -53,7 +53,7 @@ public final class OidcSignInService {
     /** A completed sign-in, and the page to return to. */
     public record Callback(SignInService.SignedIn signedIn, String returnPath) {}
 
-    private interface Talk<T> {
+    private interface ProviderCall<T> {
         T call(OidcHttpClient http, JsonView metadata) throws IOException;
     }
 
@@ -217,7 +217,7 @@ public final class OidcSignInService {
     }
 
     /** Unauthenticated clients can trigger this call, so it is limited per address and in total. */
-    private <T> T callProvider(SsoConfig provider, InetAddress from, Talk<T> exchange)
+    private <T> T callProvider(SsoConfig provider, InetAddress from, ProviderCall<T> exchange)
             throws SignInDeniedException {
         var _ =
                 attemptsBySource.beginAttempt(
