@@ -189,6 +189,7 @@
       <dependency><groupId>io.holdfast</groupId><artifactId>drill</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.holdfast</groupId><artifactId>cluster-node</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.holdfast</groupId><artifactId>chaos-tests</artifactId><version>${project.version}</version></dependency>
+      <dependency><groupId>io.holdfast</groupId><artifactId>backup-reader</artifactId><version>${project.version}</version><type>test-jar</type></dependency>
       <dependency><groupId>io.holdfast</groupId><artifactId>chaos-tests</artifactId><version>${project.version}</version><type>test-jar</type></dependency>
       <dependency><groupId>io.holdfast</groupId><artifactId>chunk-store</artifactId><version>${project.version}</version><type>test-jar</type></dependency>
       <dependency><groupId>io.holdfast</groupId><artifactId>cli</artifactId><version>${project.version}</version><type>test-jar</type></dependency>

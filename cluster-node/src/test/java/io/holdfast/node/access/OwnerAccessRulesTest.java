@@ -14,9 +14,9 @@ import io.holdfast.node.api.HistoryApi;
 import io.holdfast.node.api.NodeApi;
 import io.holdfast.node.api.OwnerApi;
 import io.holdfast.node.api.Requests;
+import io.holdfast.node.jobs.ScheduledJobIds;
 import io.holdfast.node.rest.FakeNodeApi;
 import io.holdfast.node.rest.TestPki;
-import io.holdfast.node.schedule.JobScheduler;
 import io.holdfast.node.state.ClientOwnership;
 import io.holdfast.node.state.TestCluster;
 import io.holdfast.standard.OwnerResource;
@@ -199,7 +199,7 @@ class OwnerAccessRulesTest {
                                         "www",
                                         null,
                                         "full",
-                                        JobScheduler.jobId(TestCluster.CRIT, 1))),
+                                        ScheduledJobIds.jobId(TestCluster.CRIT, 1))),
                 "id of a job");
         fixture.assertForbidden(
                 () -> bob.ls(new Requests.Listing(PIECE, "", false, "crit", null)), "own agent");

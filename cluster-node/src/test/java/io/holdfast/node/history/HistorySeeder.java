@@ -20,7 +20,7 @@ import io.holdfast.node.init.ClusterFolderCreator;
 import io.holdfast.node.init.ClusterFolderLayout;
 import io.holdfast.node.init.UnlockedDomainKeys;
 import io.holdfast.node.jobs.JobPlanner;
-import io.holdfast.node.schedule.JobScheduler;
+import io.holdfast.node.jobs.ScheduledJobIds;
 import io.holdfast.node.state.StateQueries;
 import io.holdfast.node.stores.CatalogLocation;
 import io.holdfast.node.stores.StateBackupFile;
@@ -307,7 +307,7 @@ public final class HistorySeeder {
     }
 
     private JobRecord open(Source source, Instant due) {
-        UUID id = JobScheduler.jobId(source.client().id(), due.toEpochMilli());
+        UUID id = ScheduledJobIds.jobId(source.client().id(), due.toEpochMilli());
         now = due.toEpochMilli() * 1000 + dice.nextInt(60_000_000);
         apply(
                 new StateCommand.JobOpened(

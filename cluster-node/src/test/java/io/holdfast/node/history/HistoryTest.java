@@ -28,7 +28,7 @@ import io.holdfast.node.console.dr.AnswerOrError;
 import io.holdfast.node.console.dr.StoragePage;
 import io.holdfast.node.init.SealingKey;
 import io.holdfast.node.jobs.JobPlanner;
-import io.holdfast.node.schedule.JobScheduler;
+import io.holdfast.node.jobs.ScheduledJobIds;
 import io.holdfast.node.state.StateQueries;
 import io.holdfast.node.state.TestCluster;
 import io.holdfast.replication.state.ClusterState;
@@ -259,7 +259,7 @@ class HistoryTest {
         assertThat(crit(Site.DR).last24h().missed()).isOne();
         assertThat(crit(Site.DR).trouble()).contains("was missed");
 
-        UUID id = JobScheduler.jobId(CRIT, Instant.parse("2023-11-17T02:00:00Z").toEpochMilli());
+        UUID id = ScheduledJobIds.jobId(CRIT, Instant.parse("2023-11-17T02:00:00Z").toEpochMilli());
         cluster.complete(
                 cluster.open(
                         JobPlanner.backup(

@@ -10,6 +10,7 @@ import io.holdfast.node.init.AgentPublicKey;
 import io.holdfast.node.jobs.ClientUploadQuota;
 import io.holdfast.node.jobs.JobMachine;
 import io.holdfast.node.jobs.JobPlanner;
+import io.holdfast.node.jobs.ScheduledJobIds;
 import io.holdfast.node.schedule.BackupStartTimes;
 import io.holdfast.node.schedule.JobScheduler;
 import io.holdfast.node.schedule.RpoCompliance;
@@ -271,7 +272,7 @@ public final class BackupFreshness {
                 client.view().name(),
                 goodMicros,
                 Micros.of(due),
-                state.job(JobScheduler.jobId(client.id(), due.toEpochMilli()))
+                state.job(ScheduledJobIds.jobId(client.id(), due.toEpochMilli()))
                         .map(BackupFreshness::toRun),
                 Optional.ofNullable(open.get(client.id())));
     }

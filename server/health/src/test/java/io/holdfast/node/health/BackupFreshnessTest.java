@@ -3,7 +3,7 @@ package io.holdfast.node.health;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.holdfast.node.jobs.JobPlanner;
-import io.holdfast.node.schedule.JobScheduler;
+import io.holdfast.node.jobs.ScheduledJobIds;
 import io.holdfast.node.state.TestCluster;
 import io.holdfast.replication.state.JobRecord;
 import io.holdfast.replication.state.JobState;
@@ -49,7 +49,7 @@ class BackupFreshnessTest {
     @Test
     void aScheduledBackupThatFailedSaysWhy() {
         Job like = cluster.backup(TestCluster.CRIT, 1).job();
-        UUID id = JobScheduler.jobId(TestCluster.CRIT, DUE.toEpochMilli());
+        UUID id = ScheduledJobIds.jobId(TestCluster.CRIT, DUE.toEpochMilli());
         cluster.end(
                 cluster.open(
                         new Job(id, like.parent(), like.pairs()),

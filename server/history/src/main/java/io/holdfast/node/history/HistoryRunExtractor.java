@@ -4,6 +4,7 @@ import io.holdfast.catalog.proto.v1.HistoryRun;
 import io.holdfast.catalog.proto.v1.HistoryRun.Outcome;
 import io.holdfast.node.health.BackupFreshness;
 import io.holdfast.node.jobs.JobPlanner;
+import io.holdfast.node.jobs.ScheduledJobIds;
 import io.holdfast.node.schedule.BackupStartTimes;
 import io.holdfast.node.schedule.JobScheduler;
 import io.holdfast.node.state.ClientOwnership;
@@ -109,7 +110,7 @@ final class HistoryRunExtractor {
         return starts.stream()
                 .map(Instant::toEpochMilli)
                 .filter(due -> due * 1000 > planned)
-                .map(due -> JobScheduler.jobId(client.id(), due))
+                .map(due -> ScheduledJobIds.jobId(client.id(), due))
                 .filter(job -> queries.state().job(job).isEmpty())
                 .map(job ->
                         run(client.id(), job, Uuid7.epochMillis(job) * 1000, Outcome.MISSED)

@@ -3,7 +3,6 @@ package io.holdfast.node.jobs;
 import io.holdfast.agent.proto.v1.Outcome;
 import io.holdfast.node.api.Moment;
 import io.holdfast.node.api.Sizes;
-import io.holdfast.node.schedule.JobScheduler;
 import io.holdfast.node.state.ClientOwnership;
 import io.holdfast.node.state.MachinesInService;
 import io.holdfast.node.state.StateQueries;
@@ -116,7 +115,7 @@ record MissingSourceDetector(String source, Kind kind, long previousCount, long 
     /** Whether the job is a manual full backup, which accepts all changes. A data owner's backup never does. */
     private static boolean resetsBaseline(JobRecord job) {
         return job.level().equals("full")
-                && !JobScheduler.isScheduledJob(job.id(), job.client())
+                && !ScheduledJobIds.isScheduledJob(job.id(), job.client())
                 && !ClientOwnership.isOwnerJob(job);
     }
 

@@ -1,5 +1,6 @@
 package io.holdfast.node.schedule;
 
+import io.holdfast.node.jobs.ScheduledJobIds;
 import io.holdfast.node.jobs.StorageCapacity;
 import io.holdfast.node.state.StateQueries;
 import io.holdfast.node.state.StateQueries.Client;
@@ -89,7 +90,7 @@ public final class BackupStartTimes {
 
     /** Whether a job was opened for a scheduled start. If that job may have been dropped, a good backup since the start counts. */
     boolean wasStarted(Client client, Instant start) {
-        UUID job = JobScheduler.jobId(client.id(), start.toEpochMilli());
+        UUID job = ScheduledJobIds.jobId(client.id(), start.toEpochMilli());
         return queries.state().job(job).isPresent()
                 || (oldestRetainedJob.filter(first -> job.compareTo(first) < 0).isPresent()
                         && queries.state().lastGoodBackupMicros(client.id()).orElse(0L)
@@ -154,7 +155,7 @@ public final class BackupStartTimes {
         if (lastActiveMicros == null) {
             lastActiveMicros =
                     queries.state().jobs().stream()
-                            .filter(job -> JobScheduler.isScheduledJob(job.id(), job.client()))
+                            .filter(job -> ScheduledJobIds.isScheduledJob(job.id(), job.client()))
                             .mapToLong(job ->
                                     job.state() == JobState.OPEN
                                             ? Long.MAX_VALUE

@@ -1,6 +1,7 @@
 package io.holdfast.node.schedule;
 
 import io.holdfast.node.jobs.JobSlots;
+import io.holdfast.node.jobs.ScheduledJobIds;
 import io.holdfast.node.jobs.StorageCapacity;
 import io.holdfast.node.jobs.WaitReason;
 import io.holdfast.node.state.StateQueries;
@@ -130,7 +131,7 @@ final class DueBackupQueue {
         List<JobRecord> scheduledJobs =
                 open.stream()
                         .filter(job ->
-                                JobScheduler.isScheduledJob(job.id(), job.client())
+                                ScheduledJobIds.isScheduledJob(job.id(), job.client())
                                         || job.continues().isPresent())
                         .toList();
         long graceStartMicros = Micros.of(now.minus(STARTUP_GRACE));

@@ -2,6 +2,7 @@ package io.holdfast.node.schedule;
 
 import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.Requests;
+import io.holdfast.node.jobs.ScheduledJobIds;
 import io.holdfast.node.jobs.StorageCapacity;
 import io.holdfast.node.jobs.WaitReason;
 import io.holdfast.node.schedule.DueBackupQueue.DueBackup;
@@ -281,7 +282,7 @@ public final class JobScheduler {
 
     private static Optional<JobRecord> lastScheduledBackup(StateQueries queries, Client client) {
         return queries.state().jobsOf(client.id()).stream()
-                .filter(job -> isScheduledJob(job.id(), client.id()))
+                .filter(job -> ScheduledJobIds.isScheduledJob(job.id(), client.id()))
                 .findFirst();
     }
 
@@ -373,18 +374,8 @@ public final class JobScheduler {
         }
     }
 
-    /** Derives a scheduled backup's job id, which is the same on every leader. */
-    public static UUID jobId(UUID client, long dueMillis) {
-        return Uuid7.of(
-                dueMillis, client.getMostSignificantBits(), client.getLeastSignificantBits());
-    }
-
-    public static boolean isScheduledJob(UUID job, UUID client) {
-        return job.version() == 7 && job.equals(jobId(client, Uuid7.epochMillis(job)));
-    }
-
     private void startBackup(StateQueries queries, DueBackup dueBackup) {
-        UUID job = jobId(dueBackup.client(), dueBackup.due().toEpochMilli());
+        UUID job = ScheduledJobIds.jobId(dueBackup.client(), dueBackup.due().toEpochMilli());
         if (queries.state().job(job).isPresent()) {
             return;
         }
