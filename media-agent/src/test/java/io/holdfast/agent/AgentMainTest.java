@@ -2,8 +2,10 @@ package io.holdfast.agent;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.holdfast.agent.config.AgentConfig;
 import io.holdfast.agent.config.ClientKeysFile;
 import io.holdfast.agent.service.TestKeys;
+import io.holdfast.standard.Endpoint;
 import io.holdfast.transport.auth.CertificateAuthority;
 import java.io.BufferedReader;
 import java.io.ByteArrayOutputStream;
@@ -108,6 +110,29 @@ class AgentMainTest {
             assertThat(agent.waitFor(60, TimeUnit.SECONDS)).isTrue();
         }
         assertThat(agent.exitValue()).isEqualTo(143);
+    }
+
+    /** An installed launcher, which no push updates, kills an agent that does not say so. */
+    @Test
+    void aRoamingAgentAlsoSaysThatItListens() throws Exception {
+        try (ServerSocket node = new ServerSocket(0, 1, InetAddress.getByName("127.0.0.1"))) {
+            List<Endpoint> servers = List.of(Endpoint.of("127.0.0.1", node.getLocalPort()));
+            Path config = config(3456, "data");
+            Files.writeString(config, AgentConfig.withServers(Files.readString(config), servers));
+            Process agent = start("--config", config.toString());
+            try (BufferedReader out = agent.inputReader(StandardCharsets.UTF_8)) {
+                String ready = out.readLine();
+                assertThat(ready)
+                        .as(stderr())
+                        .startsWith("holdfast agent " + client + " dials " + servers)
+                        .contains(
+                                " listens on 127.0.0.1:"
+                                        + Files.readString(dir.resolve("data/port")).strip());
+            } finally {
+                agent.destroy();
+                assertThat(agent.waitFor(60, TimeUnit.SECONDS)).isTrue();
+            }
+        }
     }
 
     @Test

@@ -40,10 +40,12 @@ public final class PushedAgentLauncher {
     /** The exit code with which an agent asks to be replaced by the newest installed one. */
     public static final int RESTART_EXIT_CODE = 75;
 
+    /** Part of the line that every agent prints when it is ready. It must not change: launchers of older releases wait for it. */
+    public static final String READY_MARKER = " listens on ";
+
     private static final Logger log = LoggerFactory.getLogger(PushedAgentLauncher.class);
     private static final String PACKAGE_ENV_VAR = "HOLDFAST_AGENT_PACKAGE";
     private static final String VERSION_ENV_VAR = "HOLDFAST_AGENT_VERSION";
-    private static final String READY_MARKER = " listens on ";
     private static final Duration START_TIMEOUT = Duration.ofSeconds(90);
     private static final Duration MIN_HEALTHY_UPTIME = Duration.ofSeconds(60);
     private static final Duration STOP_TIMEOUT = Duration.ofSeconds(50);
@@ -217,7 +219,7 @@ public final class PushedAgentLauncher {
             for (String line = lines.readLine(); line != null; line = lines.readLine()) {
                 out.println(line);
                 out.flush();
-                if (line.contains(READY_MARKER)) {
+                if (isReadyLine(line)) {
                     ready.complete(true);
                 }
             }
@@ -225,6 +227,11 @@ public final class PushedAgentLauncher {
             // The agent has exited.
         }
         ready.complete(false);
+    }
+
+    /** A rollback may push a roaming agent of 0.3, which only says whom it dials. */
+    static boolean isReadyLine(String line) {
+        return line.contains(READY_MARKER) || line.contains(" dials [");
     }
 
     private static void kill(Process agent) throws InterruptedException {

@@ -105,12 +105,7 @@ public final class AgentServer implements AgentMain.Program {
         Thread stop = new Thread(agent::close, "stop");
         try (agent) {
             Runtime.getRuntime().addShutdownHook(stop);
-            out.println(
-                    "holdfast agent "
-                            + agent.identity().id()
-                            + (config.servers().isEmpty()
-                                    ? " listens on " + agent.endpoint()
-                                    : " dials " + config.servers()));
+            out.println(readyLine(config, agent));
             out.flush();
             HeapTrimmer.start();
             restartRequested.await();
@@ -277,6 +272,20 @@ public final class AgentServer implements AgentMain.Program {
             closeQuietly(lock);
             throw e;
         }
+    }
+
+    private static String readyLine(AgentConfig config, Agent agent) {
+        String name = "holdfast agent " + agent.identity().id();
+        if (config.servers().isEmpty()) {
+            return name + PushedAgentLauncher.READY_MARKER + agent.endpoint();
+        }
+        Endpoint loopback = Endpoint.of(AgentConfig.LOOPBACK, agent.grpcServer.port());
+        return name
+                + " dials "
+                + config.servers()
+                + " and"
+                + PushedAgentLauncher.READY_MARKER
+                + loopback;
     }
 
     private static InetSocketAddress bindAddress(AgentConfig config) {
