@@ -258,7 +258,7 @@ public final class KeySlot {
         return switch (content) {
             case DOMAIN_SECRET -> "secret of a dedup domain";
             case CLIENT_SECRET -> "secret of a client";
-            case SIGN_ON_SECRET -> "a secret of single sign-on";
+            case SIGN_ON_SECRET -> "secret of single sign-on";
             case ALERT_SECRET -> "secret of an alert";
             case ROOT_KEY -> "key of a data piece";
             case RECOVERY_KEY -> "recovery key";

@@ -105,7 +105,7 @@ public final class JoinClient {
         /** Omits all secrets. */
         @Override
         public String toString() {
-            return "Welcome";
+            return "JoinClient.Response";
         }
     }
 

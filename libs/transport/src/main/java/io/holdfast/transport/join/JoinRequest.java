@@ -56,6 +56,6 @@ public record JoinRequest(UUID invitation, String proof, String mark, PublicKey 
     /** Omits all secrets. */
     @Override
     public String toString() {
-        return "Knock[" + invitation + "]";
+        return "JoinRequest[" + invitation + "]";
     }
 }
