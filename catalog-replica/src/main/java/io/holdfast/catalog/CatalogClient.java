@@ -1,5 +1,7 @@
 package io.holdfast.catalog;
 
+import static io.holdfast.transport.wire.UnaryRpc.call;
+
 import com.google.protobuf.ByteString;
 import io.grpc.Channel;
 import io.holdfast.agent.proto.v1.RequestContext;
@@ -26,7 +28,6 @@ import io.holdfast.catalog.proto.v1.SweepReply;
 import io.holdfast.catalog.proto.v1.SweepRequest;
 import io.holdfast.standard.Epoch;
 import io.holdfast.transport.wire.RemoteException;
-import io.holdfast.transport.wire.RpcErrors;
 import io.holdfast.transport.wire.WireCodec;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -36,7 +37,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.UUID;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
 /**
@@ -296,15 +296,7 @@ public final class CatalogClient implements BackupHistoryStore {
     }
 
     private CatalogGrpc.CatalogBlockingStub stub() {
-        return stub.withDeadlineAfter(deadline.toMillis(), TimeUnit.MILLISECONDS);
-    }
-
-    private static <T> T call(Supplier<T> call) throws RemoteException {
-        try {
-            return call.get();
-        } catch (RuntimeException e) {
-            throw RpcErrors.of(e);
-        }
+        return stub.withDeadlineAfter(deadline);
     }
 
     /** Reports a malformed reply as an unknown outcome, since the request may have been executed. */

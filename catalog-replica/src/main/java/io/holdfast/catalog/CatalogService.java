@@ -40,6 +40,7 @@ import io.holdfast.transport.auth.RequestContextCheck;
 import io.holdfast.transport.epoch.EpochGuard;
 import io.holdfast.transport.tls.PeerIdentity;
 import io.holdfast.transport.wire.RpcErrors;
+import io.holdfast.transport.wire.UnaryRpc;
 import io.holdfast.transport.wire.WireCodec;
 import java.util.ArrayList;
 import java.util.List;
@@ -363,29 +364,21 @@ public final class CatalogService extends CatalogGrpc.CatalogImplBase {
         return contextCheck.accept(context).epoch();
     }
 
-    private interface Handler<T> {
-        T run() throws CatalogException;
+    private <T> void respond(StreamObserver<T> reply, UnaryRpc.Handler<T> handler) {
+        UnaryRpc.respond(reply, handler, this::toRpcError);
     }
 
-    private <T> void respond(StreamObserver<T> reply, Handler<T> handler) {
-        T message;
-        try {
-            message = handler.run();
-        } catch (CatalogException e) {
-            reply.onError(toStatus(e));
-            return;
-        } catch (FormatException e) {
-            reply.onError(RpcErrors.refused(String.valueOf(e.getMessage()), "Correct the request"));
-            return;
-        } catch (RuntimeException e) {
-            if (!(e instanceof StatusRuntimeException)) {
-                LOG.warn("Catalog database {} failed", database.incarnation(), e);
+    private StatusRuntimeException toRpcError(Exception thrown) {
+        return switch (thrown) {
+            case CatalogException e -> toStatus(e);
+            case FormatException e ->
+                    RpcErrors.refused(String.valueOf(e.getMessage()), "Correct the request");
+            case StatusRuntimeException e -> e;
+            default -> {
+                LOG.warn("Catalog database {} failed", database.incarnation(), thrown);
+                yield RpcErrors.fromHandler(thrown);
             }
-            reply.onError(RpcErrors.fromHandler(e));
-            return;
-        }
-        reply.onNext(message);
-        reply.onCompleted();
+        };
     }
 
     private static StatusRuntimeException toStatus(CatalogException thrown) {
@@ -396,14 +389,13 @@ public final class CatalogService extends CatalogGrpc.CatalogImplBase {
                     RpcErrors.status(ErrorDetail.Code.STALE_EPOCH, message, next, e.maxEpoch());
             case CatalogException.Refused e -> RpcErrors.refused(message, next);
             case CatalogException.NotFound e ->
-                    RpcErrors.status(ErrorDetail.Code.NOT_FOUND, message, next, null);
+                    RpcErrors.status(ErrorDetail.Code.NOT_FOUND, message, next);
             case CatalogException.Corrupt e ->
-                    RpcErrors.status(ErrorDetail.Code.CORRUPT, message, next, null);
-            case CatalogException.Parked e ->
-                    RpcErrors.status(ErrorDetail.Code.UNAVAILABLE, message, next, null);
+                    RpcErrors.status(ErrorDetail.Code.CORRUPT, message, next);
+            case CatalogException.Parked e -> RpcErrors.unavailable(message, next);
             case CatalogException.Unavailable e -> {
                 LOG.warn("{}", message, e);
-                yield RpcErrors.status(ErrorDetail.Code.UNAVAILABLE, message, next, null);
+                yield RpcErrors.unavailable(message, next);
             }
             case CatalogException.Unknown e -> {
                 LOG.warn("{}", message, e);

@@ -61,15 +61,12 @@ public final class CredentialUpdateService extends CertificatesGrpc.Certificates
                     RpcErrors.status(
                             ErrorDetail.Code.UNAUTHORIZED,
                             String.valueOf(e.getMessage()),
-                            "Check this client's registered key",
-                            null));
+                            "Check this client's registered key"));
         } catch (IOException e) {
             response.onError(
-                    RpcErrors.status(
-                            ErrorDetail.Code.UNAVAILABLE,
+                    RpcErrors.unavailable(
                             "Agent " + tls.identity().id() + " cannot save it: " + e.getMessage(),
-                            "Check its disk",
-                            null));
+                            "Check its disk"));
         }
     }
 }

@@ -1,5 +1,7 @@
 package io.holdfast.agent.service;
 
+import static io.holdfast.transport.wire.UnaryRpc.respond;
+
 import io.grpc.Channel;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
@@ -53,7 +55,6 @@ import io.holdfast.agent.stream.HookRunner;
 import io.holdfast.agent.tree.ChangeLister;
 import io.holdfast.chunk.ChunkId;
 import io.holdfast.chunk.ClientKeys;
-import io.holdfast.chunk.StoreException;
 import io.holdfast.common.ErrorText;
 import io.holdfast.common.SecurityAlarmSink;
 import io.holdfast.standard.EndReason;
@@ -308,15 +309,12 @@ public final class MediaAgentService extends MediaAgentGrpc.MediaAgentImplBase
             return job;
         }
         if (closed) {
-            throw RpcErrors.status(
-                    ErrorDetail.Code.UNAVAILABLE, "This agent is stopping", "Try again", null);
+            throw RpcErrors.unavailable("This agent is stopping", "Try again");
         }
         if (jobs.values().stream().filter(job -> !job.hasEnded()).count() >= MAX_OPEN_JOBS) {
-            throw RpcErrors.status(
-                    ErrorDetail.Code.UNAVAILABLE,
+            throw RpcErrors.unavailable(
                     "This agent already has " + MAX_OPEN_JOBS + " jobs to do",
-                    "Try again when some have ended",
-                    null);
+                    "Try again when some have ended");
         }
         JobTask work = taskFactory.create(id, order, epoch);
         jobStateStore.begin(id, HookedBackupRunner.encodeCleanup(order));
@@ -614,37 +612,13 @@ public final class MediaAgentService extends MediaAgentGrpc.MediaAgentImplBase
     private static Throwable toRpcError(Exception e) {
         return switch (e) {
             case RemoteException.Refused refused ->
-                    RpcErrors.status(refused.code(), message(refused), "", null);
-            case RemoteException.Unavailable unavailable ->
-                    RpcErrors.status(ErrorDetail.Code.UNAVAILABLE, message(unavailable), "", null);
-            case RemoteException.Unknown unknown ->
-                    RpcErrors.status(ErrorDetail.Code.UNAVAILABLE, message(unknown), "", null);
-            case PieceListingJob.NotFound notFound ->
-                    RpcErrors.status(ErrorDetail.Code.NOT_FOUND, message(notFound), "", null);
-            case JobFailed failed -> RpcErrors.refused(message(failed), "");
-            case StoreException store -> store;
+                    RpcErrors.status(refused.code(), ErrorText.of(e), "");
+            case RemoteException _ -> RpcErrors.unavailable(ErrorText.of(e), "");
+            case PieceListingJob.NotFound _ ->
+                    RpcErrors.status(ErrorDetail.Code.NOT_FOUND, ErrorText.of(e), "");
+            case JobFailed _ -> RpcErrors.refused(ErrorText.of(e), "");
             default -> e;
         };
-    }
-
-    private static String message(Exception e) {
-        return ErrorText.of(e);
-    }
-
-    private interface Answer<T> {
-        T get() throws IOException;
-    }
-
-    private static <T> void respond(StreamObserver<T> reply, Answer<T> answer) {
-        T value;
-        try {
-            value = answer.get();
-        } catch (IOException | RuntimeException e) {
-            reply.onError(RpcErrors.fromHandler(e));
-            return;
-        }
-        reply.onNext(value);
-        reply.onCompleted();
     }
 
     /** Stops the running jobs, and waits a limited time for their failed outcomes to become durable. */

@@ -36,6 +36,7 @@ import io.holdfast.transport.auth.RequestContextCheck;
 import io.holdfast.transport.tls.PeerIdentity;
 import io.holdfast.transport.wire.RemoteException;
 import io.holdfast.transport.wire.RpcErrors;
+import io.holdfast.transport.wire.UnaryRpc;
 import io.holdfast.transport.wire.WireCodec;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -99,14 +100,12 @@ public final class RehearsalService extends RehearsalGrpc.RehearsalImplBase {
 
     @Override
     public void hello(HelloRequest request, StreamObserver<HelloReply> reply) {
-        try {
-            authorize(request.getContext());
-        } catch (RuntimeException e) {
-            reply.onError(RpcErrors.fromHandler(e));
-            return;
-        }
-        reply.onNext(HelloReply.newBuilder().setId(options.identity().id()).build());
-        reply.onCompleted();
+        UnaryRpc.respond(
+                reply,
+                () -> {
+                    authorize(request.getContext());
+                    return HelloReply.newBuilder().setId(options.identity().id()).build();
+                });
     }
 
     private void authorize(RequestContext context) {
@@ -151,8 +150,7 @@ public final class RehearsalService extends RehearsalGrpc.RehearsalImplBase {
                     RpcErrors.status(
                             storage.code(),
                             String.valueOf(storage.getMessage()),
-                            storage.advice(),
-                            null));
+                            storage.advice()));
         } else if (e instanceof JobFailed) {
             call.onError(
                     RpcErrors.refused(
@@ -165,11 +163,9 @@ public final class RehearsalService extends RehearsalGrpc.RehearsalImplBase {
 
     private SampleReply runWithLimits(SampleOrder order, Sample sample) throws IOException {
         if (!samplePermit.tryAcquire()) {
-            throw RpcErrors.status(
-                    ErrorDetail.Code.UNAVAILABLE,
+            throw RpcErrors.unavailable(
                     "This agent restores another sample of a rehearsal",
-                    "Try again when it has ended",
-                    null);
+                    "Try again when it has ended");
         }
         Path folder = options.folder().toAbsolutePath();
         try {
@@ -214,8 +210,7 @@ public final class RehearsalService extends RehearsalGrpc.RehearsalImplBase {
                     ErrorDetail.Code.FULL,
                     "A sample of %d bytes in %d files does not fit into half of the %d bytes that are free at %s"
                             .formatted(declared.getBytes(), declared.getFiles(), free, folder),
-                    "Free space there, or let the rehearsal choose smaller samples",
-                    null);
+                    "Free space there, or let the rehearsal choose smaller samples");
         }
         return entries;
     }

@@ -26,6 +26,7 @@ import io.holdfast.transport.tls.PeerIdentity;
 import io.holdfast.transport.tls.TlsMaterial;
 import io.holdfast.transport.wire.RemoteException;
 import io.holdfast.transport.wire.RpcErrors;
+import io.holdfast.transport.wire.UnaryRpc;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.FileSystemException;
@@ -139,16 +140,13 @@ public final class DeviceSettingsService extends SettingsGrpc.SettingsImplBase {
     }
 
     private <T> void respond(RequestContext context, StreamObserver<T> reply, Call<T> call) {
-        T answer;
-        try {
-            PeerIdentity.requireCallerRole(ROLES, "a device's settings");
-            answer = withDeviceLock(context, call);
-        } catch (IOException | RuntimeException e) {
-            reply.onError(toRpcError(e));
-            return;
-        }
-        reply.onNext(answer);
-        reply.onCompleted();
+        UnaryRpc.respond(
+                reply,
+                () -> {
+                    PeerIdentity.requireCallerRole(ROLES, "a device's settings");
+                    return withDeviceLock(context, call);
+                },
+                DeviceSettingsService::toRpcError);
     }
 
     private <T> T withDeviceLock(RequestContext context, Call<T> call) throws IOException {
@@ -174,10 +172,9 @@ public final class DeviceSettingsService extends SettingsGrpc.SettingsImplBase {
     public static StatusRuntimeException toRpcError(Exception e) {
         String message = String.valueOf(e.getMessage());
         return switch (e) {
-            case RemoteException.Unavailable _ ->
-                    RpcErrors.status(ErrorDetail.Code.UNAVAILABLE, message, "", null);
+            case RemoteException.Unavailable _ -> RpcErrors.unavailable(message, "");
             case RemoteException.Unknown _ ->
-                    RpcErrors.status(ErrorDetail.Code.CODE_UNSPECIFIED, message, "", null);
+                    RpcErrors.status(ErrorDetail.Code.CODE_UNSPECIFIED, message, "");
             case FileSystemException _ -> RpcErrors.refused(ErrorText.of(e), "");
             case IOException _ -> RpcErrors.refused(message, "");
             default -> RpcErrors.fromHandler(e);

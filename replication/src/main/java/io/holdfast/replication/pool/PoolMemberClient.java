@@ -30,7 +30,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -105,7 +104,7 @@ public final class PoolMemberClient {
     public StandingReply report(Duration deadline) throws RemoteException {
         try {
             return PoolGrpc.newBlockingStub(channel)
-                    .withDeadlineAfter(deadline.toMillis(), TimeUnit.MILLISECONDS)
+                    .withDeadlineAfter(deadline)
                     .standing(StandingRequest.newBuilder().setContext(contexts.get()).build());
         } catch (StatusRuntimeException e) {
             throw RpcErrors.of(e);
@@ -116,7 +115,7 @@ public final class PoolMemberClient {
     public Map<String, PoolSyncStatus> census() throws RemoteException {
         try {
             return PoolGrpc.newBlockingStub(channel)
-                    .withDeadlineAfter(PoolResponses.SHORT_GRACE.toMillis(), TimeUnit.MILLISECONDS)
+                    .withDeadlineAfter(PoolResponses.SHORT_GRACE)
                     .census(CensusRequest.newBuilder().setContext(contexts.get()).build())
                     .getMembersMap()
                     .entrySet()
@@ -133,8 +132,7 @@ public final class PoolMemberClient {
         try {
             StandingReply reply =
                     PoolGrpc.newBlockingStub(channel)
-                            .withDeadlineAfter(
-                                    PoolResponses.SHORT_GRACE.toMillis(), TimeUnit.MILLISECONDS)
+                            .withDeadlineAfter(PoolResponses.SHORT_GRACE)
                             .standing(
                                     StandingRequest.newBuilder()
                                             .setContext(contexts.get())

@@ -6,7 +6,6 @@ import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import io.holdfast.agent.proto.v1.CensusReply;
 import io.holdfast.agent.proto.v1.CensusRequest;
-import io.holdfast.agent.proto.v1.ErrorDetail;
 import io.holdfast.agent.proto.v1.GridStanding;
 import io.holdfast.agent.proto.v1.NodesReply;
 import io.holdfast.agent.proto.v1.NodesRequest;
@@ -131,11 +130,9 @@ public final class PoolService extends PoolGrpc.PoolImplBase {
     public void nodes(NodesRequest request, StreamObserver<NodesReply> replies) {
         if (!walkPermits.tryAcquire()) {
             replies.onError(
-                    RpcErrors.status(
-                            ErrorDetail.Code.UNAVAILABLE,
+                    RpcErrors.unavailable(
                             "This storage is busy listing manifests for other members",
-                            "Try again later",
-                            null));
+                            "Try again later"));
             return;
         }
         try {

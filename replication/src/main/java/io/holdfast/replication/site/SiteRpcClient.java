@@ -1,5 +1,7 @@
 package io.holdfast.replication.site;
 
+import static io.holdfast.transport.wire.UnaryRpc.call;
+
 import com.google.protobuf.ByteString;
 import io.grpc.Channel;
 import io.grpc.stub.StreamObserver;
@@ -25,7 +27,6 @@ import io.holdfast.replication.state.StateCommand;
 import io.holdfast.standard.Epoch;
 import io.holdfast.standard.Sha256;
 import io.holdfast.transport.wire.RemoteException;
-import io.holdfast.transport.wire.RpcErrors;
 import io.holdfast.transport.wire.WireCodec;
 import java.time.Duration;
 import java.util.List;
@@ -34,7 +35,6 @@ import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
-import java.util.function.Supplier;
 
 /**
  * The RPC client for one other node. Each call blocks for at most the timeout and fails with a {@link RemoteException}: Refused
@@ -57,14 +57,6 @@ public final class SiteRpcClient {
     private SiteGrpc.SiteBlockingStub stub(int timeoutFactor) {
         return SiteGrpc.newBlockingStub(channel)
                 .withDeadlineAfter(timeout.toMillis() * timeoutFactor, TimeUnit.MILLISECONDS);
-    }
-
-    private static <T> T call(Supplier<T> call) throws RemoteException {
-        try {
-            return call.get();
-        } catch (RuntimeException e) {
-            throw RpcErrors.of(e);
-        }
     }
 
     /** Returns the node's identity and status. */

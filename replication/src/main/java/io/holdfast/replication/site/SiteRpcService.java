@@ -32,6 +32,7 @@ import io.holdfast.standard.Epoch;
 import io.holdfast.transport.epoch.ImpossibleEpochException;
 import io.holdfast.transport.tls.PeerIdentity;
 import io.holdfast.transport.wire.RpcErrors;
+import io.holdfast.transport.wire.UnaryRpc;
 import io.holdfast.transport.wire.WireCodec;
 import java.util.Set;
 import java.util.UUID;
@@ -67,20 +68,8 @@ public final class SiteRpcService extends SiteGrpc.SiteImplBase {
         }
     }
 
-    private interface Answer<T> {
-        T get() throws Exception;
-    }
-
-    private <T> void respond(StreamObserver<T> responses, Answer<T> answer) {
-        T value;
-        try {
-            value = answer.get();
-        } catch (Exception e) {
-            responses.onError(toStatus(e));
-            return;
-        }
-        responses.onNext(value);
-        responses.onCompleted();
+    private <T> void respond(StreamObserver<T> responses, UnaryRpc.Handler<T> handling) {
+        UnaryRpc.respond(responses, handling, this::toStatus);
     }
 
     private io.grpc.StatusRuntimeException toStatus(Exception e) {
@@ -93,17 +82,13 @@ public final class SiteRpcService extends SiteGrpc.SiteImplBase {
                 yield RpcErrors.fromHandler(impossible);
             }
             case SubmitException.Unavailable unavailable ->
-                    RpcErrors.status(
-                            ErrorDetail.Code.UNAVAILABLE,
-                            String.valueOf(unavailable.getMessage()),
-                            "Try again later",
-                            null);
+                    RpcErrors.unavailable(
+                            String.valueOf(unavailable.getMessage()), "Try again later");
             case UnknownVersionException version ->
                     RpcErrors.status(
                             ErrorDetail.Code.WRONG_VERSION,
                             String.valueOf(version.getMessage()),
-                            "Bring both programs to the same version",
-                            null);
+                            "Bring both programs to the same version");
             case io.holdfast.standard.FormatException format -> RpcErrors.fromHandler(format);
             case IllegalArgumentException refused ->
                     RpcErrors.refused(String.valueOf(refused.getMessage()), "Correct the request");

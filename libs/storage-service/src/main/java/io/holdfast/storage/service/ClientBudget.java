@@ -133,15 +133,9 @@ public final class ClientBudget implements FrameRepairer.Budget {
         if (!tryAcquire(resource, amount)) {
             throw resource.isSpace()
                     ? RpcErrors.status(
-                            ErrorDetail.Code.FULL,
-                            refusalMessage(resource),
-                            "See: holdfast status",
-                            null)
-                    : RpcErrors.status(
-                            ErrorDetail.Code.UNAVAILABLE,
-                            refusalMessage(resource),
-                            "Try again when other jobs have ended",
-                            null);
+                            ErrorDetail.Code.FULL, refusalMessage(resource), "See: holdfast status")
+                    : RpcErrors.unavailable(
+                            refusalMessage(resource), "Try again when other jobs have ended");
         }
     }
 

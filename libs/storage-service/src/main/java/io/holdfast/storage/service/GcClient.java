@@ -33,7 +33,6 @@ import java.util.Iterator;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 
@@ -229,7 +228,7 @@ public final class GcClient {
     }
 
     private CollectorGrpc.CollectorBlockingStub stub(Duration deadline) {
-        return stub.withDeadlineAfter(deadline.toMillis(), TimeUnit.MILLISECONDS);
+        return stub.withDeadlineAfter(deadline);
     }
 
     private static <T> T call(Supplier<T> call) throws RemoteException {

@@ -13,7 +13,6 @@ import io.holdfast.agent.proto.v1.EndJobsReply;
 import io.holdfast.agent.proto.v1.EndJobsRequest;
 import io.holdfast.agent.proto.v1.EndedJob;
 import io.holdfast.agent.proto.v1.EpochNamespace;
-import io.holdfast.agent.proto.v1.ErrorDetail;
 import io.holdfast.agent.proto.v1.ExplainGroup;
 import io.holdfast.agent.proto.v1.ExplainPiece;
 import io.holdfast.agent.proto.v1.ExplainReply;
@@ -440,13 +439,11 @@ public final class GcService extends CollectorGrpc.CollectorImplBase implements 
             }
             Running now = currentRun;
             if (closed || now != null && !now.run().equals(run)) {
-                throw RpcErrors.status(
-                        ErrorDetail.Code.UNAVAILABLE,
+                throw RpcErrors.unavailable(
                         now == null
                                 ? "This storage is stopping"
                                 : "Mark or sweep " + now.run() + " is in progress at this storage",
-                        "Try again when it has ended",
-                        null);
+                        "Try again when it has ended");
             }
             if (now == null && recentRuns.contains(run)) {
                 throw RpcErrors.refused(
@@ -518,11 +515,9 @@ public final class GcService extends CollectorGrpc.CollectorImplBase implements 
                                 WireCodec.chunkIds(request.getPieces(), GcClient.MAX_VERIFY_PIECES),
                                 request.getHeals())
                         .orElseThrow(() ->
-                                RpcErrors.status(
-                                        ErrorDetail.Code.UNAVAILABLE,
+                                RpcErrors.unavailable(
                                         "Another verification is in progress at this storage",
-                                        "Try again when it has ended; it ends automatically a minute after its command did",
-                                        null));
+                                        "Try again when it has ended; it ends automatically a minute after its command did"));
         return VerifyReply.newBuilder()
                 .setEnded(now.ended())
                 .setFrames(now.frames())
@@ -543,11 +538,9 @@ public final class GcService extends CollectorGrpc.CollectorImplBase implements 
                 (ServerCallStreamObserver<ExplainReply>) replies;
         if (!explainPermit.tryAcquire()) {
             replies.onError(
-                    RpcErrors.status(
-                            ErrorDetail.Code.UNAVAILABLE,
+                    RpcErrors.unavailable(
                             "A garbage collection dry run is already in progress at this storage",
-                            "Try again in a moment",
-                            null));
+                            "Try again in a moment"));
             return;
         }
         try {

@@ -1,6 +1,5 @@
 package io.holdfast.storage.service;
 
-import io.holdfast.agent.proto.v1.ErrorDetail;
 import io.holdfast.chunk.ChunkId;
 import io.holdfast.chunk.Frame;
 import io.holdfast.chunk.StoreException;
@@ -40,11 +39,8 @@ final class InFlightCommits {
     <B> B runExclusively(ChunkId piece, StorageService.Call<B> commit) throws IOException {
         CountDownLatch ended = new CountDownLatch(1);
         if (!tryRegister(piece, ended)) {
-            throw RpcErrors.status(
-                    ErrorDetail.Code.UNAVAILABLE,
-                    "The storage is still verifying backup " + piece,
-                    "Try again later",
-                    null);
+            throw RpcErrors.unavailable(
+                    "The storage is still verifying backup " + piece, "Try again later");
         }
         try {
             return commit.run();

@@ -5,7 +5,6 @@ import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.holdfast.agent.proto.v1.CommitPieceReply;
 import io.holdfast.agent.proto.v1.CommitPieceRequest;
-import io.holdfast.agent.proto.v1.ErrorDetail;
 import io.holdfast.agent.proto.v1.OpenSessionRequest.Purpose;
 import io.holdfast.agent.proto.v1.ProveShareReply;
 import io.holdfast.agent.proto.v1.ProveShareRequest;
@@ -113,11 +112,9 @@ final class PieceCommitter {
     /** @param allowStandalone whether to pass if this storage knows of no pool */
     private void requireMembership(Predicate<PoolResource> condition, boolean allowStandalone) {
         if (!poolAssignment.pool().map(condition::test).orElse(allowStandalone)) {
-            throw RpcErrors.status(
-                    ErrorDetail.Code.UNAVAILABLE,
+            throw RpcErrors.unavailable(
                     "Storage " + storageId + " leaves its pool, or has not heard of it yet",
-                    "Run the job again",
-                    null);
+                    "Run the job again");
         }
     }
 
@@ -224,11 +221,9 @@ final class PieceCommitter {
                         ? contextCheck.accept(request.getContext())
                         : contextCheck.acceptStale(request.getContext());
         if (poolAssignment.pool().flatMap(pool -> pool.member(asking.id())).isEmpty()) {
-            throw RpcErrors.status(
-                    ErrorDetail.Code.UNAVAILABLE,
+            throw RpcErrors.unavailable(
                     "Storage " + asking.id() + " is not known to be in a pool with " + storageId,
-                    "See: holdfast storage pool",
-                    null);
+                    "See: holdfast storage pool");
         }
         try (StorageSessionRegistry.Use use =
                 sessions.use(

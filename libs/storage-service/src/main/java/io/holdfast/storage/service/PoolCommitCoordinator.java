@@ -3,7 +3,6 @@ package io.holdfast.storage.service;
 import io.grpc.Context;
 import io.holdfast.agent.proto.v1.CommitPieceReply;
 import io.holdfast.agent.proto.v1.CommitPieceRequest;
-import io.holdfast.agent.proto.v1.ErrorDetail;
 import io.holdfast.agent.proto.v1.ProveShareReply;
 import io.holdfast.agent.proto.v1.ProveShareRequest;
 import io.holdfast.chunk.ChunkId;
@@ -111,11 +110,9 @@ final class PoolCommitCoordinator {
         }
         missing = PoolShareVerifier.unsharedNodes(answers);
         if (missing.isEmpty()) {
-            throw RpcErrors.status(
-                    ErrorDetail.Code.UNAVAILABLE,
+            throw RpcErrors.unavailable(
                     "The members of the pool are still being given the backup's manifest",
-                    "Try again later",
-                    null);
+                    "Try again later");
         }
         return missing;
     }

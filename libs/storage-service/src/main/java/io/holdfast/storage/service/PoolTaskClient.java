@@ -18,7 +18,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -86,7 +85,7 @@ public final class PoolTaskClient {
         try {
             reportsByNode =
                     PoolTasksGrpc.newBlockingStub(coordinator)
-                            .withDeadlineAfter(CALL_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
+                            .withDeadlineAfter(CALL_TIMEOUT)
                             .run(request)
                             .getJobsMap();
         } catch (StatusRuntimeException e) {

@@ -52,6 +52,7 @@ import io.holdfast.transport.epoch.EpochGuard;
 import io.holdfast.transport.tls.PeerIdentity;
 import io.holdfast.transport.tls.TlsMaterial;
 import io.holdfast.transport.wire.RpcErrors;
+import io.holdfast.transport.wire.UnaryRpc;
 import io.holdfast.transport.wire.WireCodec;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -341,15 +342,8 @@ public final class StorageService implements BindableService, JobsWithOpenSessio
     }
 
     static <B> void respond(StreamObserver<B> replies, Call<B> call) {
-        B reply;
-        try {
-            reply = call.run();
-        } catch (IOException | RuntimeException e) {
-            replies.onError(ErrorRedactor.toStatus(PeerIdentity.current(), e));
-            return;
-        }
-        replies.onNext(reply);
-        replies.onCompleted();
+        UnaryRpc.respond(
+                replies, call::run, e -> ErrorRedactor.toStatus(PeerIdentity.current(), e));
     }
 
     private final class Unary extends StorageGrpc.StorageImplBase {

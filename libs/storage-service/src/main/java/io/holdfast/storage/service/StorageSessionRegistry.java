@@ -437,8 +437,7 @@ final class StorageSessionRegistry {
             throw RpcErrors.status(
                     ErrorDetail.Code.UNAUTHORIZED,
                     "Refused " + peer + ": session " + uuid + " belongs to another peer",
-                    "Open a session of your own",
-                    null);
+                    "Open a session of your own");
         }
         if (!purposes.contains(session.purpose)) {
             throw RpcErrors.refused(
@@ -502,8 +501,7 @@ final class StorageSessionRegistry {
         return RpcErrors.status(
                 ErrorDetail.Code.NOT_FOUND,
                 "Session " + id + " is not open: it was closed, expired, or the storage restarted",
-                "Open another session and ask again what is missing",
-                null);
+                "Open another session and ask again what is missing");
     }
 
     /** Does nothing unless the session is open and belongs to the peer. */

@@ -139,8 +139,7 @@ public final class JobTickets {
             throw RpcErrors.status(
                     ErrorDetail.Code.UNAUTHORIZED,
                     message,
-                    "Storages serve agents for jobs that a node has ordered",
-                    null);
+                    "Storages serve agents for jobs that a node has ordered");
         }
         Epoch epoch = Epoch.decode(body.getEpoch());
         if (!contextCheck.adoptEpoch(epoch, signer)) {

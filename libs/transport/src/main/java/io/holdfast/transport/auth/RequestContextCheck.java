@@ -143,11 +143,9 @@ public final class RequestContextCheck {
         } catch (StaleEpochException e) {
             return false;
         } catch (IOException e) {
-            throw RpcErrors.status(
-                    ErrorDetail.Code.UNAVAILABLE,
+            throw RpcErrors.unavailable(
                     "The epoch of the request could not be made durable: " + e.getMessage(),
-                    "Repair the storage of the epoch file, then try again",
-                    null);
+                    "Repair the storage of the epoch file, then try again");
         }
     }
 
@@ -163,16 +161,14 @@ public final class RequestContextCheck {
                     ErrorDetail.Code.WRONG_VERSION,
                     "Refused protocol version %s: this program speaks version %s"
                             .formatted(context.getProtocol(), WireCodec.PROTOCOL_VERSION),
-                    "Bring both programs to the same version",
-                    null);
+                    "Bring both programs to the same version");
         }
         if (context.getNamespace() != namespace) {
             throw RpcErrors.status(
                     ErrorDetail.Code.REHEARSAL,
                     "Refused an epoch of namespace %s: this service is of namespace %s, and its tokens are of another type"
                             .formatted(context.getNamespace(), namespace),
-                    "A rehearsal talks to its own sandbox alone, and production never talks to one",
-                    null);
+                    "A rehearsal talks to its own sandbox alone, and production never talks to one");
         }
         UUID from;
         try {
@@ -184,8 +180,7 @@ public final class RequestContextCheck {
             throw RpcErrors.status(
                     ErrorDetail.Code.UNAUTHORIZED,
                     "Refused a request for cluster " + from + ": this is cluster " + cluster,
-                    "Connect to an endpoint of your own cluster",
-                    null);
+                    "Connect to an endpoint of your own cluster");
         }
     }
 

@@ -202,12 +202,10 @@ final class PeerAuthInterceptor implements ServerInterceptor {
         int open = callCountsByAgent.merge(peer, 1, Integer::sum);
         if (open > MAX_CALLS_PER_AGENT) {
             releaseCallSlot(peer);
-            throw RpcErrors.status(
-                    ErrorDetail.Code.UNAVAILABLE,
+            throw RpcErrors.unavailable(
                     "Agent %s has %s calls open, which is its limit"
                             .formatted(peer.id(), MAX_CALLS_PER_AGENT),
-                    "Try again when others have ended",
-                    null);
+                    "Try again when others have ended");
         }
     }
 
@@ -371,8 +369,7 @@ final class PeerAuthInterceptor implements ServerInterceptor {
             throw RpcErrors.status(
                     ErrorDetail.Code.REHEARSAL,
                     "Refused " + peer + ": service " + service + " is production's, for " + roles,
-                    "A rehearsal talks to its own sandbox alone",
-                    null);
+                    "A rehearsal talks to its own sandbox alone");
         }
         if (!roles.contains(peer.role())) {
             throw forbidden(
@@ -387,12 +384,10 @@ final class PeerAuthInterceptor implements ServerInterceptor {
                             .formatted(peer, service));
         }
         if (peer.role().equals(PeerIdentity.AGENT) && !tls.revocations().isCurrent()) {
-            throw RpcErrors.status(
-                    ErrorDetail.Code.UNAVAILABLE,
+            throw RpcErrors.unavailable(
                     "%s has not read the cluster state since it started, and cannot know whether %s is revoked"
                             .formatted(tls.identity().subject(), peer.subject()),
-                    "Try again in a moment",
-                    null);
+                    "Try again in a moment");
         }
         acquireCallSlot(peer);
         return verified;
@@ -411,7 +406,6 @@ final class PeerAuthInterceptor implements ServerInterceptor {
         return RpcErrors.status(
                 ErrorDetail.Code.UNAUTHORIZED,
                 message,
-                "Use a valid certificate of this cluster with a suitable role",
-                null);
+                "Use a valid certificate of this cluster with a suitable role");
     }
 }

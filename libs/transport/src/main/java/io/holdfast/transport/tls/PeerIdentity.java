@@ -141,8 +141,7 @@ public record PeerIdentity(UUID cluster, String role, String id) {
             throw RpcErrors.status(
                     ErrorDetail.Code.UNAUTHORIZED,
                     "Refused a caller without certificate",
-                    "Use mutual TLS with a certificate of this cluster",
-                    null);
+                    "Use mutual TLS with a certificate of this cluster");
         }
         return peer;
     }

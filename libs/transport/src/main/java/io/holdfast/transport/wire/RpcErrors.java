@@ -78,9 +78,20 @@ public final class RpcErrors {
         return statusOf(code).withDescription(message).asRuntimeException(trailers);
     }
 
+    /** Returns an error that names no epoch. */
+    public static StatusRuntimeException status(
+            ErrorDetail.Code code, String message, String advice) {
+        return status(code, message, advice, null);
+    }
+
+    /** {@link #status} with code UNAVAILABLE. */
+    public static StatusRuntimeException unavailable(String message, String advice) {
+        return status(ErrorDetail.Code.UNAVAILABLE, message, advice);
+    }
+
     /** {@link #status} with code REFUSED. */
     public static StatusRuntimeException refused(String message, String advice) {
-        return status(ErrorDetail.Code.REFUSED, message, advice, null);
+        return status(ErrorDetail.Code.REFUSED, message, advice);
     }
 
     /** Maps a handler's exception to a status. An unrecognised one becomes UNKNOWN without detail, meaning an unknown outcome. */
@@ -104,17 +115,15 @@ public final class RpcErrors {
                     status(
                             ErrorDetail.Code.FULL,
                             ErrorText.of(e),
-                            "Free space, then run the job again; nothing acknowledged is lost",
-                            null);
+                            "Free space, then run the job again; nothing acknowledged is lost");
             case StoreException.Missing e ->
-                    status(ErrorDetail.Code.NOT_FOUND, ErrorText.of(e), "", null);
+                    status(ErrorDetail.Code.NOT_FOUND, ErrorText.of(e), "");
             case StoreException.ReadOnly e -> refused(ErrorText.of(e), "Write to the store itself");
             case StoreException.Corrupt e ->
                     status(
                             ErrorDetail.Code.CORRUPT,
                             ErrorText.of(e),
-                            "Repair it from the other site: holdfast verify --heal",
-                            null);
+                            "Repair it from the other site: holdfast verify --heal");
             default -> {
                 log.warn(
                         "An RPC handler failed unexpectedly; its caller sees an unknown outcome",
@@ -129,26 +138,13 @@ public final class RpcErrors {
 
     /** Classifies a failed call as refused, unavailable or unknown. */
     public static RemoteException of(Throwable thrown) {
-        if (thrown instanceof RemoteException already) {
-            return already;
-        }
-        Status status;
-        Metadata trailers;
-        switch (thrown) {
-            case StatusRuntimeException e -> {
-                status = e.getStatus();
-                trailers = e.getTrailers();
-            }
-            case StatusException e -> {
-                status = e.getStatus();
-                trailers = e.getTrailers();
-            }
-            default -> {
-                return new RemoteException.Unknown(
-                        "Outcome unknown: " + ErrorText.of(thrown), thrown);
-            }
-        }
-        return of(status, trailers, thrown);
+        return switch (thrown) {
+            case RemoteException already -> already;
+            case StatusRuntimeException e -> of(e.getStatus(), e.getTrailers(), e);
+            case StatusException e -> of(e.getStatus(), e.getTrailers(), e);
+            default ->
+                    new RemoteException.Unknown("Outcome unknown: " + ErrorText.of(thrown), thrown);
+        };
     }
 
     /** Classifies a call's closing status and trailers as refused, unavailable or unknown. */
