@@ -1,5 +1,6 @@
 package io.holdfast.catalog;
 
+import com.google.protobuf.ByteString;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.grpc.stub.StreamObserver;
@@ -7,10 +8,8 @@ import io.holdfast.agent.proto.v1.ErrorDetail;
 import io.holdfast.agent.proto.v1.RequestContext;
 import io.holdfast.catalog.proto.v1.AddHistoryReply;
 import io.holdfast.catalog.proto.v1.AddHistoryRequest;
-import io.holdfast.catalog.proto.v1.Applied;
 import io.holdfast.catalog.proto.v1.ApplyReply;
 import io.holdfast.catalog.proto.v1.ApplyRequest;
-import io.holdfast.catalog.proto.v1.Aside;
 import io.holdfast.catalog.proto.v1.CatalogGrpc;
 import io.holdfast.catalog.proto.v1.CopyReply;
 import io.holdfast.catalog.proto.v1.CopyRequest;
@@ -103,11 +102,10 @@ public final class CatalogService extends CatalogGrpc.CatalogImplBase {
                 () -> {
                     authorize(READER_ROLES, "Catalog.Get", request.getContext());
                     UUID id = WireCodec.uuid(request.getPiece(), "piece id");
-                    CatalogPiece piece =
-                            database.get(id)
-                                    .orElseThrow(() ->
-                                            new CatalogException.NotFound(
-                                                    database.incarnation(), id));
+                    CatalogPiece piece = database.get(id).orElse(null);
+                    if (piece == null) {
+                        throw new CatalogException.NotFound(database.incarnation(), id);
+                    }
                     GetReply.Builder message =
                             GetReply.newBuilder().setRow(CatalogCodec.row(piece.row()));
                     piece.forgotten()
@@ -283,32 +281,33 @@ public final class CatalogService extends CatalogGrpc.CatalogImplBase {
                 reply,
                 () -> {
                     authorize(READER_ROLES, "Catalog.Status", request.getContext());
-                    CatalogStatus status = database.status();
-                    StatusReply.Builder message =
-                            StatusReply.newBuilder()
-                                    .setDatabase(WireCodec.bytes(status.database()))
-                                    .setFirstSeq(status.firstSeq())
-                                    .setLastSeq(status.lastSeq())
-                                    .setPieces(status.pieces())
-                                    .setProduct(status.product());
-                    status.maxEpoch().ifPresent(epoch -> message.setMaxEpoch(epoch.encoded()));
-                    status.applied()
-                            .forEach((origin, cursor) ->
-                                    message.addApplied(
-                                            Applied.newBuilder()
-                                                    .setOrigin(WireCodec.bytes(origin))
-                                                    .setSeq(cursor.seq())
-                                                    .setEpoch(cursor.epoch().encoded())));
-                    status.aside()
-                            .forEach(a ->
-                                    message.addAside(
-                                            Aside.newBuilder()
-                                                    .setOrigin(WireCodec.bytes(a.origin()))
-                                                    .setSeq(a.seq())
-                                                    .setPiece(WireCodec.bytes(a.piece()))
-                                                    .setReason(a.reason())));
-                    return message.build();
+                    return toReply(database.status());
                 });
+    }
+
+    private static StatusReply toReply(CatalogStatus status) {
+        StatusReply.Builder message =
+                StatusReply.newBuilder()
+                        .setDatabase(WireCodec.bytes(status.database()))
+                        .setFirstSeq(status.firstSeq())
+                        .setLastSeq(status.lastSeq())
+                        .setPieces(status.pieces())
+                        .setProduct(status.product());
+        status.maxEpoch().ifPresent(epoch -> message.setMaxEpoch(epoch.encoded()));
+        for (var cursor : status.applied().entrySet()) {
+            message.addAppliedBuilder()
+                    .setOrigin(WireCodec.bytes(cursor.getKey()))
+                    .setSeq(cursor.getValue().seq())
+                    .setEpoch(cursor.getValue().epoch().encoded());
+        }
+        for (CatalogStatus.DeferredChange change : status.aside()) {
+            message.addAsideBuilder()
+                    .setOrigin(WireCodec.bytes(change.origin()))
+                    .setSeq(change.seq())
+                    .setPiece(WireCodec.bytes(change.piece()))
+                    .setReason(change.reason());
+        }
+        return message.build();
     }
 
     private static CatalogFilter toFilter(ListRequest request) {
@@ -340,17 +339,13 @@ public final class CatalogService extends CatalogGrpc.CatalogImplBase {
                 CatalogPiece last = page.pieces().get(message.getRowsCount() - 1);
                 PageToken token =
                         new PageToken(last.row().record().backupTimeMicros(), last.row().piece());
-                return message.setNextPageToken(
-                                com.google.protobuf.ByteString.copyFrom(token.encoded()))
-                        .build();
+                return message.setNextPageToken(ByteString.copyFrom(token.encoded())).build();
             }
             message.addRows(row);
             piece.forgotten().ifPresent(t -> message.addForgotten(CatalogCodec.tombstone(t)));
         }
         page.next()
-                .ifPresent(token ->
-                        message.setNextPageToken(
-                                com.google.protobuf.ByteString.copyFrom(token.encoded())));
+                .ifPresent(token -> message.setNextPageToken(ByteString.copyFrom(token.encoded())));
         return message.build();
     }
 

@@ -11,7 +11,6 @@ import io.holdfast.replication.proto.site.v1.Ending;
 import io.holdfast.replication.proto.site.v1.FloodedPort;
 import io.holdfast.replication.proto.site.v1.Flow;
 import io.holdfast.replication.proto.site.v1.Intake;
-import io.holdfast.replication.proto.site.v1.Mute;
 import io.holdfast.replication.proto.site.v1.RaisedAlarm;
 import io.holdfast.replication.proto.site.v1.TailEntry;
 import io.holdfast.replication.proto.site.v1.TailHeader;
@@ -35,6 +34,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.function.Consumer;
+import java.util.function.Function;
 
 /** Converts values to and from {@code site.proto}. */
 final class SiteProtoCodec {
@@ -80,6 +80,7 @@ final class SiteProtoCodec {
     static DescribeReply toProto(NodeDescription d) {
         DescribeReply.Builder reply = DescribeReply.newBuilder();
         d.shipping().flow().ifPresent(flow -> reply.setFlow(toProto(flow)));
+        addHealth(d.machine(), reply);
         return reply.setNode(d.node())
                 .setIncarnation(WireCodec.bytes(d.incarnation()))
                 .setSite(d.site().word())
@@ -100,48 +101,34 @@ final class SiteProtoCodec {
                 .setCatchUp(toProto(d.shipping().catchUp()))
                 .addAllDamage(d.shipping().damage())
                 .addAllStoreNotes(d.shipping().notes())
-                .setClockMicros(d.machine().clockMicros())
-                .addAllDisks(
-                        d.machine().disks().stream()
-                                .map(x ->
-                                        Disk.newBuilder()
-                                                .setFolder(x.folder())
-                                                .setFreeBytes(x.freeBytes())
-                                                .setTotalBytes(x.totalBytes())
-                                                .setFullMicros(x.fullMicros())
-                                                .build())
-                                .toList())
-                .addAllMute(
-                        d.machine().unsentAlerts().stream()
-                                .map(x ->
-                                        Mute.newBuilder()
-                                                .setAlert(x.alert())
-                                                .setWhy(x.why())
-                                                .build())
-                                .toList())
-                .setBucket(
-                        d.machine()
-                                .bucket()
-                                .map(SiteProtoCodec::toProto)
-                                .orElse(Bucket.getDefaultInstance()))
-                .addAllFloods(d.machine().floods().stream().map(SiteProtoCodec::toProto).toList())
-                .addAllAlarms(d.machine().alarms().stream().map(SiteProtoCodec::toProto).toList())
-                .setIntake(
-                        d.machine()
-                                .intake()
-                                .map(SiteProtoCodec::toProto)
-                                .orElse(Intake.getDefaultInstance()))
-                .addAllEndings(
-                        d.machine().certificates().stream()
-                                .map(x ->
-                                        Ending.newBuilder()
-                                                .setIdentity(x.identity())
-                                                .setName(x.name())
-                                                .setUntilMicros(x.untilMicros())
-                                                .setProblem(x.problem())
-                                                .build())
-                                .toList())
                 .build();
+    }
+
+    private static void addHealth(HostHealthReport host, DescribeReply.Builder reply) {
+        reply.setClockMicros(host.clockMicros());
+        reply.setBucket(
+                host.bucket().map(SiteProtoCodec::toProto).orElse(Bucket.getDefaultInstance()));
+        reply.setIntake(
+                host.intake().map(SiteProtoCodec::toProto).orElse(Intake.getDefaultInstance()));
+        host.floods().forEach(flood -> reply.addFloods(toProto(flood)));
+        host.alarms().forEach(alarm -> reply.addAlarms(toProto(alarm)));
+        for (HostHealthReport.Disk disk : host.disks()) {
+            reply.addDisksBuilder()
+                    .setFolder(disk.folder())
+                    .setFreeBytes(disk.freeBytes())
+                    .setTotalBytes(disk.totalBytes())
+                    .setFullMicros(disk.fullMicros());
+        }
+        for (HostHealthReport.UnsentAlert unsent : host.unsentAlerts()) {
+            reply.addMuteBuilder().setAlert(unsent.alert()).setWhy(unsent.why());
+        }
+        for (HostHealthReport.ExpiringCertificate certificate : host.certificates()) {
+            reply.addEndingsBuilder()
+                    .setIdentity(certificate.identity())
+                    .setName(certificate.name())
+                    .setUntilMicros(certificate.untilMicros())
+                    .setProblem(certificate.problem());
+        }
     }
 
     static NodeDescription fromProto(DescribeReply p) {
@@ -171,40 +158,32 @@ final class SiteProtoCodec {
                         p.hasFlow() ? Optional.of(fromProto(p.getFlow())) : Optional.empty()),
                 new HostHealthReport(
                         p.getClockMicros(),
-                        p.getDisksList().stream()
-                                .limit(HostHealthReport.MAX_ITEMS)
-                                .map(x ->
-                                        new HostHealthReport.Disk(
-                                                x.getFolder(),
-                                                x.getFreeBytes(),
-                                                x.getTotalBytes(),
-                                                x.getFullMicros()))
-                                .toList(),
-                        p.getEndingsList().stream()
-                                .limit(HostHealthReport.MAX_ITEMS)
-                                .map(x ->
-                                        new HostHealthReport.ExpiringCertificate(
-                                                x.getIdentity(),
-                                                x.getName(),
-                                                x.getUntilMicros(),
-                                                x.getProblem()))
-                                .toList(),
-                        p.getMuteList().stream()
-                                .limit(HostHealthReport.MAX_ITEMS)
-                                .map(x ->
-                                        new HostHealthReport.UnsentAlert(x.getAlert(), x.getWhy()))
-                                .toList(),
+                        readItems(p.getDisksList(), SiteProtoCodec::fromProto),
+                        readItems(p.getEndingsList(), SiteProtoCodec::fromProto),
+                        readItems(
+                                p.getMuteList(),
+                                x -> new HostHealthReport.UnsentAlert(x.getAlert(), x.getWhy())),
                         fromProto(p.getBucket()),
                         fromProto(p.getIntake()),
-                        p.getFloodsList().stream()
-                                .limit(HostHealthReport.MAX_ITEMS)
-                                .map(x -> new Flood(x.getPort(), x.getFrom(), x.getWho()))
-                                .toList(),
-                        p.getAlarmsList().stream()
-                                .limit(HostHealthReport.MAX_ITEMS)
-                                .map(SiteProtoCodec::fromProto)
-                                .toList()),
+                        readItems(
+                                p.getFloodsList(),
+                                x -> new Flood(x.getPort(), x.getFrom(), x.getWho())),
+                        readItems(p.getAlarmsList(), SiteProtoCodec::fromProto)),
                 p.getMbrRevision());
+    }
+
+    private static <P, T> List<T> readItems(List<P> items, Function<P, T> read) {
+        return items.stream().limit(HostHealthReport.MAX_ITEMS).map(read).toList();
+    }
+
+    private static HostHealthReport.Disk fromProto(Disk p) {
+        return new HostHealthReport.Disk(
+                p.getFolder(), p.getFreeBytes(), p.getTotalBytes(), p.getFullMicros());
+    }
+
+    private static HostHealthReport.ExpiringCertificate fromProto(Ending p) {
+        return new HostHealthReport.ExpiringCertificate(
+                p.getIdentity(), p.getName(), p.getUntilMicros(), p.getProblem());
     }
 
     private static RaisedAlarm toProto(Alarm a) {

@@ -61,12 +61,8 @@ public final class SiteRpcClient {
 
     /** Returns the node's identity and status. */
     public NodeDescription describe(Optional<Epoch> ownEpoch) throws RemoteException {
-        return call(() ->
-                SiteProtoCodec.fromProto(
-                        stub(1).describe(
-                                        DescribeRequest.newBuilder()
-                                                .setEpoch(SiteProtoCodec.encodeEpoch(ownEpoch))
-                                                .build())));
+        var request = DescribeRequest.newBuilder().setEpoch(SiteProtoCodec.encodeEpoch(ownEpoch));
+        return call(() -> SiteProtoCodec.fromProto(stub(1).describe(request.build())));
     }
 
     /**
@@ -79,13 +75,9 @@ public final class SiteRpcClient {
 
     /** Durably raises the peer's promise. Idempotent. */
     public Promised promise(Epoch epoch, String reason) throws RemoteException {
+        var request = PromiseRequest.newBuilder().setEpoch(epoch.encoded()).setReason(reason);
         return call(() -> {
-            var reply =
-                    stub(1).promise(
-                                    PromiseRequest.newBuilder()
-                                            .setEpoch(epoch.encoded())
-                                            .setReason(reason)
-                                            .build());
+            var reply = stub(1).promise(request.build());
             return new Promised(
                     Epoch.decode(reply.getPromise()),
                     WireCodec.uuid(reply.getIncarnation(), "incarnation"));
@@ -110,14 +102,12 @@ public final class SiteRpcClient {
 
     /** Asks the peer to open a lineage; see {@link SiteRpcHandler#openLineage}. */
     public long openLineage(RaftGroupSpec spec, Epoch epoch, boolean join) throws RemoteException {
-        return call(() ->
-                stub(1).openLineage(
-                                OpenLineageRequest.newBuilder()
-                                        .setSpec(LineageProtoCodec.toProto(spec))
-                                        .setEpoch(epoch.encoded())
-                                        .setJoin(join)
-                                        .build())
-                        .getAppliedIndex());
+        var request =
+                OpenLineageRequest.newBuilder()
+                        .setSpec(LineageProtoCodec.toProto(spec))
+                        .setEpoch(epoch.encoded())
+                        .setJoin(join);
+        return call(() -> stub(1).openLineage(request.build()).getAppliedIndex());
     }
 
     /**
@@ -126,31 +116,25 @@ public final class SiteRpcClient {
      * @return the archive path at the peer; empty if it had no such lineage
      */
     public String closeLineage(UUID lineage, Epoch epoch, String reason) throws RemoteException {
-        return call(() ->
-                stub(1).closeLineage(
-                                CloseLineageRequest.newBuilder()
-                                        .setLineage(WireCodec.bytes(lineage))
-                                        .setEpoch(epoch.encoded())
-                                        .setReason(reason)
-                                        .build())
-                        .getArchive());
+        var request =
+                CloseLineageRequest.newBuilder()
+                        .setLineage(WireCodec.bytes(lineage))
+                        .setEpoch(epoch.encoded())
+                        .setReason(reason);
+        return call(() -> stub(1).closeLineage(request.build()).getArchive());
     }
 
     /** Offers the completed jobs of a superseded lineage for merging. Idempotent. */
     public JobMergeResult mergeJobs(Epoch epoch, UUID fromLineage, List<JobRecord> jobs)
             throws RemoteException {
+        var request =
+                RecoverRequest.newBuilder()
+                        .setEpoch(epoch.encoded())
+                        .setLineage(WireCodec.bytes(fromLineage))
+                        .addAllJobs(jobs.stream().map(JobRecord::toProto).toList());
         return call(() -> {
-            RecoverReply reply =
-                    stub(10).recover(
-                                    RecoverRequest.newBuilder()
-                                            .setEpoch(epoch.encoded())
-                                            .setLineage(WireCodec.bytes(fromLineage))
-                                            .addAllJobs(
-                                                    jobs.stream().map(JobRecord::toProto).toList())
-                                            .build());
-            return new JobMergeResult(
-                    reply.getMergedList().stream().map(b -> WireCodec.uuid(b, "job")).toList(),
-                    reply.getKnownList().stream().map(b -> WireCodec.uuid(b, "job")).toList());
+            RecoverReply reply = stub(10).recover(request.build());
+            return new JobMergeResult(jobIds(reply.getMergedList()), jobIds(reply.getKnownList()));
         });
     }
 
@@ -176,27 +160,25 @@ public final class SiteRpcClient {
 
     private void sendReportPart(Epoch epoch, StateCommand part) throws RemoteException {
         CommandEntry entry = new CommandEntry(UUID.randomUUID(), epoch, 0, part);
-        var _ =
-                call(() ->
-                        stub(2).handOver(
-                                        HandOverRequest.newBuilder()
-                                                .setEpoch(epoch.encoded())
-                                                .setEntry(entry.toBytes())
-                                                .build()));
+        var request =
+                HandOverRequest.newBuilder().setEpoch(epoch.encoded()).setEntry(entry.toBytes());
+        var _ = call(() -> stub(2).handOver(request.build()));
     }
 
     /** Asks the witness, see {@link SiteRpcHandler#askWitness}. */
     public boolean askWitness(String candidate, Set<String> lost, long term, long question)
             throws RemoteException {
-        return call(() ->
-                stub(1).askWitness(
-                                WitnessRequest.newBuilder()
-                                        .setCandidate(candidate)
-                                        .addAllLost(lost)
-                                        .setTerm(term)
-                                        .setQuestion(question)
-                                        .build())
-                        .getLost());
+        var request =
+                WitnessRequest.newBuilder()
+                        .setCandidate(candidate)
+                        .addAllLost(lost)
+                        .setTerm(term)
+                        .setQuestion(question);
+        return call(() -> stub(1).askWitness(request.build()).getLost());
+    }
+
+    private static List<UUID> jobIds(List<ByteString> encoded) {
+        return encoded.stream().map(id -> WireCodec.uuid(id, "job")).toList();
     }
 
     private static ByteString sha256(ByteString bytes) {

@@ -1,5 +1,7 @@
 package io.holdfast.replication.site;
 
+import static io.holdfast.replication.site.SiteProtoCodec.requireEpoch;
+
 import com.google.protobuf.ByteString;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
@@ -24,6 +26,7 @@ import io.holdfast.replication.proto.site.v1.TailPart;
 import io.holdfast.replication.proto.site.v1.WitnessReply;
 import io.holdfast.replication.proto.site.v1.WitnessRequest;
 import io.holdfast.replication.raft.LineageProtoCodec;
+import io.holdfast.replication.raft.RaftGroupSpec;
 import io.holdfast.replication.raft.SubmitException;
 import io.holdfast.replication.state.CommandEntry;
 import io.holdfast.replication.state.JobRecord;
@@ -152,7 +155,7 @@ public final class SiteRpcService extends SiteGrpc.SiteImplBase {
                 () -> {
                     Epoch promise =
                             handler.promise(
-                                    SiteProtoCodec.requireEpoch(request.getEpoch(), "promise"),
+                                    requireEpoch(request.getEpoch(), "promise"),
                                     request.getReason());
                     return PromiseReply.newBuilder()
                             .setPromise(promise.encoded())
@@ -165,7 +168,7 @@ public final class SiteRpcService extends SiteGrpc.SiteImplBase {
     public void readTail(ReadTailRequest request, StreamObserver<TailPart> responses) {
         ServerCallStreamObserver<TailPart> call = (ServerCallStreamObserver<TailPart>) responses;
         try {
-            Epoch promise = SiteProtoCodec.requireEpoch(request.getEpoch(), "promise");
+            Epoch promise = requireEpoch(request.getEpoch(), "promise");
             SiteProtoCodec.writeTail(
                     request.getLineage().isEmpty()
                             ? handler.readNewestTail(promise)
@@ -190,15 +193,12 @@ public final class SiteRpcService extends SiteGrpc.SiteImplBase {
             OpenLineageRequest request, StreamObserver<OpenLineageReply> responses) {
         respond(
                 responses,
-                () ->
-                        OpenLineageReply.newBuilder()
-                                .setAppliedIndex(
-                                        handler.openLineage(
-                                                LineageProtoCodec.fromProto(request.getSpec()),
-                                                SiteProtoCodec.requireEpoch(
-                                                        request.getEpoch(), "epoch"),
-                                                request.getJoin()))
-                                .build());
+                () -> {
+                    RaftGroupSpec spec = LineageProtoCodec.fromProto(request.getSpec());
+                    Epoch epoch = requireEpoch(request.getEpoch(), "epoch");
+                    long applied = handler.openLineage(spec, epoch, request.getJoin());
+                    return OpenLineageReply.newBuilder().setAppliedIndex(applied).build();
+                });
     }
 
     @Override
@@ -206,18 +206,14 @@ public final class SiteRpcService extends SiteGrpc.SiteImplBase {
             CloseLineageRequest request, StreamObserver<CloseLineageReply> responses) {
         respond(
                 responses,
-                () ->
-                        CloseLineageReply.newBuilder()
-                                .setArchive(
-                                        handler.closeLineage(
-                                                        WireCodec.uuid(
-                                                                request.getLineage(), "lineage"),
-                                                        SiteProtoCodec.requireEpoch(
-                                                                request.getEpoch(), "epoch"),
-                                                        request.getReason())
-                                                .map(Object::toString)
-                                                .orElse(""))
-                                .build());
+                () -> {
+                    UUID lineage = WireCodec.uuid(request.getLineage(), "lineage");
+                    Epoch epoch = requireEpoch(request.getEpoch(), "epoch");
+                    var archive = handler.closeLineage(lineage, epoch, request.getReason());
+                    return CloseLineageReply.newBuilder()
+                            .setArchive(archive.map(Object::toString).orElse(""))
+                            .build();
+                });
     }
 
     @Override
@@ -227,7 +223,7 @@ public final class SiteRpcService extends SiteGrpc.SiteImplBase {
                 () -> {
                     JobMergeResult recovered =
                             handler.mergeJobs(
-                                    SiteProtoCodec.requireEpoch(request.getEpoch(), "epoch"),
+                                    requireEpoch(request.getEpoch(), "epoch"),
                                     WireCodec.uuid(request.getLineage(), "lineage"),
                                     request.getJobsList().stream()
                                             .map(JobRecord::fromProto)
@@ -245,7 +241,7 @@ public final class SiteRpcService extends SiteGrpc.SiteImplBase {
                 responses,
                 () -> {
                     handler.receiveReportPart(
-                            SiteProtoCodec.requireEpoch(request.getEpoch(), "epoch"),
+                            requireEpoch(request.getEpoch(), "epoch"),
                             CommandEntry.parse(request.getEntry()));
                     return HandOverReply.getDefaultInstance();
                 });

@@ -48,7 +48,6 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.LongConsumer;
 import java.util.function.Supplier;
@@ -120,19 +119,17 @@ public final class StorageClient implements StorageTarget {
             Ticket ticket,
             String pool)
             throws RemoteException {
-        OpenSessionReply reply =
-                call(
-                        StorageGrpc.getOpenSessionMethod(),
-                        OpenSessionRequest.newBuilder()
-                                .setContext(contexts.get())
-                                .setJob(WireCodec.bytes(job))
-                                .setIdentifier(identifier)
-                                .setPurpose(purpose)
-                                .setTicket(ticket)
-                                .setPool(pool)
-                                .setCanAsk(true)
-                                .build(),
-                        1);
+        OpenSessionRequest request =
+                OpenSessionRequest.newBuilder()
+                        .setContext(contexts.get())
+                        .setJob(WireCodec.bytes(job))
+                        .setIdentifier(identifier)
+                        .setPurpose(purpose)
+                        .setTicket(ticket)
+                        .setPool(pool)
+                        .setCanAsk(true)
+                        .build();
+        OpenSessionReply reply = call(StorageGrpc.getOpenSessionMethod(), request, 1);
         try {
             return new StorageSession(
                     WireCodec.uuid(reply.getSession(), "session id"),
@@ -159,16 +156,14 @@ public final class StorageClient implements StorageTarget {
     /** @param absent the pool members that the session has excluded */
     BitSet know(StorageSession session, List<ChunkId> pieces, Set<String> absent)
             throws RemoteException {
-        KnowReply reply =
-                call(
-                        StorageGrpc.getKnowMethod(),
-                        KnowRequest.newBuilder()
-                                .setContext(contexts.get())
-                                .setSession(WireCodec.bytes(session.id()))
-                                .setPieces(WireCodec.bytes(pieces))
-                                .addAllAbsent(absent)
-                                .build(),
-                        1);
+        KnowRequest request =
+                KnowRequest.newBuilder()
+                        .setContext(contexts.get())
+                        .setSession(WireCodec.bytes(session.id()))
+                        .setPieces(WireCodec.bytes(pieces))
+                        .addAllAbsent(absent)
+                        .build();
+        KnowReply reply = call(StorageGrpc.getKnowMethod(), request, 1);
         return WireCodec.bits(reply.getKnown());
     }
 
@@ -198,15 +193,13 @@ public final class StorageClient implements StorageTarget {
         BitSet missing = new BitSet(ids.size());
         for (int from = 0; from < ids.size(); from += MAX_HAVE_IDS) {
             int to = Math.min(ids.size(), from + MAX_HAVE_IDS);
-            HaveReply reply =
-                    call(
-                            StorageGrpc.getHaveMethod(),
-                            HaveRequest.newBuilder()
-                                    .setContext(contexts.get())
-                                    .setSession(WireCodec.bytes(session.id()))
-                                    .setIds(WireCodec.bytes(ids.subList(from, to)))
-                                    .build(),
-                            1);
+            HaveRequest request =
+                    HaveRequest.newBuilder()
+                            .setContext(contexts.get())
+                            .setSession(WireCodec.bytes(session.id()))
+                            .setIds(WireCodec.bytes(ids.subList(from, to)))
+                            .build();
+            HaveReply reply = call(StorageGrpc.getHaveMethod(), request, 1);
             int first = from;
             WireCodec.bits(reply.getMissing()).get(0, to - from).stream()
                     .forEach(i -> missing.set(first + i));
@@ -322,7 +315,7 @@ public final class StorageClient implements StorageTarget {
                     ClientCalls.blockingServerStreamingCall(
                                     channel,
                                     ParsedReadReply.METHOD,
-                                    CallOptions.DEFAULT.withDeadlineAfter(options.callTimeout()),
+                                    withDeadline(1),
                                     ReadRequest.newBuilder()
                                             .setContext(contexts.get())
                                             .setSession(WireCodec.bytes(session.id()))
@@ -333,20 +326,23 @@ public final class StorageClient implements StorageTarget {
         }
     }
 
+    private CallOptions withDeadline(int timeoutFactor) {
+        return CallOptions.DEFAULT.withDeadlineAfter(
+                options.callTimeout().multipliedBy(timeoutFactor));
+    }
+
     private static CallOptions optionsFor(int connection) {
         return CallOptions.DEFAULT.withOption(MultiConnectionChannel.CONNECTION, connection);
     }
 
     @Override
     public void closeSession(StorageSession session) throws RemoteException {
-        var _ =
-                call(
-                        StorageGrpc.getCloseSessionMethod(),
-                        CloseSessionRequest.newBuilder()
-                                .setContext(contexts.get())
-                                .setSession(WireCodec.bytes(session.id()))
-                                .build(),
-                        1);
+        CloseSessionRequest request =
+                CloseSessionRequest.newBuilder()
+                        .setContext(contexts.get())
+                        .setSession(WireCodec.bytes(session.id()))
+                        .build();
+        var _ = call(StorageGrpc.getCloseSessionMethod(), request, 1);
     }
 
     /** Lists the storage's durable frames after {@code from} in log order, in this thread. */
@@ -357,9 +353,7 @@ public final class StorageClient implements StorageTarget {
                     ClientCalls.blockingServerStreamingCall(
                             channel,
                             StorageGrpc.getInventoryMethod(),
-                            CallOptions.DEFAULT.withDeadlineAfter(
-                                    options.callTimeout().toNanos() * LONG_TIMEOUT_FACTOR,
-                                    TimeUnit.NANOSECONDS),
+                            withDeadline(LONG_TIMEOUT_FACTOR),
                             InventoryRequest.newBuilder()
                                     .setContext(contexts.get())
                                     .setFromPack(from.pack())
@@ -428,11 +422,9 @@ public final class StorageClient implements StorageTarget {
 
     @Override
     public StoreStatus status() throws RemoteException {
-        StoreStatusReply reply =
-                call(
-                        StorageGrpc.getStoreStatusMethod(),
-                        StoreStatusRequest.newBuilder().setContext(contexts.get()).build(),
-                        1);
+        StoreStatusRequest request =
+                StoreStatusRequest.newBuilder().setContext(contexts.get()).build();
+        StoreStatusReply reply = call(StorageGrpc.getStoreStatusMethod(), request, 1);
         try {
             return new StoreStatus(
                     WireCodec.uuid(reply.getStoreIncarnation(), "store incarnation"),
@@ -458,12 +450,7 @@ public final class StorageClient implements StorageTarget {
             long sentNanos = System.nanoTime();
             B reply =
                     ClientCalls.blockingUnaryCall(
-                            channel,
-                            method,
-                            CallOptions.DEFAULT.withDeadlineAfter(
-                                    options.callTimeout().toNanos() * timeoutFactor,
-                                    TimeUnit.NANOSECONDS),
-                            request);
+                            channel, method, withDeadline(timeoutFactor), request);
             latency.recordRoundTrip(sentNanos, System.nanoTime());
             return reply;
         } catch (StatusRuntimeException e) {

@@ -355,47 +355,12 @@ public final class StorageService implements BindableService, JobsWithOpenSessio
 
         @Override
         public void know(KnowRequest request, StreamObserver<KnowReply> replies) {
-            respondWithLimits(
-                    replies,
-                    () -> {
-                        contextCheck.acceptStale(request.getContext());
-                        try (StorageSessionRegistry.Use use =
-                                sessions.use(
-                                        request.getSession(),
-                                        PeerIdentity.current(),
-                                        BACKUP_PURPOSES)) {
-                            List<ChunkId> pieces =
-                                    WireCodec.chunkIds(request.getPieces(), JobTickets.MAX_PIECES);
-                            StorageSessionRegistry.Session session = use.session();
-                            BitSet known =
-                                    session.runWalk(() ->
-                                            committer.declareBasePieces(
-                                                    session, pieces, request.getAbsentList()));
-                            return KnowReply.newBuilder()
-                                    .setKnown(WireCodec.bytes(known, pieces.size()))
-                                    .build();
-                        }
-                    });
+            respondWithLimits(replies, () -> StorageService.this.know(request));
         }
 
         @Override
         public void have(HaveRequest request, StreamObserver<HaveReply> replies) {
-            respondWithLimits(
-                    replies,
-                    () -> {
-                        contextCheck.acceptStale(request.getContext());
-                        try (StorageSessionRegistry.Use use =
-                                sessions.use(
-                                        request.getSession(),
-                                        PeerIdentity.current(),
-                                        WRITE_PURPOSES)) {
-                            List<ChunkId> ids =
-                                    WireCodec.chunkIds(
-                                            request.getIds(), StorageClient.MAX_HAVE_IDS);
-                            return use.session()
-                                    .runWalk(() -> StorageService.have(use.session(), ids));
-                        }
-                    });
+            respondWithLimits(replies, () -> StorageService.this.have(request));
         }
 
         @Override
@@ -461,29 +426,51 @@ public final class StorageService implements BindableService, JobsWithOpenSessio
         @Override
         public void storeStatus(
                 StoreStatusRequest request, StreamObserver<StoreStatusReply> replies) {
-            respond(
-                    replies,
-                    () -> {
-                        contextCheck.acceptStale(request.getContext());
-                        PeerIdentity.requireCallerRole(INVENTORY_ROLES, "the state of a store");
-                        ChunkStore.Usage usage = store.usage();
-                        LogPosition end = store.durableEnd();
-                        return StoreStatusReply.newBuilder()
-                                .setStoreIncarnation(WireCodec.bytes(store.incarnation()))
-                                .setFrames(usage.frames())
-                                .setFreeFrames(usage.freeFrames())
-                                .setFrameBytes(usage.frameBytes())
-                                .setPacks(usage.packs())
-                                .setFreeBytes(usage.freeBytes())
-                                .setDiskBytes(usage.diskBytes())
-                                .setRoomBytes(usage.freeForReplication())
-                                .setStreams(budgets.limits.streams())
-                                .setFailed(store.failure().isPresent())
-                                .setEndPack(end.pack())
-                                .setEndOffset(end.offset())
-                                .build();
-                    });
+            respond(replies, () -> StorageService.this.storeStatus(request));
         }
+    }
+
+    private KnowReply know(KnowRequest request) throws IOException {
+        contextCheck.acceptStale(request.getContext());
+        try (StorageSessionRegistry.Use use =
+                sessions.use(request.getSession(), PeerIdentity.current(), BACKUP_PURPOSES)) {
+            List<ChunkId> pieces = WireCodec.chunkIds(request.getPieces(), JobTickets.MAX_PIECES);
+            StorageSessionRegistry.Session session = use.session();
+            BitSet known =
+                    session.runWalk(() ->
+                            committer.declareBasePieces(session, pieces, request.getAbsentList()));
+            return KnowReply.newBuilder().setKnown(WireCodec.bytes(known, pieces.size())).build();
+        }
+    }
+
+    private HaveReply have(HaveRequest request) throws IOException {
+        contextCheck.acceptStale(request.getContext());
+        try (StorageSessionRegistry.Use use =
+                sessions.use(request.getSession(), PeerIdentity.current(), WRITE_PURPOSES)) {
+            List<ChunkId> ids = WireCodec.chunkIds(request.getIds(), StorageClient.MAX_HAVE_IDS);
+            return use.session().runWalk(() -> have(use.session(), ids));
+        }
+    }
+
+    private StoreStatusReply storeStatus(StoreStatusRequest request) {
+        contextCheck.acceptStale(request.getContext());
+        PeerIdentity.requireCallerRole(INVENTORY_ROLES, "the state of a store");
+        ChunkStore.Usage usage = store.usage();
+        LogPosition end = store.durableEnd();
+        return StoreStatusReply.newBuilder()
+                .setStoreIncarnation(WireCodec.bytes(store.incarnation()))
+                .setFrames(usage.frames())
+                .setFreeFrames(usage.freeFrames())
+                .setFrameBytes(usage.frameBytes())
+                .setPacks(usage.packs())
+                .setFreeBytes(usage.freeBytes())
+                .setDiskBytes(usage.diskBytes())
+                .setRoomBytes(usage.freeForReplication())
+                .setStreams(budgets.limits.streams())
+                .setFailed(store.failure().isPresent())
+                .setEndPack(end.pack())
+                .setEndOffset(end.offset())
+                .build();
     }
 
     private static HaveReply have(StorageSessionRegistry.Session session, List<ChunkId> ids)
