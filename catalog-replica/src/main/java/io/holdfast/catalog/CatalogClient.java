@@ -173,7 +173,7 @@ public final class CatalogClient implements BackupHistoryStore {
         ReadOutboxReply reply = call(() -> stub().readOutbox(request));
         return decode(() ->
                 new OutboxPage(
-                        CatalogCodec.uuid(reply.getDatabase(), "database id"),
+                        WireCodec.uuid(reply.getDatabase(), "database id"),
                         reply.getEntriesList().stream().map(CatalogCodec::entry).toList(),
                         reply.getLastSeq()));
     }
@@ -232,7 +232,7 @@ public final class CatalogClient implements BackupHistoryStore {
         SweepReply reply = call(() -> stub().sweep(request.build()));
         return decode(() ->
                 reply.getForgottenList().stream()
-                        .map(id -> CatalogCodec.uuid(id, "piece id"))
+                        .map(id -> WireCodec.uuid(id, "piece id"))
                         .toList());
     }
 
@@ -272,11 +272,11 @@ public final class CatalogClient implements BackupHistoryStore {
         reply.getAppliedList()
                 .forEach(cursor ->
                         applied.put(
-                                CatalogCodec.uuid(cursor.getOrigin(), "origin database id"),
+                                WireCodec.uuid(cursor.getOrigin(), "origin database id"),
                                 new CatalogStatus.Cursor(
                                         cursor.getSeq(), Epoch.decode(cursor.getEpoch()))));
         return new CatalogStatus(
-                CatalogCodec.uuid(reply.getDatabase(), "database id"),
+                WireCodec.uuid(reply.getDatabase(), "database id"),
                 reply.getFirstSeq(),
                 reply.getLastSeq(),
                 reply.getMaxEpoch() == 0
@@ -287,9 +287,9 @@ public final class CatalogClient implements BackupHistoryStore {
                 reply.getAsideList().stream()
                         .map(a ->
                                 new CatalogStatus.DeferredChange(
-                                        CatalogCodec.uuid(a.getOrigin(), "origin database id"),
+                                        WireCodec.uuid(a.getOrigin(), "origin database id"),
                                         a.getSeq(),
-                                        CatalogCodec.uuid(a.getPiece(), "piece id"),
+                                        WireCodec.uuid(a.getPiece(), "piece id"),
                                         a.getReason()))
                         .toList(),
                 reply.getProduct());

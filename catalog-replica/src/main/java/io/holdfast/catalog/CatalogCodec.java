@@ -1,5 +1,8 @@
 package io.holdfast.catalog;
 
+import static io.holdfast.transport.wire.WireCodec.bytes;
+import static io.holdfast.transport.wire.WireCodec.uuid;
+
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.holdfast.catalog.proto.v1.PieceRow;
@@ -8,7 +11,6 @@ import io.holdfast.standard.CatalogRecord;
 import io.holdfast.standard.Epoch;
 import io.holdfast.standard.FormatException;
 import io.holdfast.standard.Sha256;
-import java.nio.ByteBuffer;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
@@ -214,22 +216,5 @@ final class CatalogCodec {
     /** Returns the SHA-256 of the UTF-8 bytes. Sources are looked up by it, because they are too long to index. */
     static byte[] hash(String dataPiece) {
         return Sha256.of(dataPiece);
-    }
-
-    static ByteString bytes(UUID id) {
-        return ByteString.copyFrom(
-                ByteBuffer.allocate(16)
-                        .putLong(id.getMostSignificantBits())
-                        .putLong(id.getLeastSignificantBits())
-                        .flip());
-    }
-
-    static UUID uuid(ByteString bytes, String fieldName) {
-        if (bytes.size() != 16) {
-            throw new FormatException(
-                    fieldName, bytes.size() + " bytes", 0, "the 16 bytes of a UUID");
-        }
-        ByteBuffer buffer = bytes.asReadOnlyByteBuffer();
-        return new UUID(buffer.getLong(), buffer.getLong());
     }
 }

@@ -34,13 +34,7 @@ final class MembershipChanger {
     }
 
     void addMember(UUID lineage, RaftMember member) throws IOException {
-        reconfigure(
-                lineage,
-                current -> {
-                    List<RaftMember> next = without(current, member.nodeId());
-                    next.add(member);
-                    return next;
-                });
+        addMembers(lineage, List.of(member));
     }
 
     void addMembers(UUID lineage, List<RaftMember> added) throws IOException {

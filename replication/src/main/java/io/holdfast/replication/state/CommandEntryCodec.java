@@ -1,5 +1,11 @@
 package io.holdfast.replication.state;
 
+import static io.holdfast.replication.state.StateValueCodec.endpoint;
+import static io.holdfast.replication.state.StateValueCodec.epochChange;
+import static io.holdfast.replication.state.StateValueCodec.optionalUuid;
+import static io.holdfast.replication.state.StateValueCodec.uuid;
+import static io.holdfast.replication.state.StateValueCodec.uuids;
+
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.holdfast.modeswitch.AckPolicy;
@@ -20,7 +26,7 @@ final class CommandEntryCodec {
         var b =
                 Entry.newBuilder()
                         .setVersion(CommandEntry.VERSION)
-                        .setOperation(StateValueCodec.uuid(entry.operation()))
+                        .setOperation(uuid(entry.operation()))
                         .setEpoch(StateValueCodec.epoch(entry.epoch()))
                         .setTimeMicros(entry.timeMicros());
         switch (entry.command()) {
@@ -31,19 +37,19 @@ final class CommandEntryCodec {
                             .setExpectedVersion(c.expectedVersion());
             case StateCommand.DeleteResource c ->
                     b.getDeleteResourceBuilder()
-                            .setId(StateValueCodec.uuid(c.id()))
+                            .setId(uuid(c.id()))
                             .setExpectedVersion(c.expectedVersion());
             case StateCommand.JobOpened c ->
                     b.getJobOpenedBuilder()
                             .setJob(StateValueCodec.job(c.job()))
                             .setKind(c.kind())
-                            .setClient(StateValueCodec.uuid(c.client()))
+                            .setClient(uuid(c.client()))
                             .setLevel(c.level())
-                            .setContinues(StateValueCodec.optionalUuid(c.continues()));
+                            .setContinues(optionalUuid(c.continues()));
             case StateCommand.JobEnded c -> {
                 var end =
                         b.getJobEndedBuilder()
-                                .setJob(StateValueCodec.uuid(c.job()))
+                                .setJob(uuid(c.job()))
                                 .setState(c.state().name())
                                 .setTotals(StateValueCodec.totals(c.totals()))
                                 .setMessage(c.message());
@@ -51,18 +57,17 @@ final class CommandEntryCodec {
                 c.pieceHeader().ifPresent(h -> end.setPieceHeader(ByteString.copyFrom(h.bytes())));
                 c.stored().ifPresent(s -> end.setStored(StateValueCodec.position(s)));
             }
-            case StateCommand.ProtectedMark c ->
-                    b.getProtectedMarkBuilder().setJob(StateValueCodec.uuid(c.job()));
+            case StateCommand.ProtectedMark c -> b.getProtectedMarkBuilder().setJob(uuid(c.job()));
             case StateCommand.PieceRecovered c ->
                     b.getPieceRecoveredBuilder()
                             .setJob(StateValueCodec.jobRecord(c.job()))
-                            .setFromLineage(StateValueCodec.uuid(c.fromLineage()));
+                            .setFromLineage(uuid(c.fromLineage()));
             case StateCommand.ReplStateChange c ->
                     b.getReplStateChangeBuilder()
                             .setState(c.state().mode().name())
                             .setSinceMicros(c.state().sinceMicros())
                             .setLastProtectedIndex(c.state().lastProtectedIndex());
-            case StateCommand.EpochChange c -> b.setEpochChange(StateValueCodec.epochChange(c));
+            case StateCommand.EpochChange c -> b.setEpochChange(epochChange(c));
             case StateCommand.SwitchPrepare c ->
                     b.getSwitchPrepareBuilder()
                             .setTarget(c.target().word())
@@ -85,42 +90,41 @@ final class CommandEntryCodec {
                             .addAllDeeds(c.deeds().stream().map(NotedDeed::line).toList());
             case StateCommand.SeedBegin c ->
                     b.getSeedBeginBuilder()
-                            .setSeed(StateValueCodec.uuid(c.seed()))
+                            .setSeed(uuid(c.seed()))
                             .setTotalBytes(c.totalBytes())
                             .setSha256(c.sha256());
             case StateCommand.SeedChunk c ->
                     b.getSeedChunkBuilder()
-                            .setSeed(StateValueCodec.uuid(c.seed()))
+                            .setSeed(uuid(c.seed()))
                             .setSequence(c.sequence())
                             .setData(c.data());
             case StateCommand.ReportBegin c ->
                     b.getReportBeginBuilder()
                             .setMember(c.member())
-                            .setReport(StateValueCodec.uuid(c.report()))
+                            .setReport(uuid(c.report()))
                             .setTotalBytes(c.totalBytes())
                             .setSha256(c.sha256());
             case StateCommand.ReportChunk c ->
                     b.getReportChunkBuilder()
-                            .setReport(StateValueCodec.uuid(c.report()))
+                            .setReport(uuid(c.report()))
                             .setSequence(c.sequence())
                             .setData(c.data());
-            case StateCommand.ReportEnd c ->
-                    b.getReportEndBuilder().setReport(StateValueCodec.uuid(c.report()));
+            case StateCommand.ReportEnd c -> b.getReportEndBuilder().setReport(uuid(c.report()));
             case StateCommand.ReportSigned c ->
                     b.getReportSignedBuilder()
-                            .setLineage(StateValueCodec.uuid(c.lineage()))
+                            .setLineage(uuid(c.lineage()))
                             .setWho(c.who())
                             .setReason(c.reason());
             case StateCommand.StorageFailover c ->
                     b.getStorageFailoverBuilder()
-                            .setStorage(StateValueCodec.endpoint(c.storage()))
+                            .setStorage(endpoint(c.storage()))
                             .setServedAt(c.servedAt().word())
                             .addAllLost(c.lost().stream().map(StateValueCodec::uuid).toList())
                             .setWho(c.who())
                             .setReason(c.reason());
             case StateCommand.StorageFailback c ->
                     b.getStorageFailbackBuilder()
-                            .setStorage(StateValueCodec.endpoint(c.storage()))
+                            .setStorage(endpoint(c.storage()))
                             .addAllFound(c.found().stream().map(StateValueCodec::uuid).toList())
                             .setWho(c.who());
             case StateCommand.Expire c -> {
@@ -134,7 +138,7 @@ final class CommandEntryCodec {
                     b.getEndLaterBuilder()
                             .addAllPieces(
                                     c.pieces().stream().map(StateValueCodec::expiring).toList())
-                            .setHold(StateValueCodec.optionalUuid(c.hold()))
+                            .setHold(optionalUuid(c.hold()))
                             .setDueMicros(c.dueMicros())
                             .setWho(c.who())
                             .setReason(c.reason());
@@ -148,33 +152,33 @@ final class CommandEntryCodec {
                             .addAllPieces(c.pieces().stream().map(StateValueCodec::uuid).toList());
             case StateCommand.HoldAdd c ->
                     b.getHoldAddBuilder()
-                            .setHold(StateValueCodec.uuid(c.hold()))
-                            .setPiece(StateValueCodec.optionalUuid(c.piece()))
-                            .setClient(StateValueCodec.optionalUuid(c.client()))
+                            .setHold(uuid(c.hold()))
+                            .setPiece(optionalUuid(c.piece()))
+                            .setClient(optionalUuid(c.client()))
                             .setWho(c.who())
                             .setReason(c.reason());
             case StateCommand.HoldRelease c ->
                     b.getHoldReleaseBuilder()
-                            .setHold(StateValueCodec.uuid(c.hold()))
+                            .setHold(uuid(c.hold()))
                             .setWho(c.who())
                             .setReason(c.reason());
             case StateCommand.AlertTold c ->
                     b.getAlertToldBuilder()
-                            .setAlert(StateValueCodec.uuid(c.alert()))
+                            .setAlert(uuid(c.alert()))
                             .setMessages(c.messages())
                             .setEpoch(StateValueCodec.epoch(c.epoch()))
                             .addAllBegun(c.begun())
                             .addAllEnded(c.ended());
             case StateCommand.GcBegin c ->
                     b.getGcBeginBuilder()
-                            .setRun(StateValueCodec.uuid(c.run()))
-                            .setStorage(StateValueCodec.endpoint(c.storage()))
+                            .setRun(uuid(c.run()))
+                            .setStorage(endpoint(c.storage()))
                             .setSite(c.site().word())
                             .setWork(c.work().name())
                             .setNode(c.node());
             case StateCommand.GcEnd c ->
                     b.getGcEndBuilder()
-                            .setRun(StateValueCodec.uuid(c.run()))
+                            .setRun(uuid(c.run()))
                             .setOutcome(c.outcome())
                             .addAllReasons(c.reasons())
                             .setFrames(c.frames())
@@ -198,8 +202,8 @@ final class CommandEntryCodec {
                             .setReason(c.reason());
             case StateCommand.SeedEnd c ->
                     b.getSeedEndBuilder()
-                            .setSeed(StateValueCodec.uuid(c.seed()))
-                            .setEpochChange(StateValueCodec.epochChange(c.change()));
+                            .setSeed(uuid(c.seed()))
+                            .setEpochChange(epochChange(c.change()));
         }
         return b.build();
     }
@@ -209,7 +213,7 @@ final class CommandEntryCodec {
             var e = Entry.parseFrom(bytes);
             StateValueCodec.requireVersion("a log entry", e.getVersion(), CommandEntry.VERSION);
             return new CommandEntry(
-                    StateValueCodec.uuid(e.getOperation()),
+                    uuid(e.getOperation()),
                     StateValueCodec.epoch(e.getEpoch()),
                     e.getTimeMicros(),
                     readCommand(e));
@@ -227,19 +231,19 @@ final class CommandEntryCodec {
                             e.getPutResource().getExpectedVersion());
             case DELETE_RESOURCE ->
                     new StateCommand.DeleteResource(
-                            StateValueCodec.uuid(e.getDeleteResource().getId()),
+                            uuid(e.getDeleteResource().getId()),
                             e.getDeleteResource().getExpectedVersion());
             case JOB_OPENED ->
                     new StateCommand.JobOpened(
                             StateValueCodec.job(e.getJobOpened().getJob()),
                             e.getJobOpened().getKind(),
-                            StateValueCodec.uuid(e.getJobOpened().getClient()),
+                            uuid(e.getJobOpened().getClient()),
                             e.getJobOpened().getLevel(),
-                            StateValueCodec.optionalUuid(e.getJobOpened().getContinues()));
+                            optionalUuid(e.getJobOpened().getContinues()));
             case JOB_ENDED -> {
                 var c = e.getJobEnded();
                 yield new StateCommand.JobEnded(
-                        StateValueCodec.uuid(c.getJob()),
+                        uuid(c.getJob()),
                         JobState.ofWord(c.getState()),
                         c.hasRow()
                                 ? Optional.of(StateValueCodec.row(c.getRow()))
@@ -252,12 +256,11 @@ final class CommandEntryCodec {
                                 : Optional.empty());
             }
             case PROTECTED_MARK ->
-                    new StateCommand.ProtectedMark(
-                            StateValueCodec.uuid(e.getProtectedMark().getJob()));
+                    new StateCommand.ProtectedMark(uuid(e.getProtectedMark().getJob()));
             case PIECE_RECOVERED ->
                     new StateCommand.PieceRecovered(
                             StateValueCodec.jobRecord(e.getPieceRecovered().getJob()),
-                            StateValueCodec.uuid(e.getPieceRecovered().getFromLineage()));
+                            uuid(e.getPieceRecovered().getFromLineage()));
             case REPL_STATE_CHANGE ->
                     new StateCommand.ReplStateChange(
                             new ReplicationStatus(
@@ -265,7 +268,7 @@ final class CommandEntryCodec {
                                             e.getReplStateChange().getState()),
                                     e.getReplStateChange().getSinceMicros(),
                                     e.getReplStateChange().getLastProtectedIndex()));
-            case EPOCH_CHANGE -> StateValueCodec.epochChange(e.getEpochChange());
+            case EPOCH_CHANGE -> epochChange(e.getEpochChange());
             case SWITCH_PREPARE ->
                     new StateCommand.SwitchPrepare(
                             Site.ofWord(e.getSwitchPrepare().getTarget()),
@@ -277,8 +280,7 @@ final class CommandEntryCodec {
                 Map<UUID, String> clients = new TreeMap<>();
                 e.getSetSuspended()
                         .getClientsList()
-                        .forEach(s ->
-                                clients.put(StateValueCodec.uuid(s.getClient()), s.getReason()));
+                        .forEach(s -> clients.put(uuid(s.getClient()), s.getReason()));
                 yield new StateCommand.SetSuspended(clients);
             }
             case AUDIT_NOTE ->
@@ -295,47 +297,46 @@ final class CommandEntryCodec {
                             e.getDeedsNoted().getCarried());
             case SEED_BEGIN ->
                     new StateCommand.SeedBegin(
-                            StateValueCodec.uuid(e.getSeedBegin().getSeed()),
+                            uuid(e.getSeedBegin().getSeed()),
                             e.getSeedBegin().getTotalBytes(),
                             e.getSeedBegin().getSha256());
             case SEED_CHUNK ->
                     new StateCommand.SeedChunk(
-                            StateValueCodec.uuid(e.getSeedChunk().getSeed()),
+                            uuid(e.getSeedChunk().getSeed()),
                             e.getSeedChunk().getSequence(),
                             e.getSeedChunk().getData());
             case SEED_END ->
                     new StateCommand.SeedEnd(
-                            StateValueCodec.uuid(e.getSeedEnd().getSeed()),
-                            StateValueCodec.epochChange(e.getSeedEnd().getEpochChange()));
+                            uuid(e.getSeedEnd().getSeed()),
+                            epochChange(e.getSeedEnd().getEpochChange()));
             case REPORT_BEGIN ->
                     new StateCommand.ReportBegin(
                             e.getReportBegin().getMember(),
-                            StateValueCodec.uuid(e.getReportBegin().getReport()),
+                            uuid(e.getReportBegin().getReport()),
                             e.getReportBegin().getTotalBytes(),
                             e.getReportBegin().getSha256());
             case REPORT_CHUNK ->
                     new StateCommand.ReportChunk(
-                            StateValueCodec.uuid(e.getReportChunk().getReport()),
+                            uuid(e.getReportChunk().getReport()),
                             e.getReportChunk().getSequence(),
                             e.getReportChunk().getData());
-            case REPORT_END ->
-                    new StateCommand.ReportEnd(StateValueCodec.uuid(e.getReportEnd().getReport()));
+            case REPORT_END -> new StateCommand.ReportEnd(uuid(e.getReportEnd().getReport()));
             case REPORT_SIGNED ->
                     new StateCommand.ReportSigned(
-                            StateValueCodec.uuid(e.getReportSigned().getLineage()),
+                            uuid(e.getReportSigned().getLineage()),
                             e.getReportSigned().getWho(),
                             e.getReportSigned().getReason());
             case STORAGE_FAILOVER ->
                     new StateCommand.StorageFailover(
-                            StateValueCodec.endpoint(e.getStorageFailover().getStorage()),
+                            endpoint(e.getStorageFailover().getStorage()),
                             Site.ofWord(e.getStorageFailover().getServedAt()),
-                            StateValueCodec.uuids(e.getStorageFailover().getLostList()),
+                            uuids(e.getStorageFailover().getLostList()),
                             e.getStorageFailover().getWho(),
                             e.getStorageFailover().getReason());
             case STORAGE_FAILBACK ->
                     new StateCommand.StorageFailback(
-                            StateValueCodec.endpoint(e.getStorageFailback().getStorage()),
-                            StateValueCodec.uuids(e.getStorageFailback().getFoundList()),
+                            endpoint(e.getStorageFailback().getStorage()),
+                            uuids(e.getStorageFailback().getFoundList()),
                             e.getStorageFailback().getWho());
             case EXPIRE ->
                     new StateCommand.Expire(
@@ -349,34 +350,33 @@ final class CommandEntryCodec {
                             e.getEndLater().getPiecesList().stream()
                                     .map(StateValueCodec::expiring)
                                     .toList(),
-                            StateValueCodec.optionalUuid(e.getEndLater().getHold()),
+                            optionalUuid(e.getEndLater().getHold()),
                             e.getEndLater().getDueMicros(),
                             e.getEndLater().getWho(),
                             e.getEndLater().getReason());
             case TAKE_BACK ->
                     new StateCommand.TakeBack(
-                            StateValueCodec.uuids(e.getTakeBack().getIdsList()),
+                            uuids(e.getTakeBack().getIdsList()),
                             e.getTakeBack().getWho(),
                             e.getTakeBack().getReason());
             case EXPIRY_SETTLED ->
-                    new StateCommand.ExpirySettled(
-                            StateValueCodec.uuids(e.getExpirySettled().getPiecesList()));
+                    new StateCommand.ExpirySettled(uuids(e.getExpirySettled().getPiecesList()));
             case HOLD_ADD ->
                     new StateCommand.HoldAdd(
-                            StateValueCodec.uuid(e.getHoldAdd().getHold()),
-                            StateValueCodec.optionalUuid(e.getHoldAdd().getPiece()),
-                            StateValueCodec.optionalUuid(e.getHoldAdd().getClient()),
+                            uuid(e.getHoldAdd().getHold()),
+                            optionalUuid(e.getHoldAdd().getPiece()),
+                            optionalUuid(e.getHoldAdd().getClient()),
                             e.getHoldAdd().getWho(),
                             e.getHoldAdd().getReason());
             case HOLD_RELEASE ->
                     new StateCommand.HoldRelease(
-                            StateValueCodec.uuid(e.getHoldRelease().getHold()),
+                            uuid(e.getHoldRelease().getHold()),
                             e.getHoldRelease().getWho(),
                             e.getHoldRelease().getReason());
             case ALERT_TOLD -> {
                 var c = e.getAlertTold();
                 yield new StateCommand.AlertTold(
-                        StateValueCodec.uuid(c.getAlert()),
+                        uuid(c.getAlert()),
                         c.getMessages(),
                         StateValueCodec.epoch(c.getEpoch()),
                         c.getBegunList(),
@@ -384,14 +384,14 @@ final class CommandEntryCodec {
             }
             case GC_BEGIN ->
                     new StateCommand.GcBegin(
-                            StateValueCodec.uuid(e.getGcBegin().getRun()),
-                            StateValueCodec.endpoint(e.getGcBegin().getStorage()),
+                            uuid(e.getGcBegin().getRun()),
+                            endpoint(e.getGcBegin().getStorage()),
                             Site.ofWord(e.getGcBegin().getSite()),
                             GcRun.Work.ofWord(e.getGcBegin().getWork()),
                             e.getGcBegin().getNode());
             case GC_END ->
                     new StateCommand.GcEnd(
-                            StateValueCodec.uuid(e.getGcEnd().getRun()),
+                            uuid(e.getGcEnd().getRun()),
                             e.getGcEnd().getOutcome(),
                             e.getGcEnd().getReasonsList(),
                             e.getGcEnd().getFrames(),

@@ -3,7 +3,6 @@ package io.holdfast.replication.state;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.holdfast.replication.proto.cluster.v1.ReturnReport;
-import io.holdfast.standard.FormatException;
 import java.util.Optional;
 import java.util.TreeSet;
 
@@ -116,11 +115,7 @@ final class DivergenceCodec {
     }
 
     private static DivergentJob.Fate parseFate(String word) {
-        for (DivergentJob.Fate fate : DivergentJob.Fate.values()) {
-            if (fate.name().equals(word)) {
-                return fate;
-            }
-        }
-        throw new FormatException("fate of a job", word, 0, "RECOVERED, ABORTED, ...");
+        return StateValueCodec.constant(
+                DivergentJob.Fate.class, word, "fate of a job", "RECOVERED, ABORTED, ...");
     }
 }

@@ -170,7 +170,12 @@ public final class DivergenceDetector {
             if (!theirs.wasDone(entry.operation(), at.index()) || !seen.add(entry.operation())) {
                 continue;
             }
-            collectChanges(entry, at.index(), changes, jobs, notes);
+            NoteSink sink =
+                    (who, what, subject) ->
+                            notes.add(
+                                    new AuditRecord(
+                                            entry.timeMicros(), entry.epoch(), who, what, subject));
+            collectChanges(entry, at.index(), changes, jobs, sink);
         }
         Map<UUID, Resource> end = new TreeMap<>();
         theirs.resources().forEach(r -> end.put(r.resource().id(), r.resource()));
@@ -214,12 +219,16 @@ public final class DivergenceDetector {
         return ids;
     }
 
+    private interface NoteSink {
+        void add(String who, String what, String subject);
+    }
+
     private static void collectChanges(
             CommandEntry entry,
             long index,
             Map<UUID, List<DivergentResource.Change>> changes,
             Set<UUID> jobs,
-            List<AuditRecord> notes) {
+            NoteSink notes) {
         long time = entry.timeMicros();
         switch (entry.command()) {
             case StateCommand.PutResource c ->
@@ -233,103 +242,53 @@ public final class DivergenceDetector {
             case StateCommand.PieceRecovered c -> jobs.add(c.job().id());
             case StateCommand.PutMbr c ->
                     notes.add(
-                            new AuditRecord(
-                                    time,
-                                    entry.epoch(),
-                                    "system",
-                                    "changed the MBR to " + MbrFormat.toJson(c.mbr()).print(),
-                                    c.mbr().name()));
-            case StateCommand.AuditNote c ->
-                    notes.add(new AuditRecord(time, entry.epoch(), c.who(), c.what(), c.subject()));
+                            "system",
+                            "changed the MBR to " + MbrFormat.toJson(c.mbr()).print(),
+                            c.mbr().name());
+            case StateCommand.AuditNote c -> notes.add(c.who(), c.what(), c.subject());
             case StateCommand.StorageFailover c ->
                     notes.add(
-                            new AuditRecord(
-                                    time,
-                                    entry.epoch(),
-                                    c.who(),
-                                    "placed a lost storage at " + c.servedAt().word(),
-                                    c.storage().toString()));
+                            c.who(),
+                            "placed a lost storage at " + c.servedAt().word(),
+                            c.storage().toString());
             case StateCommand.StorageFailback c ->
-                    notes.add(
-                            new AuditRecord(
-                                    time,
-                                    entry.epoch(),
-                                    c.who(),
-                                    "brought a storage home",
-                                    c.storage().toString()));
-            case StateCommand.Expire c ->
-                    c.pieces()
-                            .forEach(one ->
-                                    notes.add(
-                                            new AuditRecord(
-                                                    time,
-                                                    entry.epoch(),
-                                                    c.who(),
-                                                    "expired a data piece"
-                                                            + c.onlyAt()
-                                                                    .map(s -> " at " + s.word())
-                                                                    .orElse("")
-                                                            + ": "
-                                                            + one.reason(),
-                                                    one.piece().toString())));
+                    notes.add(c.who(), "brought a storage home", c.storage().toString());
+            case StateCommand.Expire c -> {
+                String where = c.onlyAt().map(s -> " at " + s.word()).orElse("");
+                for (StateCommand.Expiring one : c.pieces()) {
+                    String what = "expired a data piece" + where + ": " + one.reason();
+                    notes.add(c.who(), what, one.piece().toString());
+                }
+            }
             case StateCommand.EndLater c ->
                     notes.add(
-                            new AuditRecord(
-                                    time,
-                                    entry.epoch(),
-                                    c.who(),
-                                    "was to end %s data pieces and %s holds: %s"
-                                            .formatted(
-                                                    c.pieces().size(),
-                                                    c.hold().stream().count(),
-                                                    c.reason()),
-                                    ""));
+                            c.who(),
+                            "was to end %s data pieces and %s holds: %s"
+                                    .formatted(
+                                            c.pieces().size(),
+                                            c.hold().stream().count(),
+                                            c.reason()),
+                            "");
             case StateCommand.TakeBack c ->
                     notes.add(
-                            new AuditRecord(
-                                    time,
-                                    entry.epoch(),
-                                    c.who(),
-                                    "took back the end of %s pieces and holds: %s"
-                                            .formatted(c.ids().size(), c.reason()),
-                                    ""));
+                            c.who(),
+                            "took back the end of %s pieces and holds: %s"
+                                    .formatted(c.ids().size(), c.reason()),
+                            "");
             case StateCommand.HoldAdd c ->
                     notes.add(
-                            new AuditRecord(
-                                    time,
-                                    entry.epoch(),
-                                    c.who(),
-                                    "held: " + c.reason(),
-                                    c.piece()
-                                            .map(id -> "piece " + id)
-                                            .orElseGet(
-                                                    () -> "client " + c.client().orElseThrow())));
+                            c.who(),
+                            "held: " + c.reason(),
+                            c.piece()
+                                    .map(id -> "piece " + id)
+                                    .orElseGet(() -> "client " + c.client().orElseThrow()));
             case StateCommand.HoldRelease c ->
-                    notes.add(
-                            new AuditRecord(
-                                    time,
-                                    entry.epoch(),
-                                    c.who(),
-                                    "released a hold: " + c.reason(),
-                                    c.hold().toString()));
+                    notes.add(c.who(), "released a hold: " + c.reason(), c.hold().toString());
             case StateCommand.AbandonSite c ->
-                    notes.add(
-                            new AuditRecord(
-                                    time,
-                                    entry.epoch(),
-                                    c.who(),
-                                    "abandoned a site: " + c.reason(),
-                                    c.site().word()));
-            case StateCommand.SetAutoFailover c ->
-                    notes.add(new AuditRecord(time, entry.epoch(), c.who(), c.auditText(), ""));
+                    notes.add(c.who(), "abandoned a site: " + c.reason(), c.site().word());
+            case StateCommand.SetAutoFailover c -> notes.add(c.who(), c.auditText(), "");
             case StateCommand.SetAckPolicy c ->
-                    notes.add(
-                            new AuditRecord(
-                                    time,
-                                    entry.epoch(),
-                                    c.who(),
-                                    "ack policy " + c.policy().word() + ": " + c.reason(),
-                                    ""));
+                    notes.add(c.who(), "ack policy " + c.policy().word() + ": " + c.reason(), "");
             case StateCommand.ExpirySettled _,
                     StateCommand.GcBegin _,
                     StateCommand.GcEnd _,

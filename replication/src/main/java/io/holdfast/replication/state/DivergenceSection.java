@@ -83,9 +83,7 @@ final class DivergenceSection extends ClusterStateSection {
         if (command.sequence() < parts.chunks().size()) {
             return new Done(0);
         }
-        if (command.sequence() > parts.chunks().size()
-                || command.data().size() > StateCommand.MAX_CHUNK_BYTES
-                || parts.receivedBytes() + command.data().size() > parts.totalBytes()) {
+        if (!parts.accepts(command.sequence(), command.data())) {
             return refused(
                     Code.CORRUPT,
                     "Refused piece %s of report %s: %s was expected, of %s bytes in all."

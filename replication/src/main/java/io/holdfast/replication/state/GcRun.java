@@ -2,7 +2,6 @@ package io.holdfast.replication.state;
 
 import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.Epoch;
-import io.holdfast.standard.FormatException;
 import io.holdfast.standard.Site;
 import java.util.List;
 import java.util.UUID;
@@ -43,12 +42,8 @@ public record GcRun(
         SWEEP;
 
         static Work ofWord(String word) {
-            for (Work work : values()) {
-                if (work.name().equals(word)) {
-                    return work;
-                }
-            }
-            throw new FormatException("garbage collection", word, 0, "MARK or SWEEP");
+            return StateValueCodec.constant(
+                    Work.class, word, "garbage collection", "MARK or SWEEP");
         }
     }
 

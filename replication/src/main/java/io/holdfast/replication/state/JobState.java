@@ -1,7 +1,5 @@
 package io.holdfast.replication.state;
 
-import io.holdfast.standard.FormatException;
-
 /** The lifecycle state of a job. */
 public enum JobState {
     /** Started; its outcome is not known. */
@@ -26,11 +24,7 @@ public enum JobState {
     }
 
     static JobState ofWord(String word) {
-        for (JobState state : values()) {
-            if (state.name().equals(word)) {
-                return state;
-            }
-        }
-        throw new FormatException("job state", word, 0, "OPEN, COMPLETE, FAILED, ...");
+        return StateValueCodec.constant(
+                JobState.class, word, "job state", "OPEN, COMPLETE, FAILED, ...");
     }
 }

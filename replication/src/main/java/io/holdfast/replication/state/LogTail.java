@@ -310,18 +310,7 @@ public final class LogTail {
 
     @Override
     public String toString() {
-        return "Tail{"
-                + lineage
-                + ", state at "
-                + appliedTerm
-                + ":"
-                + appliedIndex
-                + ", "
-                + entries.size()
-                + " entries to "
-                + lastTerm
-                + ":"
-                + lastIndex
-                + "}";
+        return "Tail{%s, state at %s:%s, %s entries to %s:%s}"
+                .formatted(lineage, appliedTerm, appliedIndex, entries.size(), lastTerm, lastIndex);
     }
 }

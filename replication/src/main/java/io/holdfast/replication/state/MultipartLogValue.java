@@ -14,8 +14,12 @@ record MultipartLogValue(UUID id, long totalBytes, ByteString sha256, List<ByteS
         chunks = List.copyOf(chunks);
     }
 
-    long receivedBytes() {
-        return chunks.stream().mapToLong(ByteString::size).sum();
+    /** Whether a chunk that is not yet here is the next one, and within the size limits. */
+    boolean accepts(int sequence, ByteString chunk) {
+        long receivedBytes = chunks.stream().mapToLong(ByteString::size).sum();
+        return sequence == chunks.size()
+                && chunk.size() <= StateCommand.MAX_CHUNK_BYTES
+                && receivedBytes + chunk.size() <= totalBytes;
     }
 
     MultipartLogValue withChunk(ByteString chunk) {

@@ -1,7 +1,5 @@
 package io.holdfast.replication.state;
 
-import io.holdfast.standard.FormatException;
-
 /**
  * The status of replication to the other site.
  *
@@ -21,13 +19,8 @@ public record ReplicationStatus(Mode mode, long sinceMicros, long lastProtectedI
         CATCHUP;
 
         static Mode ofWord(String word) {
-            for (Mode mode : values()) {
-                if (mode.name().equals(word)) {
-                    return mode;
-                }
-            }
-            throw new FormatException(
-                    "replication state", word, 0, "SYNC, ASYNC_WAIT, ASYNC or CATCHUP");
+            return StateValueCodec.constant(
+                    Mode.class, word, "replication state", "SYNC, ASYNC_WAIT, ASYNC or CATCHUP");
         }
     }
 }

@@ -288,15 +288,9 @@ final class ResourceSection extends ClusterStateSection {
                 .map(why ->
                         refused(
                                 Code.CONFLICT,
-                                "Refused: "
-                                        + resource.type().word()
-                                        + " '"
-                                        + resource.name()
-                                        + "' "
-                                        + what
-                                        + ": "
-                                        + why
-                                        + ".",
+                                "Refused: %s '%s' %s: %s."
+                                        .formatted(
+                                                resource.type().word(), resource.name(), what, why),
                                 resource.type() == Resource.Type.CLIENT
                                         ? "Retire it: holdfast client retire %s."
                                                 .formatted(resource.name())

@@ -202,28 +202,14 @@ final class RetentionSection extends ClusterStateSection {
             if (expiries.get(expiring.piece())
                     .filter(ExpiredPiece::isExpiredEverywhere)
                     .isEmpty()) {
-                next.add(
-                        new PendingExpiry(
-                                expiring.piece(),
-                                Optional.of(expiring),
-                                nowMicros,
-                                command.dueMicros(),
-                                command.who(),
-                                command.reason()));
+                next.add(pending(command, expiring.piece(), Optional.of(expiring), nowMicros));
             }
         }
         if (command.hold().isPresent()) {
             if (!holds.containsKey(command.hold().get())) {
                 return refuseUnknownHold(command.hold().get());
             }
-            next.add(
-                    new PendingExpiry(
-                            command.hold().get(),
-                            Optional.empty(),
-                            nowMicros,
-                            command.dueMicros(),
-                            command.who(),
-                            command.reason()));
+            next.add(pending(command, command.hold().get(), Optional.empty(), nowMicros));
         }
         next.removeIf(ending -> pendingExpiries.containsKey(ending.id()));
         if (pendingExpiries.size() + next.size() > ClusterState.MAX_PENDING_EXPIRIES) {
@@ -245,6 +231,15 @@ final class RetentionSection extends ClusterStateSection {
                     (ending.piece().isPresent() ? "piece " : "hold ") + ending.id());
         }
         return new Done(next.size());
+    }
+
+    private static PendingExpiry pending(
+            StateCommand.EndLater command,
+            UUID id,
+            Optional<StateCommand.Expiring> piece,
+            long nowMicros) {
+        return new PendingExpiry(
+                id, piece, nowMicros, command.dueMicros(), command.who(), command.reason());
     }
 
     CommandReply cancelPending(StateCommand.TakeBack command, long nowMicros) {

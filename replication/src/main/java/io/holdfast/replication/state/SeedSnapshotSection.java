@@ -53,9 +53,7 @@ final class SeedSnapshotSection extends ClusterStateSection {
         if (command.sequence() < seed.chunks().size()) {
             return new Done(0);
         }
-        if (command.sequence() > seed.chunks().size()
-                || command.data().size() > StateCommand.MAX_CHUNK_BYTES
-                || seed.receivedBytes() + command.data().size() > seed.totalBytes()) {
+        if (!seed.accepts(command.sequence(), command.data())) {
             return refused(
                     Code.CORRUPT,
                     "Refused piece %s of seed %s: %s was expected, of at most %s bytes and %s in all."

@@ -317,14 +317,15 @@ final class SiteSection extends ClusterStateSection {
                     "Refused: site " + command.target().word() + " is active already.",
                     "Nothing needs to be done.");
         }
+        PendingSwitchover requested =
+                new PendingSwitchover(
+                        command.target(),
+                        nowMicros,
+                        command.reason(),
+                        command.operator(),
+                        command.limitMillis());
         if (drain == null) {
-            pendingSwitchover =
-                    new PendingSwitchover(
-                            command.target(),
-                            nowMicros,
-                            command.reason(),
-                            command.operator(),
-                            command.limitMillis());
+            pendingSwitchover = requested;
             recordNote(
                     nowMicros,
                     command.operator(),
@@ -332,13 +333,7 @@ final class SiteSection extends ClusterStateSection {
                     command.target().word());
         } else if (command.limitMillis() > 0) {
             // A repeated prepare restarts the time limit.
-            pendingSwitchover =
-                    new PendingSwitchover(
-                            command.target(),
-                            nowMicros,
-                            command.reason(),
-                            command.operator(),
-                            command.limitMillis());
+            pendingSwitchover = requested;
         }
         return new Done(0);
     }

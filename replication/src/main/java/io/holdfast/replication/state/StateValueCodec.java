@@ -9,6 +9,7 @@ import io.holdfast.modeswitch.FailoverProfile;
 import io.holdfast.replication.proto.cluster.v1.ChangeKind;
 import io.holdfast.replication.proto.cluster.v1.Fork;
 import io.holdfast.replication.proto.cluster.v1.Reply;
+import io.holdfast.replication.proto.cluster.v1.Suspension;
 import io.holdfast.replication.proto.cluster.v1.Text;
 import io.holdfast.standard.CatalogRecord;
 import io.holdfast.standard.Chunking;
@@ -21,7 +22,7 @@ import io.holdfast.standard.Mbr;
 import io.holdfast.standard.NodeAddress;
 import io.holdfast.standard.Resource;
 import io.holdfast.standard.Site;
-import java.nio.ByteBuffer;
+import io.holdfast.transport.wire.WireCodec;
 import java.util.ArrayList;
 import java.util.EnumMap;
 import java.util.List;
@@ -50,19 +51,14 @@ final class StateValueCodec {
     // Basic values
 
     static ByteString uuid(UUID id) {
-        return ByteString.copyFrom(
-                ByteBuffer.allocate(16)
-                        .putLong(id.getMostSignificantBits())
-                        .putLong(id.getLeastSignificantBits())
-                        .flip());
+        return WireCodec.bytes(id);
     }
 
     static UUID uuid(ByteString bytes) {
         if (bytes.size() != 16) {
             throw new FormatException("UUID", bytes.size() + " bytes", 0, "16 bytes");
         }
-        ByteBuffer buffer = bytes.asReadOnlyByteBuffer();
-        return new UUID(buffer.getLong(), buffer.getLong());
+        return WireCodec.uuid(bytes, "UUID");
     }
 
     static Optional<UUID> optionalUuid(ByteString bytes) {
@@ -118,6 +114,16 @@ final class StateValueCodec {
         // Interned, because every resource repeats the same few keys.
         texts.forEach(t -> map.put(t.getKey().intern(), t.getValue()));
         return map;
+    }
+
+    /** Returns the constant of this name, or throws a {@link FormatException}. */
+    static <E extends Enum<E>> E constant(
+            Class<E> type, String word, String what, String expected) {
+        try {
+            return Enum.valueOf(type, word);
+        } catch (IllegalArgumentException e) {
+            throw new FormatException(what, word, 0, expected);
+        }
     }
 
     static void requireVersion(String what, int found, int supported) {
@@ -223,21 +229,21 @@ final class StateValueCodec {
 
     static Mbr mbr(io.holdfast.replication.proto.cluster.v1.Mbr p) {
         Map<Site, List<NodeAddress>> sites = new EnumMap<>(Site.class);
-        p.getSitesList()
-                .forEach(s ->
-                        sites.put(
-                                Site.ofCode(s.getSite()),
-                                s.getNodesList().stream()
-                                        .map(n ->
-                                                new NodeAddress(
-                                                        n.getId(),
-                                                        n.getHost(),
-                                                        n.getRestPort(),
-                                                        n.getRaftPort(),
-                                                        n.getSitePort(),
-                                                        Set.copyOf(n.getRolesList()),
-                                                        n.getFormerHostsList()))
-                                        .toList()));
+        for (var site : p.getSitesList()) {
+            sites.put(
+                    Site.ofCode(site.getSite()),
+                    site.getNodesList().stream()
+                            .map(n ->
+                                    new NodeAddress(
+                                            n.getId(),
+                                            n.getHost(),
+                                            n.getRestPort(),
+                                            n.getRaftPort(),
+                                            n.getSitePort(),
+                                            Set.copyOf(n.getRolesList()),
+                                            n.getFormerHostsList()))
+                            .toList());
+        }
         var c = p.getChunking();
         return new Mbr(
                 uuid(p.getCluster()),
@@ -251,7 +257,7 @@ final class StateValueCodec {
                 uuid(p.getLineage()),
                 new Chunking(c.getMin(), c.getAverage(), c.getMax(), c.getNormalization()),
                 p.getChanges() + 1,
-                Optional.of(p.getLeaving()).filter(word -> !word.isEmpty()).map(Site::ofWord));
+                optionalSite(p.getLeaving()));
     }
 
     static io.holdfast.replication.proto.cluster.v1.Resource resource(Resource r) {
@@ -548,23 +554,17 @@ final class StateValueCodec {
     }
 
     private static CommandReply.Code code(String word) {
-        for (CommandReply.Code code : CommandReply.Code.values()) {
-            if (code.name().equals(word)) {
-                return code;
-            }
-        }
-        throw new FormatException("refusal", word, 0, "STALE_EPOCH, NAME_TAKEN, ...");
+        return constant(CommandReply.Code.class, word, "refusal", "STALE_EPOCH, NAME_TAKEN, ...");
     }
 
     // Suspensions
 
-    static List<io.holdfast.replication.proto.cluster.v1.Suspension> suspensions(
-            Map<UUID, String> clients) {
-        List<io.holdfast.replication.proto.cluster.v1.Suspension> list = new ArrayList<>();
+    static List<Suspension> suspensions(Map<UUID, String> clients) {
+        List<Suspension> list = new ArrayList<>();
         new TreeMap<>(clients)
                 .forEach((id, why) ->
                         list.add(
-                                io.holdfast.replication.proto.cluster.v1.Suspension.newBuilder()
+                                Suspension.newBuilder()
                                         .setClient(uuid(id))
                                         .setReason(why)
                                         .build()));
