@@ -1,9 +1,8 @@
 package io.holdfast.catalog;
 
+import io.holdfast.common.DurableFile;
 import java.io.IOException;
-import java.nio.channels.FileChannel;
 import java.nio.file.Path;
-import java.nio.file.StandardOpenOption;
 import java.sql.Connection;
 import java.sql.DatabaseMetaData;
 import java.sql.ResultSet;
@@ -99,9 +98,7 @@ final class DurableCommitConfigCheck {
     private static void syncFolders(Path file) throws IOException {
         Path folder = file.toAbsolutePath().getParent();
         for (int level = 0; folder != null && level < 2; level++) {
-            try (FileChannel channel = FileChannel.open(folder, StandardOpenOption.READ)) {
-                channel.force(true);
-            }
+            DurableFile.syncFolder(folder);
             folder = folder.getParent();
         }
     }

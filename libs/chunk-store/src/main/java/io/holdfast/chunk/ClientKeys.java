@@ -1,5 +1,6 @@
 package io.holdfast.chunk;
 
+import io.holdfast.common.Checksums;
 import io.holdfast.standard.FormatException;
 import java.nio.ByteBuffer;
 import java.security.GeneralSecurityException;
@@ -9,7 +10,6 @@ import java.util.List;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.UUID;
-import java.util.zip.CRC32C;
 import javax.crypto.Mac;
 import javax.crypto.spec.SecretKeySpec;
 
@@ -243,7 +243,7 @@ public final class ClientKeys {
         if (version != VERSION) {
             throw new FormatException("client keys", "version " + version, 4, "version 2");
         }
-        if (in.getInt(bytes.length - 4) != crc(bytes, bytes.length - 4)) {
+        if (in.getInt(bytes.length - 4) != Checksums.crc32c(bytes, 0, bytes.length - 4)) {
             throw damaged(bytes, "a matching checksum");
         }
         UUID domain = new UUID(in.getLong(), in.getLong());
@@ -297,14 +297,8 @@ public final class ClientKeys {
         out.put(domainSecret).putInt(clientSecrets.size());
         clientSecrets.forEach((epoch, secret) -> out.putInt(epoch).put(secret));
         out.putShort((short) recoverySlot.length).put(recoverySlot);
-        out.putInt(crc(bytes, out.position()));
+        out.putInt(Checksums.crc32c(bytes, 0, out.position()));
         return bytes;
-    }
-
-    private static int crc(byte[] bytes, int length) {
-        CRC32C crc = new CRC32C();
-        crc.update(bytes, 0, length);
-        return (int) crc.getValue();
     }
 
     public UUID domain() {

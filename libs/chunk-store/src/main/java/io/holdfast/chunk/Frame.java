@@ -91,7 +91,11 @@ public final class Frame {
         if (version != VERSION) {
             throw corrupt("version " + version + " is unknown here; this program reads version 2");
         }
-        FrameKind kind = kind(in.get() & 0xff);
+        int code = in.get() & 0xff;
+        FrameKind kind = FrameKind.ofCode(code);
+        if (kind == null) {
+            throw corrupt("kind " + code + " is unknown here");
+        }
         if (in.getShort() != 0) {
             throw corrupt("reserved bytes are not zero");
         }
@@ -122,15 +126,6 @@ public final class Frame {
             in.position(in.position() + ChunkId.BYTES);
         }
         return new Header(kind, domain, children, headerBytes, length);
-    }
-
-    private static FrameKind kind(int code) throws StoreException.Corrupt {
-        for (FrameKind kind : FrameKind.values()) {
-            if (kind.code() == code) {
-                return kind;
-            }
-        }
-        throw corrupt("kind " + code + " is unknown here");
     }
 
     private static StoreException.Corrupt corrupt(String what) {

@@ -1,5 +1,7 @@
 package io.holdfast.chunk;
 
+import org.jspecify.annotations.Nullable;
+
 /** The type of a frame, stored as a code in its cleartext header. */
 public enum FrameKind {
     /** A chunk of file content. No children. */
@@ -17,5 +19,15 @@ public enum FrameKind {
 
     public int code() {
         return code;
+    }
+
+    /** Returns the kind that has this code, or null. */
+    public static @Nullable FrameKind ofCode(int code) {
+        for (FrameKind kind : values()) {
+            if (kind.code == code) {
+                return kind;
+            }
+        }
+        return null;
     }
 }

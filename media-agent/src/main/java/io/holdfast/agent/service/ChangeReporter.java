@@ -63,11 +63,7 @@ record ChangeReporter(ClientKeys keys, List<ChunkId> earlierHeaders, List<Baseli
                                 WireCodec.chunkId(baseline.getPieceHeader()),
                                 monitor::checkCancelled);
                 PieceReader newer =
-                        PieceReader.open(
-                                storage,
-                                header -> header.open(keys),
-                                monitor.committedPiece().orElseThrow(),
-                                monitor::checkCancelled)) {
+                        open(storage, monitor.committedPiece().orElseThrow(), monitor)) {
             return BaselineCheck.isUpToDate(
                     older, newer, baseline.getSource(), baseline.getAllowChanged());
         } catch (IOException | RuntimeException e) {
@@ -85,18 +81,8 @@ record ChangeReporter(ClientKeys keys, List<ChunkId> earlierHeaders, List<Baseli
         if (current == null || last == null) {
             return Optional.empty();
         }
-        try (PieceReader older =
-                        PieceReader.open(
-                                storage,
-                                header -> header.open(keys),
-                                last,
-                                monitor::checkCancelled);
-                PieceReader newer =
-                        PieceReader.open(
-                                storage,
-                                header -> header.open(keys),
-                                current,
-                                monitor::checkCancelled)) {
+        try (PieceReader older = open(storage, last, monitor);
+                PieceReader newer = open(storage, current, monitor)) {
             return Optional.of(
                     ChangeCounter.count(
                             older,
@@ -136,5 +122,11 @@ record ChangeReporter(ClientKeys keys, List<ChunkId> earlierHeaders, List<Baseli
         return !other.part()
                 && other.record().hasSameSources(current.record())
                 && !other.record().optional().containsKey(CatalogRecord.IMPORTED);
+    }
+
+    private PieceReader open(FrameSource storage, PieceHeader piece, JobMonitor monitor)
+            throws IOException {
+        return PieceReader.open(
+                storage, header -> header.open(keys), piece, monitor::checkCancelled);
     }
 }

@@ -4,6 +4,7 @@ import com.google.protobuf.InvalidProtocolBufferException;
 import io.holdfast.agent.proto.v1.JobEvent;
 import io.holdfast.agent.proto.v1.LogLine;
 import io.holdfast.agent.proto.v1.Outcome;
+import io.holdfast.common.Checksums;
 import io.holdfast.common.DurableFile;
 import io.holdfast.standard.EndReason;
 import java.io.ByteArrayInputStream;
@@ -22,7 +23,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
-import java.util.zip.CRC32C;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -116,13 +116,11 @@ public final class JobStateStore {
         }
         JobEvent.newBuilder().setOutcome(outcome).build().writeDelimitedTo(events);
         byte[] rest = events.toByteArray();
-        CRC32C crc = new CRC32C();
-        crc.update(rest);
         DurableFile.write(
                 file(job, OUTCOME_SUFFIX),
                 ByteBuffer.allocate(12 + rest.length)
                         .putLong(MAGIC)
-                        .putInt((int) crc.getValue())
+                        .putInt(Checksums.crc32c(rest, 0, rest.length))
                         .put(rest)
                         .array());
         Files.deleteIfExists(file(job, RUNNING_SUFFIX));
@@ -157,9 +155,7 @@ public final class JobStateStore {
             throw new InvalidProtocolBufferException("not a job's outcome of this version");
         }
         byte[] rest = Arrays.copyOfRange(bytes, 12, bytes.length);
-        CRC32C crc = new CRC32C();
-        crc.update(rest);
-        if (ByteBuffer.wrap(bytes).getInt(8) != (int) crc.getValue()) {
+        if (ByteBuffer.wrap(bytes).getInt(8) != Checksums.crc32c(rest, 0, rest.length)) {
             throw new InvalidProtocolBufferException("checksum");
         }
         ByteArrayInputStream in = new ByteArrayInputStream(rest);

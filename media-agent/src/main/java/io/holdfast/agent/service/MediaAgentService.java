@@ -62,6 +62,7 @@ import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.Epoch;
 import io.holdfast.standard.Identifier;
 import io.holdfast.standard.WalSource;
+import io.holdfast.storage.client.StorageTarget;
 import io.holdfast.transport.auth.JobTickets;
 import io.holdfast.transport.auth.RequestContextCheck;
 import io.holdfast.transport.epoch.EpochGuard;
@@ -228,16 +229,12 @@ public final class MediaAgentService extends MediaAgentGrpc.MediaAgentImplBase
                     contextCheck.acceptStale(request.getContext());
                     PeerIdentity.requireCallerRole(ROLES, "who an agent is");
                     DescribeReply.Builder agent = DescribeReply.newBuilder();
-                    List.of("READ", "WRITE", "LIST")
-                            .forEach(name ->
-                                    agent.addMethodsBuilder()
-                                            .setName(name)
-                                            .setVersion(options.version()));
-                    methods.all()
-                            .forEach(one ->
-                                    agent.addMethodsBuilder()
-                                            .setName(one.name())
-                                            .setVersion(one.version()));
+                    for (String name : List.of("READ", "WRITE", "LIST")) {
+                        agent.addMethodsBuilder().setName(name).setVersion(options.version());
+                    }
+                    for (Method one : methods.all()) {
+                        agent.addMethodsBuilder().setName(one.name()).setVersion(one.version());
+                    }
                     return agent.setCluster(WireCodec.bytes(options.identity().cluster()))
                             .setRole(options.identity().role())
                             .setId(options.identity().id())
@@ -468,12 +465,12 @@ public final class MediaAgentService extends MediaAgentGrpc.MediaAgentImplBase
         Epoch epoch;
         PieceKey key = taskFactory.pieceKey(order.hasGrant(), order.getGrant());
         ChunkId header;
+        TicketBody ticket;
         UUID job;
-
         try {
             PeerIdentity.requireCallerRole(ROLES, "listing a backup");
             epoch = contextCheck.accept(order.getContext()).epoch();
-            TicketBody ticket = JobTickets.parseUnverified(order.getTicket());
+            ticket = JobTickets.parseUnverified(order.getTicket());
             job = WireCodec.uuid(ticket.getJob(), "job id");
 
             Identifier input = Identifier.parse(order.getInput());
@@ -484,31 +481,25 @@ public final class MediaAgentService extends MediaAgentGrpc.MediaAgentImplBase
             entries.onError(RpcErrors.fromHandler(e));
             return;
         }
-        Thread.ofVirtual()
-                .name("list-" + job)
-                .start(() -> {
+        StreamedAnswer<ListEntry> listing =
+                (_, monitor, each) -> {
+                    StorageTarget target = taskFactory.storageTarget(storage, ticket, epoch);
                     try (RemoteStorage session =
                             RemoteStorage.open(
-                                    taskFactory.storageTarget(
-                                            storage,
-                                            JobTickets.parseUnverified(order.getTicket()),
-                                            epoch),
+                                    target,
                                     job,
                                     order.getInput(),
                                     Purpose.RESTORE,
                                     order.getTicket())) {
-                        Consumer<ListEntry> each = entry -> sendEntry(stream, entry);
                         if (order.hasGrant()) {
-                            childRunner.list(order, key, session, stream.monitor, each);
+                            childRunner.list(order, key, session, monitor, each);
                         } else {
                             new PieceListingJob(key, session, each)
                                     .run(header, order.getPath(), order.getRecursive());
                         }
-                        stream.complete();
-                    } catch (IOException | RuntimeException e) {
-                        stream.fail(toRpcError(e));
                     }
-                });
+                };
+        Thread.ofVirtual().name("list-" + job).start(() -> send(listing, epoch, stream));
     }
 
     @Override

@@ -1,12 +1,12 @@
 package io.holdfast.replication.raft;
 
+import io.holdfast.common.Checksums;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.Optional;
-import java.util.zip.CRC32C;
 import org.apache.ratis.server.protocol.TermIndex;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -77,9 +77,7 @@ final class AppliedIndexFile implements AutoCloseable {
     }
 
     private int checksum() {
-        CRC32C crc = new CRC32C();
-        crc.update(buffer.array(), 0, FILE_BYTES - Integer.BYTES);
-        return (int) crc.getValue();
+        return Checksums.crc32c(buffer.array(), 0, FILE_BYTES - Integer.BYTES);
     }
 
     @Override

@@ -1,16 +1,15 @@
 package io.holdfast.replication.ship;
 
 import io.holdfast.chunk.LogPosition;
+import io.holdfast.common.Checksums;
 import io.holdfast.common.DurableFile;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.HexFormat;
 import java.util.UUID;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import java.util.zip.CRC32C;
 
 /**
  * The persisted replication position, one file per pair of store incarnations. Only an optimization, since the peer reports what it
@@ -56,7 +55,8 @@ final class ShipCursor {
         }
         Matcher matcher = CONTENT_PATTERN.matcher(text);
         if (!matcher.matches()
-                || !checksum(text.substring(0, text.indexOf("crc32c "))).equals(matcher.group(3))) {
+                || !Checksums.crc32cHex(text.substring(0, text.indexOf("crc32c ")))
+                        .equals(matcher.group(3))) {
             return LogPosition.START;
         }
         return new LogPosition(Long.parseLong(matcher.group(1)), Long.parseLong(matcher.group(2)));
@@ -72,12 +72,7 @@ final class ShipCursor {
         String body = "holdfast-ship-cursor 1\nposition " + position + "\n";
         DurableFile.write(
                 file,
-                (body + "crc32c " + checksum(body) + "\n").getBytes(StandardCharsets.ISO_8859_1));
-    }
-
-    private static String checksum(String body) {
-        CRC32C crc = new CRC32C();
-        crc.update(body.getBytes(StandardCharsets.ISO_8859_1));
-        return HexFormat.of().toHexDigits((int) crc.getValue());
+                (body + "crc32c " + Checksums.crc32cHex(body) + "\n")
+                        .getBytes(StandardCharsets.ISO_8859_1));
     }
 }

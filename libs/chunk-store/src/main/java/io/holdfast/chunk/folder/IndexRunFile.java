@@ -1,6 +1,7 @@
 package io.holdfast.chunk.folder;
 
 import io.holdfast.chunk.FrameKind;
+import io.holdfast.common.Checksums;
 import java.io.Closeable;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
@@ -101,7 +102,7 @@ final class IndexRunFile implements FrameIndexTable {
         byte[] bytes =
                 file.sequential().asSlice(end - length, length).toArray(ValueLayout.JAVA_BYTE);
         int crc = file.randomAccess().get(INT, end + 4);
-        require(PackFormat.crc(bytes, 0, length) == crc, "its summary is damaged");
+        require(Checksums.crc32c(bytes, 0, length) == crc, "its summary is damaged");
         this.summary = parseSummary(ByteBuffer.wrap(bytes));
         long rows = summary.packs.stream().mapToLong(Listing::frames).sum();
         this.salt = summary.salt;
@@ -379,7 +380,7 @@ final class IndexRunFile implements FrameIndexTable {
                 out.putLong(one.packBytes).putLong(one.fileBytes).putLong(one.digest);
             }
             out.putInt(pieces.length).put(pieces).putInt(damaged.length).put(damaged);
-            return out.putInt(length).putInt(PackFormat.crc(out.array(), 0, length)).array();
+            return out.putInt(length).putInt(Checksums.crc32c(out.array(), 0, length)).array();
         }
 
         private ByteBuffer bufferWithSpace() throws IOException {

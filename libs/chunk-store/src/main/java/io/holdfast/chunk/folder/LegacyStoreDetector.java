@@ -2,6 +2,7 @@ package io.holdfast.chunk.folder;
 
 import io.holdfast.chunk.LegacyFormatMessage;
 import io.holdfast.chunk.StoreException;
+import io.holdfast.common.Checksums;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.ByteBuffer;
@@ -39,7 +40,7 @@ public final class LegacyStoreDetector {
             int crcAt = PackFormat.HEADER_BYTES - Integer.BYTES;
             return bytes.length == PackFormat.HEADER_BYTES
                     && header.getLong(0) == LEGACY_PACK_PREFIX
-                    && header.getInt(crcAt) == PackFormat.crc(bytes, 0, crcAt);
+                    && header.getInt(crcAt) == Checksums.crc32c(bytes, 0, crcAt);
         }
     }
 }

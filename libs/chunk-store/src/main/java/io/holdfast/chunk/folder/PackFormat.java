@@ -3,6 +3,7 @@ package io.holdfast.chunk.folder;
 import io.holdfast.chunk.ChunkId;
 import io.holdfast.chunk.Frame;
 import io.holdfast.chunk.StoreException;
+import io.holdfast.common.Checksums;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
@@ -14,7 +15,6 @@ import java.util.SortedSet;
 import java.util.TreeSet;
 import java.util.UUID;
 import java.util.stream.Stream;
-import java.util.zip.CRC32C;
 
 /**
  * The bytes of a pack file {@code packs/0000000001.pack}: a header, then records, each a record
@@ -106,7 +106,7 @@ final class PackFormat {
         out.putLong(incarnation.getMostSignificantBits());
         out.putLong(incarnation.getLeastSignificantBits());
         out.putLong(sequence).putInt(stamp);
-        out.putInt(HEADER_BYTES - 4, crc(header, 0, HEADER_BYTES - 4));
+        out.putInt(HEADER_BYTES - 4, Checksums.crc32c(header, 0, HEADER_BYTES - 4));
         return header;
     }
 
@@ -121,7 +121,7 @@ final class PackFormat {
         ByteBuffer in = ByteBuffer.wrap(bytes);
         if (bytes.length < HEADER_BYTES
                 || in.getInt(0) != MAGIC
-                || in.getInt(HEADER_BYTES - 4) != crc(bytes, 0, HEADER_BYTES - 4)) {
+                || in.getInt(HEADER_BYTES - 4) != Checksums.crc32c(bytes, 0, HEADER_BYTES - 4)) {
             return Optional.empty();
         }
         int version = in.getInt(4);
@@ -137,7 +137,7 @@ final class PackFormat {
     static void writeRecord(byte[] target, int frameBytes, ChunkId id, int stamp) {
         ByteBuffer out = ByteBuffer.wrap(target);
         out.putInt(RECORD_MAGIC).putInt(frameBytes).put(id.bytes()).putInt(stamp);
-        out.putInt(crc(target, 0, RECORD_HEADER_BYTES - 4));
+        out.putInt(Checksums.crc32c(target, 0, RECORD_HEADER_BYTES - 4));
     }
 
     /** Returns the frame length from the record header at {@code offset}, or -1 if the header is damaged. */
@@ -148,7 +148,7 @@ final class PackFormat {
                         && frameBytes > 0
                         && frameBytes <= Frame.MAX_BYTES
                         && in.getInt(offset + RECORD_HEADER_BYTES - 4)
-                                == crc(bytes, offset, RECORD_HEADER_BYTES - 4)
+                                == Checksums.crc32c(bytes, offset, RECORD_HEADER_BYTES - 4)
                 ? frameBytes
                 : -1;
     }
@@ -161,11 +161,5 @@ final class PackFormat {
     /** Reads the frame id of an intact record header. */
     static ChunkId id(byte[] record) {
         return ChunkId.of(record, 8, ChunkId.BYTES);
-    }
-
-    static int crc(byte[] bytes, int offset, int length) {
-        CRC32C crc = new CRC32C();
-        crc.update(bytes, offset, length);
-        return (int) crc.getValue();
     }
 }

@@ -105,14 +105,14 @@ final class PackIndexFile {
         Entry[] entries = new Entry[count];
         for (int i = 0; i < count; i++) {
             int at = HEADER_BYTES + ENTRY_BYTES * i;
-            Optional<FrameKind> kind = kind(bytes[at + 40]);
-            if (kind.isEmpty()) {
+            FrameKind kind = FrameKind.ofCode(bytes[at + 40]);
+            if (kind == null) {
                 return Optional.empty();
             }
             entries[i] =
                     new Entry(
                             ChunkId.of(bytes, at, ChunkId.BYTES),
-                            kind.get(),
+                            kind,
                             in.getInt(at + 32),
                             in.getInt(at + 36),
                             (bytes[at + 41] & DAMAGED_FLAG) != 0);
@@ -125,15 +125,6 @@ final class PackIndexFile {
         return index.length < Long.BYTES
                 ? 0
                 : ByteBuffer.wrap(index).getLong(index.length - Long.BYTES);
-    }
-
-    private static Optional<FrameKind> kind(int code) {
-        for (FrameKind kind : FrameKind.values()) {
-            if (kind.code() == code) {
-                return Optional.of(kind);
-            }
-        }
-        return Optional.empty();
     }
 
     /** Returns the ranges of the pack header and of the records of the given kinds; empty if the index is damaged. */

@@ -10,6 +10,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.holdfast.chunk.ChunkSealer;
 import io.holdfast.chunk.Samples;
 import io.holdfast.chunk.StoreException;
+import io.holdfast.common.Checksums;
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.io.UncheckedIOException;
@@ -141,7 +142,7 @@ class IndexRunsTest {
         for (int at = first; at < first + length; at++) {
             byte[] odd = whole.clone();
             odd[at] ^= (byte) 0x81;
-            ByteBuffer.wrap(odd).putInt(odd.length - 4, PackFormat.crc(odd, first, length));
+            ByteBuffer.wrap(odd).putInt(odd.length - 4, Checksums.crc32c(odd, first, length));
             Files.write(run, odd);
             try (FolderChunkStore store = open(tiny)) {
                 assertFalse(store.holds(id(-1)));

@@ -228,18 +228,14 @@ public final class PieceReader implements AutoCloseable {
     /** Returns the message if the exception means that a single chunk is missing or corrupt; otherwise null. */
     public static @Nullable String damage(IOException e) {
         return switch (e) {
-            case StoreException.Corrupt corrupt -> message(corrupt);
-            case StoreException.Missing missing -> message(missing);
+            case StoreException.Corrupt corrupt -> ErrorText.of(corrupt);
+            case StoreException.Missing missing -> ErrorText.of(missing);
             case RemoteException.Refused refused
                     when refused.code() == ErrorDetail.Code.NOT_FOUND
                             || refused.code() == ErrorDetail.Code.CORRUPT ->
-                    message(refused);
+                    ErrorText.of(refused);
             default -> null;
         };
-    }
-
-    private static String message(Exception e) {
-        return ErrorText.of(e);
     }
 
     @Override

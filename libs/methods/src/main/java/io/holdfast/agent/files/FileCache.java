@@ -6,6 +6,7 @@ import io.holdfast.agent.piece.KnownChunk;
 import io.holdfast.chunk.ChunkId;
 import io.holdfast.chunk.ManifestEntry.Hole;
 import io.holdfast.chunk.Reference;
+import io.holdfast.common.DurableFile;
 import io.holdfast.common.ErrorText;
 import io.holdfast.standard.Chunking;
 import java.io.BufferedOutputStream;
@@ -606,7 +607,7 @@ public final class FileCache implements Closeable {
             file.force(true);
             file.close();
             Files.move(temporary, path, StandardCopyOption.ATOMIC_MOVE);
-            syncParent(path);
+            DurableFile.syncParent(path);
         }
 
         /** Drops what was written, unless it was committed. */
@@ -618,16 +619,6 @@ public final class FileCache implements Closeable {
                 Files.deleteIfExists(temporary);
             } catch (IOException e) {
                 throw new UncheckedIOException(e);
-            }
-        }
-    }
-
-    /** Makes the names in a file's folder durable. */
-    static void syncParent(Path file) throws IOException {
-        Path folder = file.toAbsolutePath().getParent();
-        if (folder != null) {
-            try (FileChannel channel = FileChannel.open(folder, StandardOpenOption.READ)) {
-                channel.force(true);
             }
         }
     }

@@ -1,5 +1,6 @@
 package io.holdfast.agent.files;
 
+import com.google.common.primitives.Bytes;
 import io.holdfast.agent.piece.JobFailed;
 import io.holdfast.agent.piece.JobMonitor;
 import io.holdfast.agent.piece.PieceReader;
@@ -357,7 +358,7 @@ final class FileContentWriter implements AutoCloseable {
         String kept = "nothing of it is kept";
         if (output != null && output.task == file) {
             byte[] aside =
-                    concat(
+                    Bytes.concat(
                             RestoreFolderManager.fileName(file.path()),
                             RestoreFolderManager.utf8(DAMAGED_SUFFIX));
             try {
@@ -409,12 +410,6 @@ final class FileContentWriter implements AutoCloseable {
         discardIncomplete();
         folders.close();
         fetcher.close();
-    }
-
-    private static byte[] concat(byte[] a, byte[] b) {
-        byte[] both = Arrays.copyOf(a, a.length + b.length);
-        System.arraycopy(b, 0, both, a.length, b.length);
-        return both;
     }
 
     static boolean isZero(byte[] bytes, int from, int to) {

@@ -47,25 +47,16 @@ public final class ParsedPutRequest {
     private final int frameCount;
     private final BufferPool pool;
 
-    private ParsedPutRequest(
-            @Nullable RequestContext context,
-            ByteString session,
-            long sequence,
-            long askBytes,
-            byte[] buffer,
-            int[] frameEnds,
-            int frameCount,
-            String parseError,
-            BufferPool pool) {
-        this.context = context;
-        this.session = session;
-        this.sequence = sequence;
-        this.askBytes = askBytes;
-        this.buffer = buffer;
-        this.frameEnds = frameEnds;
-        this.frameCount = frameCount;
+    private ParsedPutRequest(Reader parsed, String parseError) {
+        this.context = parsed.context;
+        this.session = parsed.session;
+        this.sequence = parsed.sequence;
+        this.askBytes = parsed.askBytes;
+        this.buffer = parsed.buffer;
+        this.frameEnds = parsed.frameEnds;
+        this.frameCount = parsed.frameCount;
+        this.pool = parsed.pool;
         this.parseError = parseError;
-        this.pool = pool;
     }
 
     public int frameCount() {
@@ -138,24 +129,11 @@ public final class ParsedPutRequest {
                         tag = ProtoStreamReader.readTag(stream)) {
                     readField(tag >>> 3, tag & 7, stream);
                 }
-                return build("");
+                return new ParsedPutRequest(this, "");
             } catch (IOException e) {
                 frameCount = 0;
-                return build(String.valueOf(e.getMessage()));
+                return new ParsedPutRequest(this, String.valueOf(e.getMessage()));
             }
-        }
-
-        private ParsedPutRequest build(String parseError) {
-            return new ParsedPutRequest(
-                    context,
-                    session,
-                    sequence,
-                    askBytes,
-                    buffer,
-                    frameEnds,
-                    frameCount,
-                    parseError,
-                    pool);
         }
 
         private void readField(int field, int type, InputStream stream) throws IOException {

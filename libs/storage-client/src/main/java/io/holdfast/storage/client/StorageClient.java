@@ -383,12 +383,11 @@ public final class StorageClient implements StorageTarget {
     }
 
     private static FrameKind kind(int code) {
-        for (FrameKind kind : FrameKind.values()) {
-            if (kind.code() == code) {
-                return kind;
-            }
+        FrameKind kind = FrameKind.ofCode(code);
+        if (kind == null) {
+            throw new FormatException("frame kind", Integer.toString(code), 0, "1, 2 or 3");
         }
-        throw new FormatException("frame kind", Integer.toString(code), 0, "1, 2 or 3");
+        return kind;
     }
 
     @Override

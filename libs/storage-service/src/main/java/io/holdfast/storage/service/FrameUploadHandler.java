@@ -3,7 +3,6 @@ package io.holdfast.storage.service;
 import io.grpc.StatusRuntimeException;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
-import io.holdfast.agent.proto.v1.OpenSessionRequest.Purpose;
 import io.holdfast.agent.proto.v1.PutReply;
 import io.holdfast.chunk.ChunkStore;
 import io.holdfast.chunk.Frame;
@@ -19,7 +18,6 @@ import io.holdfast.transport.wire.RpcErrors;
 import io.holdfast.transport.wire.WireCodec;
 import java.io.IOException;
 import java.util.Optional;
-import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.ReentrantLock;
@@ -50,8 +48,6 @@ final class FrameUploadHandler implements StreamObserver<ParsedPutRequest> {
 
     /** The interval of heartbeats to a sender that waits for a grant. */
     private static final long HEARTBEAT_SECONDS = 10;
-
-    private static final Set<Purpose> PURPOSES = Set.of(Purpose.BACKUP, Purpose.REPLICATE);
 
     private final ChunkStore store;
     private final RequestContextCheck contextCheck;
@@ -340,7 +336,8 @@ final class FrameUploadHandler implements StreamObserver<ParsedPutRequest> {
                     "Send context and session in the first message");
         }
         contextCheck.acceptStale(frames.context);
-        StorageSessionRegistry.Use begun = sessions.use(frames.session, peer, PURPOSES);
+        StorageSessionRegistry.Use begun =
+                sessions.use(frames.session, peer, StorageService.WRITE_PURPOSES);
         try {
             budget.acquire(Kind.WRITE_STREAMS, streamSlots(begun));
         } catch (RuntimeException e) {

@@ -498,10 +498,7 @@ public final class CertificateAuthority {
             throw new IllegalArgumentException(
                     "Cannot certify " + identity + " with hosts " + hosts, e);
         }
-        List<X509Certificate> issued = new ArrayList<>();
-        issued.add(sign(builder, publicKey, certificate().getPublicKey(), key));
-        issued.addAll(chain);
-        return List.copyOf(issued);
+        return prependToChain(sign(builder, publicKey, certificate().getPublicKey(), key));
     }
 
     /** Generates a key pair and certifies it. */

@@ -1,5 +1,6 @@
 package io.holdfast.transport.auth;
 
+import com.google.common.primitives.Bytes;
 import io.holdfast.chunk.Argon2id;
 import io.holdfast.chunk.Keyring;
 import io.holdfast.chunk.PassphraseSpellings;
@@ -135,10 +136,7 @@ public final class EncryptedKeyFile {
                         .array();
         byte[] plain = key.getEncoded();
         try {
-            byte[] sealed = cipher(Cipher.ENCRYPT_MODE, head, passphrase).doFinal(plain);
-            byte[] all = Arrays.copyOf(head, head.length + sealed.length);
-            System.arraycopy(sealed, 0, all, head.length, sealed.length);
-            return all;
+            return Bytes.concat(head, cipher(Cipher.ENCRYPT_MODE, head, passphrase).doFinal(plain));
         } catch (GeneralSecurityException e) {
             throw new IllegalStateException("This JDK lacks AES-GCM", e);
         } finally {

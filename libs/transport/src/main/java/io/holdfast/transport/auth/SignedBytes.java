@@ -3,14 +3,13 @@ package io.holdfast.transport.auth;
 import com.google.protobuf.ByteString;
 import io.holdfast.standard.Permission;
 import io.holdfast.standard.Rights;
+import io.holdfast.transport.pki.CertificateChainParser;
 import io.holdfast.transport.tls.CertifiedRights;
 import io.holdfast.transport.tls.PeerIdentity;
 import io.holdfast.transport.tls.TlsMaterial;
-import java.io.ByteArrayInputStream;
 import java.security.GeneralSecurityException;
 import java.security.Signature;
 import java.security.cert.CertificateException;
-import java.security.cert.CertificateFactory;
 import java.security.cert.X509Certificate;
 import java.util.ArrayList;
 import java.util.List;
@@ -79,13 +78,9 @@ public record SignedBytes(ByteString signature, List<ByteString> chain) {
             throw new CertificateException("it shows " + chain.size() + " certificates");
         }
         TlsMaterial.requireSmallChain(chain.stream().mapToLong(ByteString::size).sum());
-        CertificateFactory factory = CertificateFactory.getInstance("X.509");
         List<X509Certificate> certificates = new ArrayList<>();
         for (ByteString certificate : chain) {
-            certificates.add(
-                    (X509Certificate)
-                            factory.generateCertificate(
-                                    new ByteArrayInputStream(certificate.toByteArray())));
+            certificates.add(CertificateChainParser.parse(certificate.toByteArray()));
         }
         PeerIdentity signer = verifier.verifyPeer(certificates);
         // Grants need restore permission for some client or group; for statements, the caller
@@ -116,10 +111,7 @@ public record SignedBytes(ByteString signature, List<ByteString> chain) {
     public void requireAdministrator(String purpose, ByteString bytes, TlsMaterial verifier)
             throws GeneralSecurityException {
         PeerIdentity signer = verify(purpose, bytes, verifier);
-        X509Certificate certificate =
-                (X509Certificate)
-                        CertificateFactory.getInstance("X.509")
-                                .generateCertificate(chain.getFirst().newInput());
+        X509Certificate certificate = CertificateChainParser.parse(chain.getFirst().toByteArray());
         if (!signer.role().equals(PeerIdentity.OPERATOR)
                 || !CertifiedRights.of(certificate).may(Permission.ADMINISTER)) {
             throw new CertificateException(signer + " has signed it, who is not an administrator");

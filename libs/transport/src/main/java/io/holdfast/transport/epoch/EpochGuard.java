@@ -1,5 +1,6 @@
 package io.holdfast.transport.epoch;
 
+import io.holdfast.common.Checksums;
 import io.holdfast.common.DurableFile;
 import io.holdfast.standard.Epoch;
 import io.holdfast.standard.FormatException;
@@ -8,10 +9,8 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
-import java.util.HexFormat;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import java.util.zip.CRC32C;
 
 /**
  * Persists the highest epoch that this process has accepted or promised, for fencing. It never falls, also across crashes and power
@@ -151,7 +150,7 @@ public final class EpochGuard {
                             : "is truncated or damaged (" + bytes.length + " bytes)");
         }
         String body = text.substring(0, text.indexOf("crc32c "));
-        if (!checksum(body).equals(matcher.group(2))) {
+        if (!Checksums.crc32cHex(body).equals(matcher.group(2))) {
             throw unusableFile(file, "is damaged: its checksum does not match");
         }
         try {
@@ -176,7 +175,8 @@ public final class EpochGuard {
     private static void write(Path file, Epoch epoch) throws IOException {
         String body = "holdfast-epoch 1\nmax " + epoch + "\n";
         byte[] bytes =
-                (body + "crc32c " + checksum(body) + "\n").getBytes(StandardCharsets.ISO_8859_1);
+                (body + "crc32c " + Checksums.crc32cHex(body) + "\n")
+                        .getBytes(StandardCharsets.ISO_8859_1);
         DurableFile.write(file, bytes);
     }
 
@@ -186,11 +186,5 @@ public final class EpochGuard {
             throw new IllegalArgumentException("Epoch file " + file + " has no folder");
         }
         return parent;
-    }
-
-    private static String checksum(String body) {
-        CRC32C crc = new CRC32C();
-        crc.update(body.getBytes(StandardCharsets.ISO_8859_1));
-        return HexFormat.of().toHexDigits((int) crc.getValue());
     }
 }

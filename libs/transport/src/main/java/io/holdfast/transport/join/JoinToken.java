@@ -1,5 +1,6 @@
 package io.holdfast.transport.join;
 
+import com.google.common.primitives.Bytes;
 import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.FormatException;
 import io.holdfast.standard.Json;
@@ -167,12 +168,7 @@ public final class JoinToken {
             byte[] sealed =
                     cipher(Cipher.ENCRYPT_MODE, nonce)
                             .doFinal(payload.print().getBytes(StandardCharsets.UTF_8));
-            return Base64.getEncoder()
-                    .encodeToString(
-                            ByteBuffer.allocate(NONCE_BYTES + sealed.length)
-                                    .put(nonce)
-                                    .put(sealed)
-                                    .array());
+            return Base64.getEncoder().encodeToString(Bytes.concat(nonce, sealed));
         } catch (GeneralSecurityException e) {
             throw new IllegalStateException("This JDK lacks AES-GCM", e);
         }

@@ -33,12 +33,14 @@ public final class CertificateChainParser {
         }
         List<X509Certificate> certificates = new ArrayList<>();
         for (ByteString der : chain) {
-            certificates.add(
-                    (X509Certificate)
-                            CertificateFactory.getInstance("X.509")
-                                    .generateCertificate(
-                                            new ByteArrayInputStream(der.toByteArray())));
+            certificates.add(parse(der.toByteArray()));
         }
         return List.copyOf(certificates);
+    }
+
+    /** Parses one DER certificate. The caller bounds its size. */
+    public static X509Certificate parse(byte[] der) throws CertificateException {
+        CertificateFactory factory = CertificateFactory.getInstance("X.509");
+        return (X509Certificate) factory.generateCertificate(new ByteArrayInputStream(der));
     }
 }

@@ -63,7 +63,7 @@ public final class GrpcServerHost implements AutoCloseable {
 
         /** Adds a service for peers of any role except {@code rehearsal}. */
         public Builder service(BindableService service) {
-            return service(service, GrpcTls.ANY_ROLE);
+            return service(service, PeerIdentity.PRODUCTION_ROLES);
         }
 
         /** Adds a service for peers with one of these roles. */

@@ -114,15 +114,6 @@ public final class GrpcTls {
     /** X509_V_ERR_UNABLE_TO_GET_ISSUER_CERT_LOCALLY, which becomes the alert unknown_ca. */
     private static final int ISSUER_UNKNOWN = 20;
 
-    /** The default roles of a service: all except the rehearsal sandbox. */
-    static final Set<String> ANY_ROLE =
-            Set.of(
-                    PeerIdentity.NODE,
-                    PeerIdentity.STORAGE,
-                    PeerIdentity.AGENT,
-                    PeerIdentity.OPERATOR,
-                    PeerIdentity.PORTAL);
-
     static {
         GrpcLogBridge.install();
     }

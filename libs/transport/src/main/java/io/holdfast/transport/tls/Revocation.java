@@ -3,12 +3,11 @@ package io.holdfast.transport.tls;
 import io.holdfast.standard.FormatException;
 import io.holdfast.standard.Permission;
 import io.holdfast.standard.RevocationLine;
-import java.io.ByteArrayInputStream;
+import io.holdfast.transport.pki.CertificateChainParser;
 import java.nio.charset.StandardCharsets;
 import java.security.GeneralSecurityException;
 import java.security.Signature;
 import java.security.cert.CertificateException;
-import java.security.cert.CertificateFactory;
 import java.security.cert.X509Certificate;
 import java.time.Instant;
 import java.time.InstantSource;
@@ -93,12 +92,7 @@ public record Revocation(List<String> subjects, Instant until, String text) {
         try {
             List<X509Certificate> signer = new ArrayList<>();
             for (String word : line.proof().subList(1, line.proof().size())) {
-                signer.add(
-                        (X509Certificate)
-                                CertificateFactory.getInstance("X.509")
-                                        .generateCertificate(
-                                                new ByteArrayInputStream(
-                                                        Base64.getDecoder().decode(word))));
+                signer.add(CertificateChainParser.parse(Base64.getDecoder().decode(word)));
             }
             PeerVerifier.Verified verified = verifier.verify(signer, now);
             PeerIdentity who = verified.identity();
