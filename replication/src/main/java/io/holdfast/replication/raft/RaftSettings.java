@@ -21,16 +21,6 @@ public record RaftSettings(
         long preservedEntries,
         int segmentBytes,
         long freeSpaceMinBytes) {
-    /** For sites that are a wide area network apart. */
-    public static final RaftSettings PRODUCTION =
-            new RaftSettings(
-                    Duration.ofMillis(1500),
-                    Duration.ofMillis(3000),
-                    Duration.ofSeconds(20),
-                    5_000,
-                    10_000,
-                    32 << 20,
-                    1L << 30);
 
     /** For nodes on one machine: fast elections. */
     public static final RaftSettings LOOPBACK =

@@ -133,13 +133,8 @@ public final class DumpWriter {
         monitor().countFile();
     }
 
-    /** Stores a remote tree as this folder's files and folders. Nothing else may be added. */
-    public void addTree(TreeListing listing, TreeSource source) throws IOException {
-        addTree(listing, source, incremental() ? previousDump() : Optional.empty());
-    }
-
     /**
-     * Stores a remote tree. Files fetched by another version of the method are fetched again, in case that version had a bug.
+     * Stores a remote tree as this folder's only content. Files fetched by another version of the method are fetched again, in case that version had a bug.
      *
      * @param method the method's name and version
      */
@@ -153,11 +148,6 @@ public final class DumpWriter {
                             "all files are fetched, because another version made the last backup");
             base = Optional.empty();
         }
-        addTree(listing, source, base);
-    }
-
-    private void addTree(TreeListing listing, TreeSource source, Optional<StoredDump> base)
-            throws IOException {
         treeContents = new TreeWriter(context.lane(), monitor(), source, base).write(listing);
     }
 

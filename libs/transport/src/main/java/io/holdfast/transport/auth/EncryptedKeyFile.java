@@ -111,13 +111,6 @@ public final class EncryptedKeyFile {
         return Optional.of(Keyring.parse(bytes));
     }
 
-    /** The member CA's key in a keyring. */
-    public static PrivateKey issuerKey(Keyring.Unlocked keyring)
-            throws IOException, WrongPassphrase {
-        byte[] sealed = Base64.getDecoder().decode(keyring.keyring().issuerKey());
-        return keyring.open(secret -> open(sealed, Path.of("keyring"), secret));
-    }
-
     private static byte[] seal(
             PrivateKey key, char[] passphrase, Argon2id.Cost cost, SecureRandom random) {
         byte[] salt = new byte[SALT_BYTES];
