@@ -125,8 +125,8 @@ class ChunkStorePowerLossIT {
                     chunks.add(chunk.reference());
                     if (n % CHUNKS_PER_PIECE == 0) {
                         Reference tree =
-                                manifests.directory(List.of(entry("file", chunks, 1, null)));
-                        Reference root = manifests.root(entry("", List.of(), 0, tree));
+                                manifests.writeDirectory(List.of(entry("file", chunks, 1, null)));
+                        Reference root = manifests.writeRoot(entry("", List.of(), 0, tree));
                         store.sync();
                         PieceHeader header = header(n, root);
                         List<ChunkId> missing = store.commitPiece(SESSION, header.frame());

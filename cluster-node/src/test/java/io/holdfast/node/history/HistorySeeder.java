@@ -239,8 +239,9 @@ public final class HistorySeeder {
                         return node.reference();
                     });
             Reference root =
-                    tree.root(
-                            ManifestEntry.directory(new byte[0], PLAIN, tree.directory(List.of())));
+                    tree.writeRoot(
+                            ManifestEntry.directory(
+                                    new byte[0], PLAIN, tree.writeDirectory(List.of())));
             sources.add(
                     new Source(
                             new StateQueries.Client(id, client),

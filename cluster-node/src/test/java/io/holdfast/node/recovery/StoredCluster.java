@@ -214,12 +214,13 @@ public final class StoredCluster implements AutoCloseable {
                                             times, put(sealer.data(content, 0, content.length)))));
                 }
                 folders.add(
-                        ManifestEntry.directory(name(from), PLAIN, manifest.directory(entries)));
+                        ManifestEntry.directory(
+                                name(from), PLAIN, manifest.writeDirectory(entries)));
             }
             Reference root =
-                    manifest.root(
+                    manifest.writeRoot(
                             ManifestEntry.directory(
-                                    new byte[0], PLAIN, manifest.directory(folders)));
+                                    new byte[0], PLAIN, manifest.writeDirectory(folders)));
             PieceHeader header =
                     PieceHeader.seal(
                             JobPlanner.catalogRow(

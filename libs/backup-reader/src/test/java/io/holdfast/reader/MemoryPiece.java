@@ -66,7 +66,7 @@ final class MemoryPiece {
     /** @param entries in order of names */
     ManifestEntry folder(String name, ManifestEntry... entries) throws IOException {
         return ManifestEntry.directory(
-                name.getBytes(UTF_8), PLAIN, manifest.directory(List.of(entries)));
+                name.getBytes(UTF_8), PLAIN, manifest.writeDirectory(List.of(entries)));
     }
 
     PieceReader open(ManifestEntry... entries) throws IOException {
@@ -90,9 +90,11 @@ final class MemoryPiece {
                         UUID.randomUUID(),
                         false,
                         Chunking.DEFAULT,
-                        manifest.root(
+                        manifest.writeRoot(
                                 ManifestEntry.directory(
-                                        new byte[0], ROOT, manifest.directory(List.of(entries)))),
+                                        new byte[0],
+                                        ROOT,
+                                        manifest.writeDirectory(List.of(entries)))),
                         keys);
         FrameSource source =
                 (ids, sink) -> {

@@ -152,7 +152,7 @@ public final class ManifestReader {
     }
 
     /**
-     * The one entry of a piece's root node, as {@link ManifestWriter#root} wrote it: what was backed
+     * The one entry of a piece's root node, as {@link ManifestWriter#writeRoot} wrote it: what was backed
      * up, under the empty name.
      *
      * @throws StoreException.Corrupt when the node is no root
@@ -169,7 +169,7 @@ public final class ManifestReader {
         return top;
     }
 
-    public RootNotes notes(Reference root) throws IOException {
+    public RootNotes rootNotes(Reference root) throws IOException {
         Node node = readNode(root).body();
         return new RootNotes(
                 node.getOmissionsList().stream()
@@ -193,7 +193,7 @@ public final class ManifestReader {
     }
 
     /** Returns the subfolder or part nodes directly below a directory node. Reads no other node. */
-    public List<Reference> folders(Reference directory) throws IOException {
+    public List<Reference> folderNodes(Reference directory) throws IOException {
         Read read = readNode(directory);
         List<Reference> below = new ArrayList<>();
         for (Part part : read.body().getDirectoryIndex().getPartsList()) {

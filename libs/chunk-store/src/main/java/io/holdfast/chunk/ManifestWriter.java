@@ -82,7 +82,7 @@ public final class ManifestWriter {
      * @throws IllegalArgumentException when they are not
      * @throws FormatException when an entry has more than 2 MiB of extended attributes
      */
-    public Reference directory(List<ManifestEntry> sortedEntries) throws IOException {
+    public Reference writeDirectory(List<ManifestEntry> sortedEntries) throws IOException {
         byte[] previous = {};
         for (ManifestEntry entry : sortedEntries) {
             if (Arrays.compareUnsigned(previous, entry.name()) >= 0) {
@@ -107,9 +107,9 @@ public final class ManifestWriter {
      *
      * @param slices in the order of names, which must not overlap
      */
-    public Reference joined(List<Slice> slices) throws IOException {
+    public Reference joinSlices(List<Slice> slices) throws IOException {
         if (slices.isEmpty()) {
-            return directory(List.of());
+            return writeDirectory(List.of());
         }
         return writeIndex(
                 slices.stream()
@@ -125,12 +125,12 @@ public final class ManifestWriter {
      *
      * @param top a directory (or a file); its name must be empty
      */
-    public Reference root(ManifestEntry top) throws IOException {
-        return root(top, RootNotes.NONE);
+    public Reference writeRoot(ManifestEntry top) throws IOException {
+        return writeRoot(top, RootNotes.NONE);
     }
 
     /** Writes the root of a piece, with notes of up to 1 MiB. */
-    public Reference root(ManifestEntry top, RootNotes notes) throws IOException {
+    public Reference writeRoot(ManifestEntry top, RootNotes notes) throws IOException {
         if (top.name().length != 0) {
             throw new IllegalArgumentException("The root of a piece has an empty name, not " + top);
         }

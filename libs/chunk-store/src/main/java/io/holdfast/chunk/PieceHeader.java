@@ -39,7 +39,7 @@ import org.jspecify.annotations.Nullable;
  * @param part whether this is a partial backup, kept so that the next backup can resume from it and never restored
  * @param domain dedup domain of its chunks
  * @param chunking how its files were cut
- * @param root id of the manifest's root node, see {@link ManifestWriter#root}
+ * @param root id of the manifest's root node, see {@link ManifestWriter#writeRoot}
  * @param keyEpoch which of the client's own secrets seals the root's key
  * @param recovery that secret, in a {@link KeySlot} for the recovery key
  * @param rootKey the root's key, sealed

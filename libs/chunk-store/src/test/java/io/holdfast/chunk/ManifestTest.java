@@ -111,7 +111,7 @@ class ManifestTest {
         refused(Entry.newBuilder().addAllContent(Collections.nCopies(65, 0)), "65 chunks");
         Reference folder =
                 new ManifestWriter(nodes)
-                        .directory(List.of(Samples.file("f", List.of(nodes.chunk(1)), 1)));
+                        .writeDirectory(List.of(Samples.file("f", List.of(nodes.chunk(1)), 1)));
         List<ChunkId> children = new ArrayList<>(nodes.children.get(folder));
         nodes.children.put(folder, children);
         ManifestEntry file = read(folder).getFirst();
@@ -130,7 +130,7 @@ class ManifestTest {
     @Test
     void aReaderAsksForRoomBeforeEachNodeAndEntry() throws Exception {
         Reference folder =
-                new ManifestWriter(nodes).directory(List.of(Samples.file("f", List.of(), 0)));
+                new ManifestWriter(nodes).writeDirectory(List.of(Samples.file("f", List.of(), 0)));
         IOException full = new IOException("full");
         int[] left = {1};
         ManifestReader reader =
@@ -150,7 +150,7 @@ class ManifestTest {
     @Test
     void theIndexNodesOfAFolderShareTheMemoryOfOne() throws Exception {
         Reference below =
-                new ManifestWriter(nodes).directory(List.of(Samples.file("f", List.of(), 0)));
+                new ManifestWriter(nodes).writeDirectory(List.of(Samples.file("f", List.of(), 0)));
         int parts =
                 (int) (ManifestReader.MAX_NODE_HEAP_BYTES / ManifestReader.MESSAGE_BYTES * 2 / 3);
         NodeIndex.Builder index =
@@ -241,14 +241,14 @@ class ManifestTest {
     @Test
     void nodesMatchTheGoldenFiles() throws Exception {
         ManifestWriter writer = new ManifestWriter(nodes, TINY);
-        Reference empty = writer.directory(List.of());
-        Reference node = writer.directory(oneOfEach(empty).subList(0, 4));
+        Reference empty = writer.writeDirectory(List.of());
+        Reference node = writer.writeDirectory(oneOfEach(empty).subList(0, 4));
         Golden.assertMatches("manifest-directory.hex", nodes.plain.get(node));
         List<Reference> many = new ArrayList<>();
         for (int i = 0; i < 30; i++) {
             many.add(nodes.chunk(i));
         }
-        Reference split = writer.directory(List.of(Samples.file("large", many, 30)));
+        Reference split = writer.writeDirectory(List.of(Samples.file("large", many, 30)));
         StringBuilder tree = new StringBuilder();
         nodes.children.forEach((id, children) ->
                 tree.append(id)
@@ -264,10 +264,10 @@ class ManifestTest {
     @Test
     void everyTypeComesBackAsItWas() throws Exception {
         ManifestWriter writer = new ManifestWriter(nodes);
-        Reference subtree = writer.directory(List.of());
+        Reference subtree = writer.writeDirectory(List.of());
         assertThat(read(subtree)).isEmpty();
         List<ManifestEntry> entries = oneOfEach(subtree);
-        Reference node = writer.directory(entries);
+        Reference node = writer.writeDirectory(entries);
         assertThat(read(node)).isEqualTo(entries);
         assertThat(nodes.children.get(node))
                 .containsExactly(
@@ -280,13 +280,14 @@ class ManifestTest {
     @Test
     void rootKeepsTheAttributesOfTheTop() throws Exception {
         ManifestWriter writer = new ManifestWriter(nodes);
-        ManifestEntry top = Samples.directory("", writer.directory(List.of()));
-        Reference root = writer.root(top);
+        ManifestEntry top = Samples.directory("", writer.writeDirectory(List.of()));
+        Reference root = writer.writeRoot(top);
         assertThat(new ManifestReader(nodes).root(root)).isEqualTo(top);
-        assertThatThrownBy(() -> writer.root(Samples.directory("x", root)))
+        assertThatThrownBy(() -> writer.writeRoot(Samples.directory("x", root)))
                 .isInstanceOf(IllegalArgumentException.class);
         Reference directory =
-                writer.directory(List.of(Samples.directory("x", writer.directory(List.of()))));
+                writer.writeDirectory(
+                        List.of(Samples.directory("x", writer.writeDirectory(List.of()))));
         assertThatThrownBy(() -> new ManifestReader(nodes).root(directory))
                 .isInstanceOf(StoreException.Corrupt.class)
                 .hasMessageContaining("no root");
@@ -305,7 +306,7 @@ class ManifestTest {
                         List.of(a, a),
                         List.of(high, a),
                         List.of(Samples.file("", List.of(), 0)))) {
-            assertThatThrownBy(() -> writer.directory(wrong))
+            assertThatThrownBy(() -> writer.writeDirectory(wrong))
                     .isInstanceOf(IllegalArgumentException.class);
         }
     }
@@ -360,7 +361,7 @@ class ManifestTest {
         }
         entries.add(Samples.file("z-large", many, 50_000L << 20));
         ManifestWriter writer = new ManifestWriter(nodes);
-        Reference root = writer.directory(entries);
+        Reference root = writer.writeDirectory(entries);
         assertThat(nodes.plain.values()).allMatch(bytes -> bytes.length <= 1 << 20);
         assertThat(nodes.children.values()).allMatch(ids -> ids.size() <= 8000);
         assertThat(nodes.plain.size()).isBetween(20, 80);
@@ -377,7 +378,7 @@ class ManifestTest {
         List<Reference> shifted = new ArrayList<>(many);
         shifted.add(25_000, nodes.chunk(1_000_000));
         entries.set(entries.size() - 1, Samples.file("z-large", shifted, 50_001L << 20));
-        writer.directory(entries);
+        writer.writeDirectory(entries);
         assertThat(nodes.plain.size() - before).isLessThanOrEqualTo(6);
     }
 
@@ -397,10 +398,10 @@ class ManifestTest {
             byName.put(name, Samples.file(name, content, chunks));
         }
         List<ManifestEntry> entries = List.copyOf(byName.values());
-        Reference root = writer.directory(entries);
+        Reference root = writer.writeDirectory(entries);
         assertThat(read(root)).isEqualTo(entries);
         // What was read back writes the same nodes again, split lists included.
-        assertThat(writer.directory(read(root))).isEqualTo(root);
+        assertThat(writer.writeDirectory(read(root))).isEqualTo(root);
     }
 
     @ParameterizedTest(name = "seed {0}")
@@ -416,7 +417,7 @@ class ManifestTest {
             }
             entries.add(Samples.file("f%03d".formatted(i), content, i));
         }
-        Reference root = writer.directory(entries);
+        Reference root = writer.writeDirectory(entries);
         List<Reference> all = List.copyOf(nodes.plain.keySet());
         for (int i = 0; i < 3000; i++) {
             Reference victim = all.get(random.nextInt(all.size()));
@@ -451,7 +452,7 @@ class ManifestTest {
                         new byte[0],
                         0,
                         0);
-        assertThatThrownBy(() -> new ManifestWriter(nodes).directory(List.of(entry)))
+        assertThatThrownBy(() -> new ManifestWriter(nodes).writeDirectory(List.of(entry)))
                 .isInstanceOf(FormatException.class)
                 .hasMessageContaining("big");
     }
@@ -577,7 +578,7 @@ class ManifestTest {
     /** Six such levels would be walked for ever, without one entry. */
     @Test
     void anEmptyPartOfADirectoryIsRefused() throws Exception {
-        Reference empty = new ManifestWriter(nodes).directory(List.of());
+        Reference empty = new ManifestWriter(nodes).writeDirectory(List.of());
         Part part = Part.newBuilder().setCount(1).build();
         Node index =
                 Node.newBuilder()

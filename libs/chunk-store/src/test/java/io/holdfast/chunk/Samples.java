@@ -184,9 +184,10 @@ public final class Samples {
                 frames.add(chunk.frame());
                 entries.add(file("file%05d".formatted(i), List.of(chunk.reference()), size));
             }
-            Reference inner = writer.directory(entries);
+            Reference inner = writer.writeDirectory(entries);
             Reference root =
-                    writer.root(directory("", writer.directory(List.of(directory("sub", inner)))));
+                    writer.writeRoot(
+                            directory("", writer.writeDirectory(List.of(directory("sub", inner)))));
             frames.add(piece(root).frame());
         } catch (java.io.IOException e) {
             throw new AssertionError(e);

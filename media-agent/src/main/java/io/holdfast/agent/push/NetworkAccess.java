@@ -53,7 +53,7 @@ final class NetworkAccess {
         ExternalProgram result = program;
         for (Map.Entry<String, String> variable : environment.entrySet()) {
             if (variable.getKey().matches("(?i)(https?|no)_proxy")) {
-                result = result.with(variable.getKey(), variable.getValue());
+                result = result.withEnv(variable.getKey(), variable.getValue());
             }
         }
         return result;

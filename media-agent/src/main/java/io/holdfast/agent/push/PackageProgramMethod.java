@@ -139,7 +139,7 @@ final class PackageProgramMethod implements StreamMethod {
                     run(
                             arguments("read", input, manifest.backup()),
                             program ->
-                                    program.output(
+                                    program.openOutput(
                                             dump.monitor(), new ByteArrayInputStream(wanted)),
                             output -> TreeProgramOutput.readFiles(output, paths.size(), receiver));
                 },
@@ -167,8 +167,10 @@ final class PackageProgramMethod implements StreamMethod {
             run(
                     arguments,
                     program ->
-                            program.with("HOLDFAST_OVERWRITE", String.valueOf(stored.overwrite()))
-                                    .output(
+                            program.withEnv(
+                                            "HOLDFAST_OVERWRITE",
+                                            String.valueOf(stored.overwrite()))
+                                    .openOutput(
                                             stored.monitor(),
                                             code.tree()
                                                     ? new TreeStream(stored)
@@ -195,8 +197,8 @@ final class PackageProgramMethod implements StreamMethod {
         run(
                 dryRun,
                 program ->
-                        program.with("HOLDFAST_OVERWRITE", String.valueOf(stored.overwrite()))
-                                .output(stored.monitor(), InputStream.nullInputStream()),
+                        program.withEnv("HOLDFAST_OVERWRITE", String.valueOf(stored.overwrite()))
+                                .openOutput(stored.monitor(), InputStream.nullInputStream()),
                 stdout -> stdout.transferTo(OutputStream.nullOutputStream()));
     }
 
@@ -327,10 +329,10 @@ final class PackageProgramMethod implements StreamMethod {
         CompletableFuture<Boolean> timedOut = new CompletableFuture<>();
         ExternalProgram program =
                 ExternalProgram.of(manifest.title(), sandbox(arguments, temp).wrap())
-                        .in(unpacked.folder())
-                        .with("HOLDFAST_SETTINGS", settingsDir.toString())
-                        .with("HOME", temp.toString())
-                        .with("TMPDIR", temp.toString());
+                        .inFolder(unpacked.folder())
+                        .withEnv("HOLDFAST_SETTINGS", settingsDir.toString())
+                        .withEnv("HOME", temp.toString())
+                        .withEnv("TMPDIR", temp.toString());
         try (InputStream output =
                 starter.start(
                         access.network()

@@ -127,7 +127,7 @@ class ChildProcessJobRunnerTest {
                         store.append(session, node.frame(), 0, node.frame().length);
                         return node.reference();
                     });
-            Reference root = writer.root(folder("", "", forgery.make(writer)));
+            Reference root = writer.writeRoot(folder("", "", forgery.make(writer)));
             PieceHeader honest =
                     PieceHeader.parse(store.read(WireCodec.chunkId(made.getPieceHeader())));
             PieceHeader forged =
@@ -141,9 +141,11 @@ class ChildProcessJobRunnerTest {
     /** Starts the dry run of a tree of 2^40 folders, and waits until its child has begun. */
     private Iterator<JobEvent> endless(JobOrder.Builder order) throws Exception {
         forge(writer -> {
-            Reference below = writer.directory(List.of());
+            Reference below = writer.writeDirectory(List.of());
             for (int i = 0; i < 40; i++) {
-                below = writer.directory(List.of(folder("a", "", below), folder("b", "", below)));
+                below =
+                        writer.writeDirectory(
+                                List.of(folder("a", "", below), folder("b", "", below)));
             }
             return below;
         });
@@ -214,9 +216,9 @@ class ChildProcessJobRunnerTest {
         int depth = (int) (AgentFixture.CHILD_HEAP_BYTES >> 20);
         String user = "u".repeat(1 << 20);
         forge(writer -> {
-            Reference below = writer.directory(List.of());
+            Reference below = writer.writeDirectory(List.of());
             for (int i = 0; i < depth; i++) {
-                below = writer.directory(List.of(folder("a", user, below)));
+                below = writer.writeDirectory(List.of(folder("a", user, below)));
             }
             return below;
         });
@@ -255,7 +257,8 @@ class ChildProcessJobRunnerTest {
     @Test
     void noGuestPassesForAnInterruptedRestore() throws Exception {
         String name = ".holdfast-" + UUID.randomUUID() + "-1";
-        forge(writer -> writer.directory(List.of(folder(name, "", writer.directory(List.of())))));
+        forge(writer ->
+                writer.writeDirectory(List.of(folder(name, "", writer.writeDirectory(List.of())))));
 
         AgentFixture.Run run = fixture.run(granted(dir.resolve("out")).build());
 

@@ -300,7 +300,7 @@ class FileNameIndexTest {
                             session,
                             false,
                             Chunking.DEFAULT,
-                            manifest.root(entry(manifest, "", source, files)),
+                            manifest.writeRoot(entry(manifest, "", source, files)),
                             keys);
             assertThat(storage.store.commitPiece(session, header.frame())).isEmpty();
             return header.id();
@@ -328,6 +328,6 @@ class FileNameIndexTest {
             entries.add(entry(manifest, child, path + "/" + child, files));
         }
         return ManifestEntry.directory(
-                name.getBytes(UTF_8), attributes, manifest.directory(entries));
+                name.getBytes(UTF_8), attributes, manifest.writeDirectory(entries));
     }
 }

@@ -34,7 +34,7 @@ class NetworkAccessTest {
                 NetworkAccess.withProxy(
                         ExternalProgram.of("env"),
                         Map.of("HTTPS_PROXY", "a", "no_proxy", "b", "SECRET", "c"));
-        assertThat(env.text(new JobMonitor((_, _, _) -> {}), ""))
+        assertThat(env.runForText(new JobMonitor((_, _, _) -> {}), ""))
                 .contains("HTTPS_PROXY=a", "no_proxy=b")
                 .doesNotContain("SECRET");
     }

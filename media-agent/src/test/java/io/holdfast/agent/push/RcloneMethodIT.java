@@ -96,11 +96,11 @@ class RcloneMethodIT {
         return ExternalProgram.of(
                         Path.of("methods/rclone/rclone-method").toAbsolutePath().toString())
                 .and(arguments)
-                .with("HOLDFAST_SETTINGS", dir.toString())
-                .with("HOLDFAST_OVERWRITE", "false")
-                .with("HOME", dir.toString())
-                .with("TMPDIR", Files.createTempDirectory(dir, "run").toString())
-                .text(new JobMonitor((_, _, _) -> {}), input);
+                .withEnv("HOLDFAST_SETTINGS", dir.toString())
+                .withEnv("HOLDFAST_OVERWRITE", "false")
+                .withEnv("HOME", dir.toString())
+                .withEnv("TMPDIR", Files.createTempDirectory(dir, "run").toString())
+                .runForText(new JobMonitor((_, _, _) -> {}), input);
     }
 
     @Test

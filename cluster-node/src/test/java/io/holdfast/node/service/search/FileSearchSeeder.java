@@ -143,9 +143,9 @@ public final class FileSearchSeeder {
                 }
                 some.add(folder("project-%07d".formatted(n), folders[n]));
             }
-            top.add(folder("team-%07d".formatted(from), manifest.directory(some)));
+            top.add(folder("team-%07d".formatted(from), manifest.writeDirectory(some)));
         }
-        return manifest.root(folder("", manifest.directory(top)));
+        return manifest.writeRoot(folder("", manifest.writeDirectory(top)));
     }
 
     private Reference files(Random lasting, Random changes) throws IOException {
@@ -172,7 +172,7 @@ public final class FileSearchSeeder {
                             List.of(),
                             0));
         }
-        return manifest.directory(List.copyOf(files.values()));
+        return manifest.writeDirectory(List.copyOf(files.values()));
     }
 
     private static ManifestEntry folder(String name, Reference node) {

@@ -96,7 +96,7 @@ public final class SettingsPieceCodec {
                         return node.reference();
                     });
             Reference root =
-                    manifest.root(
+                    manifest.writeRoot(
                             ManifestEntry.file(
                                     new byte[0],
                                     OWNER_ONLY_ATTRIBUTES,

@@ -81,7 +81,7 @@ final class ManifestPrefetcher {
             while (recursive && !level.isEmpty()) {
                 List<Reference> below = new ArrayList<>();
                 for (int i = 0; i < level.size() && below.size() < MAX_NODES_PER_READ; i++) {
-                    below.addAll(prefetchedReader.folders(level.get(i)));
+                    below.addAll(prefetchedReader.folderNodes(level.get(i)));
                 }
                 level = read(below, limit);
             }

@@ -107,7 +107,7 @@ public final class PieceReader implements AutoCloseable {
 
     /** Returns the backup's metadata from the manifest root, such as its omissions. */
     public RootNotes notes() throws IOException {
-        return manifest.notes(root);
+        return manifest.rootNotes(root);
     }
 
     /** Returns a folder's entries in name order. Iteration may throw {@code UncheckedIOException}. */

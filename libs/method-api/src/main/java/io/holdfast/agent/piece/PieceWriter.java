@@ -184,7 +184,7 @@ public final class PieceWriter {
             parts.begun(() -> List.of(contents.top()));
             lanes.forEach(Lane::flush);
             Lane last = lanes.isEmpty() ? newLane() : lanes.getFirst();
-            Reference root = last.manifest.root(contents.top(), rootNotes());
+            Reference root = last.manifest.writeRoot(contents.top(), rootNotes());
             last.uploader.finish();
             monitor.phase("commit");
             storage.awaitDurable();
@@ -241,7 +241,7 @@ public final class PieceWriter {
     /** Commits the data so far as a complete piece, while the source continues. For single-lane sources; see {@link WalSource}. */
     public void checkpoint(Lane lane, Contents contents) throws IOException {
         lane.flush();
-        Reference root = lane.manifest.root(contents.top(), rootNotes());
+        Reference root = lane.manifest.writeRoot(contents.top(), rootNotes());
         lane.uploader.finish();
         storage.flush();
         storage.awaitDurable();
@@ -387,7 +387,7 @@ public final class PieceWriter {
 
         /** Writes the node of a folder, whose entries are sorted by name as unsigned bytes. */
         public Reference folder(List<ManifestEntry> entries) throws IOException {
-            return manifest.directory(entries);
+            return manifest.writeDirectory(entries);
         }
 
         /**
@@ -416,7 +416,7 @@ public final class PieceWriter {
                                         }
                                         return node.reference();
                                     })
-                            .directory(entries);
+                            .writeDirectory(entries);
             whole.ifPresent(fingerprint -> nodes.add(new KnownChunk(top, fingerprint)));
             return top;
         }
@@ -441,7 +441,7 @@ public final class PieceWriter {
 
         /** Writes the node of a folder that was written slice by slice, each by {@link #folder}. */
         public Reference joined(List<ManifestWriter.Slice> slices) throws IOException {
-            return manifest.joined(slices);
+            return manifest.joinSlices(slices);
         }
 
         /** Uploads the lane's pending chunks. Must be called before the thread idles, since manifest nodes wait for every lane. */

@@ -73,6 +73,6 @@ public final class AgentAllowListFiles {
         }
         requireExecutable(file);
         requireWriteProtected(file, top);
-        return ExternalProgram.of(name + "/" + role, List.of(file.toString())).in(folder);
+        return ExternalProgram.of(name + "/" + role, List.of(file.toString())).inFolder(folder);
     }
 }

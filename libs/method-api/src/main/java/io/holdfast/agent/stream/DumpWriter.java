@@ -153,7 +153,7 @@ public final class DumpWriter {
 
     /** Starts a program and returns its output, for callers that process it before {@link #add}. Closing it kills the program. */
     public InputStream open(ExternalProgram program) throws IOException {
-        return program.output(monitor(), InputStream.nullInputStream());
+        return program.openOutput(monitor(), InputStream.nullInputStream());
     }
 
     /**

@@ -48,7 +48,8 @@ public record ExecMethod(String name, String version, Path home) implements Stre
         Matcher location = parseLocation(input);
         return dump -> {
             ExternalProgram program =
-                    program(input, location, "backup").with("HOLDFAST_JOB", dump.job().toString());
+                    program(input, location, "backup")
+                            .withEnv("HOLDFAST_JOB", dump.job().toString());
             if (dump.add(STREAM_NAME, program) == 0) {
                 throw new JobFailed(location.group(1) + "/backup has written nothing");
             }
@@ -66,9 +67,9 @@ public record ExecMethod(String name, String version, Path home) implements Stre
             long bytes = stored.size(STREAM_NAME);
             ExternalProgram program =
                     program(output, location, role)
-                            .with("HOLDFAST_JOB", stored.job().toString())
-                            .with("HOLDFAST_BYTES", Long.toString(bytes))
-                            .with("HOLDFAST_OVERWRITE", Boolean.toString(stored.overwrite()));
+                            .withEnv("HOLDFAST_JOB", stored.job().toString())
+                            .withEnv("HOLDFAST_BYTES", Long.toString(bytes))
+                            .withEnv("HOLDFAST_OVERWRITE", Boolean.toString(stored.overwrite()));
             if (!stored.dryRun()) {
                 stored.pipeTo(STREAM_NAME, program);
             }
@@ -122,6 +123,6 @@ public record ExecMethod(String name, String version, Path home) implements Stre
             }
             program = program.and(word);
         }
-        return program.with("HOLDFAST_WHAT", location.group(2) == null ? "" : location.group(2));
+        return program.withEnv("HOLDFAST_WHAT", location.group(2) == null ? "" : location.group(2));
     }
 }

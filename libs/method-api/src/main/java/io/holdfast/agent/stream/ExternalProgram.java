@@ -17,7 +17,7 @@ import java.util.stream.Stream;
 
 /**
  * A program that a method runs. It runs without a shell and does not inherit the agent's environment. Pass secrets through
- * {@link #with}, since all local users can read command lines. Immutable.
+ * {@link #withEnv}, since all local users can read command lines. Immutable.
  */
 public final class ExternalProgram {
     /** The default search path for programs. */
@@ -73,7 +73,7 @@ public final class ExternalProgram {
         return copy(Stream.concat(command.stream(), arguments.stream()).toList());
     }
 
-    public ExternalProgram with(String variable, String value) {
+    public ExternalProgram withEnv(String variable, String value) {
         ExternalProgram copy = copy(command);
         copy.environment = new HashMap<>(environment);
         copy.environment.put(variable, value);
@@ -81,7 +81,7 @@ public final class ExternalProgram {
     }
 
     /** Returns a copy that runs in this folder instead of {@code /}. */
-    public ExternalProgram in(Path workingFolder) {
+    public ExternalProgram inFolder(Path workingFolder) {
         ExternalProgram copy = copy(command);
         copy.workingDir = workingFolder;
         return copy;
@@ -127,7 +127,7 @@ public final class ExternalProgram {
      *
      * @throws JobFailed if it is not installed
      */
-    public Path file() throws JobFailed {
+    public Path executable() throws JobFailed {
         return Path.of(findExecutable(command.getFirst()));
     }
 
@@ -157,7 +157,7 @@ public final class ExternalProgram {
             JobMonitor quiet = new JobMonitor((_, _, _) -> {});
             groups =
                     List.of(
-                            "--regid=" + of("id", "-g", "--", user).text(quiet, ""),
+                            "--regid=" + of("id", "-g", "--", user).runForText(quiet, ""),
                             "--init-groups");
         } catch (JobFailed e) {
             if (!user.matches("[0-9]+")) {
@@ -195,7 +195,7 @@ public final class ExternalProgram {
      *
      * @return its standard output, which reaches EOF only after a successful exit; closing it kills the program
      */
-    public InputStream output(JobMonitor monitor, InputStream input) throws IOException {
+    public InputStream openOutput(JobMonitor monitor, InputStream input) throws IOException {
         RunningProgram running = start(monitor);
         running.feed(input, mustReadAllInput);
         return running.stdout();
@@ -203,22 +203,22 @@ public final class ExternalProgram {
 
     /** Runs the program to completion, sending its output to the job's log. Input is fed as in {@link #openOutput}. */
     public void run(JobMonitor monitor, InputStream input) throws IOException {
-        try (InputStream stdout = output(monitor, input)) {
+        try (InputStream stdout = openOutput(monitor, input)) {
             new ProgramOutput(line -> monitor.say(name, line)).read(stdout);
         }
     }
 
     /** Runs the program to completion, and returns its output (up to 16 MiB) without the trailing newline. */
-    public String text(JobMonitor monitor, String input) throws IOException {
-        String text = new String(bytes(monitor, input), StandardCharsets.UTF_8);
+    public String runForText(JobMonitor monitor, String input) throws IOException {
+        String text = new String(runForBytes(monitor, input), StandardCharsets.UTF_8);
         return text.endsWith("\n") ? text.substring(0, text.length() - 1) : text;
     }
 
     /** Like {@link #runForText}, but returns the raw output. */
-    public byte[] bytes(JobMonitor monitor, String input) throws IOException {
+    public byte[] runForBytes(JobMonitor monitor, String input) throws IOException {
         try (InputStream stdout =
                 mayStopReading()
-                        .output(
+                        .openOutput(
                                 monitor,
                                 new ByteArrayInputStream(input.getBytes(StandardCharsets.UTF_8)))) {
             byte[] all = stdout.readNBytes(MAX_OUTPUT_BYTES + 1);

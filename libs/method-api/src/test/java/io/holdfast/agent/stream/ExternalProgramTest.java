@@ -26,12 +26,12 @@ class ExternalProgramTest {
     private final JobMonitor monitor = new JobMonitor((_, who, what) -> log.add(who + ": " + what));
 
     private ExternalProgram shell(String script) {
-        return ExternalProgram.of("sh", "-c", script).in(dir);
+        return ExternalProgram.of("sh", "-c", script).inFolder(dir);
     }
 
     @Test
     void itHasNothingOfTheAgentsEnvironment() throws IOException {
-        assertThat(ExternalProgram.of("env").with("A", "b").text(monitor, "").lines())
+        assertThat(ExternalProgram.of("env").withEnv("A", "b").runForText(monitor, "").lines())
                 .containsExactlyInAnyOrder(
                         "A=b", "LANG=C.UTF-8", "TZ=UTC", "PATH=" + ExternalProgram.PATH);
     }
@@ -40,10 +40,10 @@ class ExternalProgramTest {
     void whatAFailingProgramHasWrittenHasNoEnd() {
         assertThatThrownBy(() ->
                         shell("echo half; seq 5000 >&2; echo disk gone >&2; exit 3")
-                                .text(monitor, ""))
+                                .runForText(monitor, ""))
                 .hasMessage("sh failed with exit code 3: 4999 5000 disk gone");
         assertThat(log).hasSize(100).startsWith("sh: 1");
-        assertThatThrownBy(() -> ExternalProgram.of("no-such").text(monitor, ""))
+        assertThatThrownBy(() -> ExternalProgram.of("no-such").runForText(monitor, ""))
                 .hasMessageContaining("not installed");
     }
 
@@ -73,8 +73,8 @@ class ExternalProgramTest {
 
     @Test
     void aSilentProgramIsEnded() {
-        assertThatThrownBy(
-                        () -> shell("sleep 600").silentFor(Duration.ofMillis(1)).text(monitor, ""))
+        assertThatThrownBy(() ->
+                        shell("sleep 600").silentFor(Duration.ofMillis(1)).runForText(monitor, ""))
                 .hasMessageContaining("wrote nothing for");
     }
 

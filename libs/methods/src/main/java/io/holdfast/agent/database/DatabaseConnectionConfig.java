@@ -128,7 +128,7 @@ final class DatabaseConnectionConfig {
     ExternalProgram program(String name, String defaultUser) {
         return ExternalProgram.of(name)
                 .wrappedIn(wrapperCommand)
-                .with(
+                .withEnv(
                         "PATH",
                         get("programs").map(folder -> folder + ":").orElse("")
                                 + ExternalProgram.PATH)

@@ -203,7 +203,7 @@ record MariaDbBinlogs(MariaDbClientRunner server, Path folder) {
             for (String chosen : List.of(original, copy)) {
                 try (InputStream statements =
                         decoder.and("--database=" + chosen, "-")
-                                .output(monitor, log.filter(logs.open(log.name())))) {
+                                .openOutput(monitor, log.filter(logs.open(log.name())))) {
                     loader.client(copy).run(monitor, sanitizeForReplay(statements));
                 }
             }

@@ -55,12 +55,12 @@ record MariaDbClientRunner(
         }
         if (!tempUser.isEmpty()) {
             return program.and("--user=" + tempUser)
-                    .with("MYSQL_PWD", password)
+                    .withEnv("MYSQL_PWD", password)
                     .runAs(DatabaseConnectionConfig.userIfRoot("nobody"));
         }
         program = program.and(server.get("user").map(user -> "--user=" + user).stream().toList());
         return server.get("password").isPresent()
-                ? program.with("MYSQL_PWD", server.get("password").get())
+                ? program.withEnv("MYSQL_PWD", server.get("password").get())
                 : program;
     }
 
@@ -89,7 +89,7 @@ record MariaDbClientRunner(
 
     /** Runs statements in a database (none if the name is empty) and returns tab-separated rows. */
     String sql(JobMonitor monitor, String database, String statements) throws IOException {
-        return client(database).text(monitor, statements + ";\n");
+        return client(database).runForText(monitor, statements + ";\n");
     }
 
     /** Runs a query and decodes its columns, which must all be {@code HEX(...)} so that any name survives. */

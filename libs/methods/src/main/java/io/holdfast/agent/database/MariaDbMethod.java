@@ -221,6 +221,6 @@ record MariaDbMethod(String name, String version, Path home) implements StreamMe
                         lockTables ? "--lock-tables" : "--single-transaction")
                 .and(hasLogs ? List.of("--master-data=2") : List.of())
                 .and("--", database)
-                .output(monitor, InputStream.nullInputStream());
+                .openOutput(monitor, InputStream.nullInputStream());
     }
 }

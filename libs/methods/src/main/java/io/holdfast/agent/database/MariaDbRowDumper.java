@@ -85,7 +85,7 @@ final class MariaDbRowDumper extends BlockInputStream {
                 new MariaDbRowDumper(
                         server.client(database)
                                 .and("--quick", "--unbuffered")
-                                .output(
+                                .openOutput(
                                         monitor,
                                         new ByteArrayInputStream(
                                                 script(tables, lockTables).getBytes(UTF_8))),
@@ -128,7 +128,7 @@ final class MariaDbRowDumper extends BlockInputStream {
             throws IOException {
         ExternalProgram dumper =
                 server.dumpCommand().and("--no-data", "--skip-lock-tables").and(options);
-        return toLatin1(dumper.and("--", database).bytes(monitor, ""));
+        return toLatin1(dumper.and("--", database).runForBytes(monitor, ""));
     }
 
     private static String script(List<MariaDbTable> tables, boolean lockTables) {

@@ -112,7 +112,7 @@ record MariaDbScriptRunner(MariaDbClientRunner server, String database, JobMonit
         ExternalProgram client =
                 server.client(database).and("--unbuffered", "--force=" + (force ? 1 : 0));
         try (InputStream out =
-                new BufferedInputStream(client.mergingErrors().output(monitor, script))) {
+                new BufferedInputStream(client.mergingErrors().openOutput(monitor, script))) {
             StringBuilder line = new StringBuilder();
             for (int b = out.read(); b >= 0; b = out.read()) {
                 if (b == '\n') {

@@ -34,7 +34,7 @@ record MariaDbVisibilityCheck(
                         ? "GRANT ALL PRIVILEGES ON *.* TO anybody"
                         : server.client("")
                                 .and("--raw")
-                                .text(
+                                .runForText(
                                         monitor,
                                         "SET sql_mode = '', sql_quote_show_create = 1; SHOW GRANTS;\n");
         return new MariaDbVisibilityCheck(

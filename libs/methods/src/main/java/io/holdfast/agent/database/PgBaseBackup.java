@@ -150,7 +150,7 @@ final class PgBaseBackup {
         ExternalProgram tool = postgres.programs("pg_basebackup").getFirst();
         ExternalProgram backup =
                 postgres.withConnection(tool, postgres.maintenance())
-                        .with("PGOPTIONS", "-c client_min_messages=warning")
+                        .withEnv("PGOPTIONS", "-c client_min_messages=warning")
                         .and("--format=tar", "--checkpoint=fast")
                         .and(
                                 wal.filter(PgBaseWalStream::suppliesWal).isPresent()
@@ -237,7 +237,7 @@ final class PgBaseBackup {
                 PitrLogs.sleep(POLL_INTERVAL, monitor);
             }
             copying.finish();
-            ExternalProgram cat = postgres.programs("cat").getLast().in(folder.path());
+            ExternalProgram cat = postgres.programs("cat").getLast().inFolder(folder.path());
             addDataFolder(BASE_WITH_TABLESPACES, cat.and(BASE_ARCHIVE), wal, dump);
             for (String tablespace : tablespaces) {
                 dump.add(tablespace, cat.and(tablespace));

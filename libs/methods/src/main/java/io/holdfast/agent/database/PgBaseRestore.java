@@ -67,7 +67,7 @@ final class PgBaseRestore {
             // A real restore checks this after unpacking, so as to read the archive only once.
             baseWal.read(
                     tar().and("--to-stdout", "--wildcards", "pg_wal/" + "[0-9A-F]".repeat(24))
-                            .output(stored.monitor(), base.peek(archiveName)));
+                            .openOutput(stored.monitor(), base.peek(archiveName)));
             requireSameHistory(logs, baseWal.backupEnd());
         }
         if (stored.dryRun()) {
@@ -335,7 +335,7 @@ final class PgBaseRestore {
                         : "")
                 + configured
                 + ". As its owner, start it with: "
-                + PgProgramLocator.best(folder.server(), "pg_ctl", version).file()
+                + PgProgramLocator.best(folder.server(), "pg_ctl", version).executable()
                 + " start -D "
                 + folder.path();
     }

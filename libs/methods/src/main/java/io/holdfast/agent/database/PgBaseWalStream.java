@@ -114,9 +114,9 @@ final class PgBaseWalStream implements AutoCloseable {
                                 : "");
         return postgres.programs("tar")
                 .getLast()
-                .in(receiver.folder())
+                .inFolder(receiver.folder())
                 .and("--create", "--file=-", "--transform=s,^,pg_wal/,", "--files-from=-")
-                .output(
+                .openOutput(
                         dump.monitor(),
                         new ByteArrayInputStream(names.getBytes(StandardCharsets.UTF_8)));
     }

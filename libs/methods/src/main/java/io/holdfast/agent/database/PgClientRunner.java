@@ -71,17 +71,19 @@ record PgClientRunner(DatabaseConnectionConfig server, PgVersion version, String
      */
     ExternalProgram withConnection(ExternalProgram client, String database) {
         ExternalProgram program =
-                client.with("PGDATABASE", database)
-                        .with("PGAPPNAME", "holdfast")
-                        .with("PGCONNECT_TIMEOUT", "30")
-                        .with("PGSSLMODE", server.get("ca").isPresent() ? "verify-full" : "prefer")
+                client.withEnv("PGDATABASE", database)
+                        .withEnv("PGAPPNAME", "holdfast")
+                        .withEnv("PGCONNECT_TIMEOUT", "30")
+                        .withEnv(
+                                "PGSSLMODE",
+                                server.get("ca").isPresent() ? "verify-full" : "prefer")
                         .and("--no-password");
         if (server.get("socket").isPresent()) {
-            program = program.with("PGHOST", server.get("socket").get());
+            program = program.withEnv("PGHOST", server.get("socket").get());
         }
         for (Map.Entry<String, String> variable : ENV_BY_SETTING.entrySet()) {
             if (server.get(variable.getKey()).isPresent()) {
-                program = program.with(variable.getValue(), server.get(variable.getKey()).get());
+                program = program.withEnv(variable.getValue(), server.get(variable.getKey()).get());
             }
         }
         return program;
@@ -90,7 +92,7 @@ record PgClientRunner(DatabaseConnectionConfig server, PgVersion version, String
     /** Returns a {@code psql} command that prints bare rows with '|' between columns. Never feed it SQL from another client. */
     ExternalProgram psql(String database) throws IOException {
         return client("psql", database)
-                .with("PGCLIENTENCODING", "UTF8")
+                .withEnv("PGCLIENTENCODING", "UTF8")
                 .and(
                         "--no-psqlrc",
                         "--quiet",
@@ -101,13 +103,13 @@ record PgClientRunner(DatabaseConnectionConfig server, PgVersion version, String
 
     /** Runs statements in the maintenance database. */
     String sql(JobMonitor monitor, String statements) throws IOException {
-        return psql(maintenance).text(monitor, script(statements));
+        return psql(maintenance).runForText(monitor, script(statements));
     }
 
     /** Like {@link #sql}, for output of any size. The caller closes the stream. */
     InputStream streamSql(JobMonitor monitor, String statements) throws IOException {
         return psql(maintenance)
-                .output(
+                .openOutput(
                         monitor,
                         new ByteArrayInputStream(
                                 script(statements).getBytes(StandardCharsets.UTF_8)));
@@ -135,7 +137,7 @@ record PgClientRunner(DatabaseConnectionConfig server, PgVersion version, String
                 new ByteArrayInputStream(
                         script("SET client_min_messages = error").getBytes(StandardCharsets.UTF_8));
         try (InputStream output =
-                psql.output(monitor, new SequenceInputStream(quiet, statements))) {
+                psql.openOutput(monitor, new SequenceInputStream(quiet, statements))) {
             messages.read(output);
         } catch (JobFailed e) {
             throw new JobFailed(e.getMessage() + ": " + messages.lastLine());

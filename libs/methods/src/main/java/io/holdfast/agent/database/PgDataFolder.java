@@ -54,7 +54,7 @@ record PgDataFolder(DatabaseConnectionConfig server, Path path, JobMonitor monit
     String run(String name, Object... arguments) throws IOException {
         return tool(name)
                 .and(Stream.of(arguments).map(Object::toString).toList())
-                .text(monitor, "");
+                .runForText(monitor, "");
     }
 
     /** A program that writes its input to a file. */
@@ -63,7 +63,7 @@ record PgDataFolder(DatabaseConnectionConfig server, Path path, JobMonitor monit
     }
 
     void write(Path file, String content) throws IOException {
-        writer(file).text(monitor, content);
+        writer(file).runForText(monitor, content);
     }
 
     void createFolder(Path folder) throws IOException {
@@ -83,7 +83,7 @@ record PgDataFolder(DatabaseConnectionConfig server, Path path, JobMonitor monit
         return new Control(
                 PgProgramLocator.best(server, "pg_controldata", version)
                         .and("-D", path.toString())
-                        .text(monitor, ""));
+                        .runForText(monitor, ""));
     }
 
     /** The folder of the WAL, which had another name before version 10. */
@@ -111,7 +111,8 @@ record PgDataFolder(DatabaseConnectionConfig server, Path path, JobMonitor monit
                         .collect(Collectors.joining());
         return tool("xargs")
                 .and("--null", "cat")
-                .output(monitor, new ByteArrayInputStream(files.getBytes(StandardCharsets.UTF_8)));
+                .openOutput(
+                        monitor, new ByteArrayInputStream(files.getBytes(StandardCharsets.UTF_8)));
     }
 
     /** Rewrites a record of the folder's WAL so that the server skips it. */

@@ -162,7 +162,7 @@ record PgDatabaseAdmin(PgClientRunner postgres, String name) {
     void discard(JobMonitor monitor) throws IOException {
         for (String subscription : subscriptions(monitor)) {
             postgres.psql(name)
-                    .text(
+                    .runForText(
                             monitor,
                             "ALTER SUBSCRIPTION %1$s SET (slot_name = NONE); DROP SUBSCRIPTION %1$s;"
                                     .formatted(subscription));

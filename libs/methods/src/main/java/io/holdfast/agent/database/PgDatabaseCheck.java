@@ -68,10 +68,10 @@ final class PgDatabaseCheck {
                 // If the locale is missing, warnings precede the single line of output.
                 if (locale.matches(LOCALE_REGEX)
                         && folder.tool("locale")
-                                .with("LC_ALL", locale)
+                                .withEnv("LC_ALL", locale)
                                 .and("charmap")
                                 .mergingErrors()
-                                .text(folder.monitor(), "")
+                                .runForText(folder.monitor(), "")
                                 .contains("\n")) {
                     missing.add(locale);
                 }
@@ -119,7 +119,7 @@ final class PgDatabaseCheck {
                     folder.tool("sh")
                             .and("-c", APPEND_DATABASE_SCRIPT, "sh", escaped.toString())
                             .and(command)
-                            .text(
+                            .runForText(
                                     new JobMonitor((_, _, line) -> errors.add(line)),
                                     statement + "\n"));
         } catch (JobFailed e) {

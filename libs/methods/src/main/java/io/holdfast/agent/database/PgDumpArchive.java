@@ -89,7 +89,7 @@ final class PgDumpArchive {
                     candidate
                             .and("--list")
                             .mayStopReading()
-                            .output(stored.monitor(), stored.peek(ARCHIVE_FILE))) {
+                            .openOutput(stored.monitor(), stored.peek(ARCHIVE_FILE))) {
                 new ProgramOutput(_ -> {})
                         .read(
                                 contents,
@@ -160,7 +160,7 @@ final class PgDumpArchive {
                         .and("--verbose", "--dbname=" + database)
                         .mergingErrors();
         ProgramOutput programOutput = new ProgramOutput(_ -> {});
-        try (InputStream output = program.output(monitor, stored.open(ARCHIVE_FILE))) {
+        try (InputStream output = program.openOutput(monitor, stored.open(ARCHIVE_FILE))) {
             programOutput.read(output, messages);
         } catch (JobFailed e) {
             // The exit code is 1 after any error, also a harmless one.
@@ -171,7 +171,7 @@ final class PgDumpArchive {
             }
         }
         postgres.psql(database)
-                .text(
+                .runForText(
                         monitor,
                         "SET statement_timeout = 0; SET client_min_messages = error; ANALYZE;");
         return List.copyOf(skipped);

@@ -36,7 +36,7 @@ final class PgProgramLocator {
             if (Files.isExecutable(folder.resolve(name))) {
                 found.add(
                         server.program(name, defaultUser)
-                                .with("PATH", folder + ":" + ExternalProgram.PATH));
+                                .withEnv("PATH", folder + ":" + ExternalProgram.PATH));
             }
         }
         found.add(server.program(name, defaultUser));

@@ -135,7 +135,8 @@ final class PgRecovery {
                 "-delete");
 
         monitor.phase("open databases");
-        List<String> single = new ArrayList<>(List.of(postgres.file().toString(), "--single"));
+        List<String> single =
+                new ArrayList<>(List.of(postgres.executable().toString(), "--single"));
         settings.addAll(
                 List.of(
                         "fsync=off",
@@ -218,16 +219,16 @@ final class PgRecovery {
             }
             PgProgramLocator.best(folder.server(), "pg_ctl", version)
                     .and("stop", "--mode=fast", "-W", "-D", folder.path().toString())
-                    .text(monitor, "");
+                    .runForText(monitor, "");
             running.finish();
         }
     }
 
     private boolean acceptsConnections(String socketFolder) throws IOException {
         ExternalProgram probe = PgProgramLocator.best(folder.server(), "pg_isready", version);
-        var _ = probe.file(); // a missing program must not count as "not yet"
+        var _ = probe.executable(); // a missing program must not count as "not yet"
         try {
-            probe.and("--host=" + socketFolder, "--port=5432").text(monitor, "");
+            probe.and("--host=" + socketFolder, "--port=5432").runForText(monitor, "");
             return true;
         } catch (JobFailed notYet) {
             return false;

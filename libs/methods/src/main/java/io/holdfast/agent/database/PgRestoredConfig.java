@@ -82,7 +82,7 @@ final class PgRestoredConfig {
         try {
             String used =
                     postgres.and("-D", folder.path().toString(), "-C", "data_directory")
-                            .text(folder.monitor(), "");
+                            .runForText(folder.monitor(), "");
             if (!Path.of(used).normalize().equals(folder.path().normalize())) {
                 folder.monitor()
                         .warn(

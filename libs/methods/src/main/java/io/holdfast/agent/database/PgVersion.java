@@ -38,7 +38,7 @@ record PgVersion(int first, int second) implements Comparable<PgVersion> {
 
     /** Returns the version that the program reports. */
     static PgVersion of(ExternalProgram program, JobMonitor monitor) throws IOException {
-        return parse(program.and("--version").text(monitor, ""));
+        return parse(program.and("--version").runForText(monitor, ""));
     }
 
     boolean atLeast(int major) {

@@ -167,9 +167,9 @@ final class PgWalReceiver implements AutoCloseable {
         postgres.programs("touch")
                 .getLast()
                 .and(segmentFile(position) + PARTIAL_SUFFIX)
-                .text(monitor, "");
+                .runForText(monitor, "");
         return postgres.client("pg_receivewal", postgres.maintenance())
-                .with("PGAPPNAME", applicationName)
+                .withEnv("PGAPPNAME", applicationName)
                 .and(
                         "--no-sync",
                         "--status-interval=1",

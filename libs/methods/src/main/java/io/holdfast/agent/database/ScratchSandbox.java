@@ -55,8 +55,8 @@ final class ScratchSandbox implements AutoCloseable {
                         .map(programs -> String.valueOf(programs.getParent()))
                         .stream()
                         .toList();
-        String nsenter = ExternalProgram.of("nsenter").file().toString();
-        String setpriv = ExternalProgram.of("setpriv").file().toString();
+        String nsenter = ExternalProgram.of("nsenter").executable().toString();
+        String setpriv = ExternalProgram.of("setpriv").executable().toString();
         workFolder = folder.path().resolve("work");
         initProcess =
                 ExternalProgram.of(

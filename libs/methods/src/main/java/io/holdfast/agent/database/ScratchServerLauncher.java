@@ -75,7 +75,7 @@ final class ScratchServerLauncher {
                         "--locale=C",
                         "-D",
                         data)
-                .text(monitor, "");
+                .runForText(monitor, "");
         startAndAwait(
                 postgres.and("-D", data, "-F", "-h", "", "-k", "/tmp", "--autovacuum=off"),
                 monitor,
@@ -109,7 +109,7 @@ final class ScratchServerLauncher {
                         "--innodb-flush-log-at-trx-commit=0");
         // On Debian, the programs with MySQL's names are MariaDB's.
         ExternalProgram install =
-                daemon.and("--version").text(monitor, "").contains("MariaDB")
+                daemon.and("--version").runForText(monitor, "").contains("MariaDB")
                         ? server.program("mariadb-install-db", "")
                                 .and(options)
                                 .and(
@@ -118,7 +118,7 @@ final class ScratchServerLauncher {
                                         "--force")
                         : daemon.and(options)
                                 .and("--initialize-insecure", "--secure-file-priv=/tmp");
-        install.text(monitor, "");
+        install.runForText(monitor, "");
         MariaDbClientRunner client = new MariaDbClientRunner(server, isMySql, "", "");
         startAndAwait(
                 daemon.and(options)
@@ -147,14 +147,14 @@ final class ScratchServerLauncher {
     private static Loader sqliteLoader(ScratchSandbox sandbox, StoredDump dump) throws IOException {
         Path file = sandbox.workFolder().resolve("data");
         ExternalProgram sqlite = sandbox.server().program("sqlite3", "");
-        sqlite.and("-version").text(dump.monitor(), "");
+        sqlite.and("-version").runForText(dump.monitor(), "");
         return _ -> {
             dump.pipeTo(
                     SqliteMethod.DATABASE_STREAM,
                     sandbox.server().program("dd", "").and("of=" + file, "bs=1M", "status=none"));
             String found =
                     sqlite.and("-batch", "-bail", file.toString())
-                            .text(dump.monitor(), "PRAGMA quick_check(5);");
+                            .runForText(dump.monitor(), "PRAGMA quick_check(5);");
             if (!found.equals("ok")) {
                 throw new JobFailed("SQLite finds the file damaged: " + found);
             }

@@ -53,7 +53,7 @@ final class SqliteFileOwner {
 
     private static boolean succeeds(ExternalProgram program, StoredDump stored) throws IOException {
         try {
-            program.text(stored.monitor(), "");
+            program.runForText(stored.monitor(), "");
             return true;
         } catch (JobFailed e) {
             return false;

@@ -112,7 +112,7 @@ record SqliteMethod(String version, Path home) implements StreamMethod {
          */
         ExternalProgram safeSqlite(JobMonitor monitor) throws IOException {
             Matcher version =
-                    VERSION_PATTERN.matcher(tool("sqlite3", "-version").text(monitor, ""));
+                    VERSION_PATTERN.matcher(tool("sqlite3", "-version").runForText(monitor, ""));
             int minor =
                     version.lookingAt() ? Integer.parseInt(version.group(1)) : Integer.MAX_VALUE;
             if (minor < 31) {
@@ -160,10 +160,10 @@ record SqliteMethod(String version, Path home) implements StreamMethod {
             if (reader.readLine().equals("wal")) {
                 ExternalProgram header =
                         place.tool("head", "-c", "" + WAL_HEADER_BYTES, file + WAL_SUFFIX);
-                byte[] before = header.bytes(monitor, "");
+                byte[] before = header.runForBytes(monitor, "");
                 dump.add(DATABASE_STREAM + WAL_SUFFIX, place.tool("cat", file + WAL_SUFFIX));
                 if (before.length < WAL_HEADER_BYTES
-                        || !Arrays.equals(before, header.bytes(monitor, ""))) {
+                        || !Arrays.equals(before, header.runForBytes(monitor, ""))) {
                     dump.remove(DATABASE_STREAM + WAL_SUFFIX);
                 }
             } else {
@@ -208,18 +208,18 @@ record SqliteMethod(String version, Path home) implements StreamMethod {
                     fresh,
                     uncancellable ->
                             place.tool("rm", "-f", fresh, fresh + WAL_SUFFIX, fresh + "-shm")
-                                    .text(uncancellable, ""));
+                                    .runForText(uncancellable, ""));
             for (String suffix : List.of("", WAL_SUFFIX)) {
                 if (stored.names().contains(DATABASE_STREAM + suffix)) {
                     place.tool("install", "-m", "600", "/dev/null", fresh + suffix)
-                            .text(monitor, "");
+                            .runForText(monitor, "");
                     stored.pipeTo(
                             DATABASE_STREAM + suffix,
                             place.tool("dd", "of=" + fresh + suffix, "bs=1M", "status=none"));
                 }
             }
             ExternalProgram opened = sqlite.and(fresh);
-            opened.text(monitor, HARDENING_SQL + "PRAGMA wal_checkpoint(TRUNCATE);\n");
+            opened.runForText(monitor, HARDENING_SQL + "PRAGMA wal_checkpoint(TRUNCATE);\n");
             if (stored.isUntrusted()) {
                 monitor.say(
                         file, "is not checked: a check would run code from its untrusted schema");
@@ -233,13 +233,14 @@ record SqliteMethod(String version, Path home) implements StreamMethod {
                         stored.note("mode")
                                 .filter(bits -> !stored.isUntrusted() && bits.matches("[0246]{3}"))
                                 .orElse("600");
-                place.tool("chmod", mode, fresh).text(monitor, "");
+                place.tool("chmod", mode, fresh).runForText(monitor, "");
                 if (!stored.isUntrusted()) {
                     SqliteFileOwner.restore(stored, place.tool("chown"), fresh);
                 }
-                place.tool("sync", fresh).text(monitor, "");
-                place.tool("ln", "-T", fresh, file).text(monitor, "");
-                place.tool("sync", folder.toString()).text(undoLog.uncancellableMonitor(), "");
+                place.tool("sync", fresh).runForText(monitor, "");
+                place.tool("ln", "-T", fresh, file).runForText(monitor, "");
+                place.tool("sync", folder.toString())
+                        .runForText(undoLog.uncancellableMonitor(), "");
             }
             return RestoreUndoLog.outcomeMessage(stored, exists, what);
         }
@@ -253,8 +254,8 @@ record SqliteMethod(String version, Path home) implements StreamMethod {
             // working.
             place.sqlite()
                     .and(place.file().toString())
-                    .in(folder)
-                    .text(
+                    .inFolder(folder)
+                    .runForText(
                             monitor,
                             HARDENING_SQL
                                     + BUSY_TIMEOUT_COMMAND
@@ -279,26 +280,29 @@ record SqliteMethod(String version, Path home) implements StreamMethod {
         String file = place.file().toString();
         String fresh = folder.resolve(undoLog.temporaryName("new")).toString();
         String old = folder.resolve(undoLog.temporaryName("old")).toString();
-        place.tool("chown", "--reference=" + file, fresh).text(uncancellable, "");
-        place.tool("chmod", "--reference=" + file, fresh).text(uncancellable, "");
-        place.tool("sync", fresh).text(uncancellable, "");
+        place.tool("chown", "--reference=" + file, fresh).runForText(uncancellable, "");
+        place.tool("chmod", "--reference=" + file, fresh).runForText(uncancellable, "");
+        place.tool("sync", fresh).runForText(uncancellable, "");
         // The old file's logs would be replayed into the new one.
         List<String> logs =
                 Stream.of(WAL_SUFFIX, "-shm", "-journal")
                         .filter(log -> Files.exists(Path.of(file + log)))
                         .toList();
         for (String log : logs) {
-            place.tool("mv", "-T", file + log, old + log).text(uncancellable, "");
+            place.tool("mv", "-T", file + log, old + log).runForText(uncancellable, "");
             undoLog.onFailure(
                     old + log,
-                    _ -> place.tool("mv", "-T", old + log, file + log).text(uncancellable, ""));
+                    _ ->
+                            place.tool("mv", "-T", old + log, file + log)
+                                    .runForText(uncancellable, ""));
         }
-        place.tool("mv", "-T", fresh, file).text(uncancellable, "");
+        place.tool("mv", "-T", fresh, file).runForText(uncancellable, "");
         undoLog.commit();
         logs.forEach(log ->
                 undoLog.onClose(
-                        old + log, _ -> place.tool("rm", "-f", old + log).text(uncancellable, "")));
-        place.tool("sync", folder.toString()).text(uncancellable, "");
+                        old + log,
+                        _ -> place.tool("rm", "-f", old + log).runForText(uncancellable, "")));
+        place.tool("sync", folder.toString()).runForText(uncancellable, "");
     }
 
     /**
@@ -309,7 +313,7 @@ record SqliteMethod(String version, Path home) implements StreamMethod {
         String result;
         try {
             result =
-                    opened.text(
+                    opened.runForText(
                                     monitor,
                                     HARDENING_SQL
                                             + "PRAGMA ignore_check_constraints = ON; PRAGMA quick_check(1);\n")

@@ -59,7 +59,7 @@ final class LibvirtHost {
         return ExternalProgram.of("virsh", "--quiet")
                 .and("--connect=" + settings.getOrDefault("uri", "qemu:///system"))
                 .and(arguments)
-                .text(quietMonitor, input)
+                .runForText(quietMonitor, input)
                 .strip();
     }
 

@@ -32,14 +32,14 @@ record QemuImage(Path path, String format) {
     /** Refuses a format whose programs are not installed. */
     static void requirePrograms(String format) throws JobFailed {
         if (!format.equals(RAW)) {
-            var _ = ExternalProgram.of("qemu-img").file();
-            var _ = ExternalProgram.of("qemu-nbd").file();
+            var _ = ExternalProgram.of("qemu-img").executable();
+            var _ = ExternalProgram.of("qemu-nbd").executable();
         }
     }
 
     void create(long size, JobMonitor monitor) throws IOException {
         ExternalProgram.of("qemu-img", "create", "-q", "-f", format, path.toString(), "" + size)
-                .text(monitor, "");
+                .runForText(monitor, "");
     }
 
     /** Whether it can store a dirty bitmap, which only qcow2 of version 3 does. */
@@ -73,7 +73,7 @@ record QemuImage(Path path, String format) {
                                 "-f",
                                 format,
                                 path.toString())
-                        .text(monitor, "");
+                        .runForText(monitor, "");
         return new JsonView(Json.parse(text), "qemu-img info")
                 .list().stream().map(image -> Path.of(image.string("filename"))).toList();
     }
@@ -81,14 +81,14 @@ record QemuImage(Path path, String format) {
     /** Cannot be cancelled, because it modifies a guest's image. */
     void removeBitmap(String name) throws IOException {
         ExternalProgram.of("qemu-img", "bitmap", "--remove", "-f", format, path.toString(), name)
-                .text(new JobMonitor((_, _, _) -> {}), "");
+                .runForText(new JobMonitor((_, _, _) -> {}), "");
     }
 
     private JsonView formatDetails(JobMonitor monitor) throws IOException {
         String text =
                 ExternalProgram.of("qemu-img", "info", "-U", "--output=json", "-f", format)
                         .and(path.toString())
-                        .text(monitor, "");
+                        .runForText(monitor, "");
         JsonView info = new JsonView(Json.parse(text), "qemu-img info");
         return info.get("format-specific").get("data");
     }

@@ -165,13 +165,15 @@ class RestoreJobTest {
         try (ChunkSealer sealer = new ChunkSealer(jobs.keys)) {
             ManifestWriter writer =
                     new ManifestWriter((bytes, children) -> put(sealer, bytes, children));
-            Reference down = writer.directory(List.of());
+            Reference down = writer.writeDirectory(List.of());
             for (int i = 0; i < 7_000; i++) {
-                down = writer.directory(List.of(ManifestEntry.directory(name, mode(0755), down)));
+                down =
+                        writer.writeDirectory(
+                                List.of(ManifestEntry.directory(name, mode(0755), down)));
             }
             ManifestEntry fine = part("fine", 0, List.of(), List.of(), 0);
             ManifestEntry deep = ManifestEntry.directory(name, mode(0755), down);
-            piece = commit(sealer, writer.directory(List.of(deep, fine)));
+            piece = commit(sealer, writer.writeDirectory(List.of(deep, fine)));
         }
         try {
             assertThat(jobs.restore(piece, target, false).errors()).isEqualTo(1);
@@ -208,18 +210,18 @@ class RestoreJobTest {
         try (ChunkSealer sealer = new ChunkSealer(jobs.keys)) {
             ManifestWriter writer =
                     new ManifestWriter((bytes, children) -> put(sealer, bytes, children));
-            Reference empty = writer.directory(List.of());
+            Reference empty = writer.writeDirectory(List.of());
             Reference nested = empty;
             List<ManifestEntry> folders = new ArrayList<>();
             for (int i = 0; i < RestoreJob.MAX_PENDING_FOLDERS_KB / (30 * 64) + 10; i++) {
                 byte[] name = "%06d".formatted(i).getBytes(StandardCharsets.UTF_8);
                 folders.add(ManifestEntry.directory(name, attributes, empty));
                 nested =
-                        writer.directory(
+                        writer.writeDirectory(
                                 List.of(ManifestEntry.directory(name, attributes, nested)));
             }
             folders.add(ManifestEntry.directory(new byte[] {'z'}, mode(0755), nested));
-            piece = commit(sealer, writer.directory(folders));
+            piece = commit(sealer, writer.writeDirectory(folders));
         }
         jobs.restore(piece, target, false);
         assertThat(jobs.log)
@@ -239,10 +241,10 @@ class RestoreJobTest {
         try (ChunkSealer sealer = new ChunkSealer(jobs.keys)) {
             ManifestWriter writer =
                     new ManifestWriter((bytes, children) -> put(sealer, bytes, children));
-            Reference below = writer.directory(List.of());
+            Reference below = writer.writeDirectory(List.of());
             for (int i = 0; i < depth; i++) {
                 below =
-                        writer.directory(
+                        writer.writeDirectory(
                                 List.of(
                                         ManifestEntry.directory(
                                                 new byte[] {'a'}, hugeOwner(), below)));
@@ -279,12 +281,15 @@ class RestoreJobTest {
         try (ChunkSealer sealer = new ChunkSealer(jobs.keys)) {
             ManifestWriter writer =
                     new ManifestWriter((bytes, children) -> put(sealer, bytes, children));
-            var end = new ManifestWriter.Slice(writer.directory(List.of(last)), 1, last.name());
-            Reference down = writer.directory(List.of());
+            var end =
+                    new ManifestWriter.Slice(writer.writeDirectory(List.of(last)), 1, last.name());
+            Reference down = writer.writeDirectory(List.of());
             for (int i = 0; i < fitting + 20; i++) {
                 ManifestEntry next = ManifestEntry.directory(new byte[] {'a'}, hugeOwner(), down);
-                Reference slice = writer.directory(List.of(next));
-                down = writer.joined(List.of(new ManifestWriter.Slice(slice, 1, next.name()), end));
+                Reference slice = writer.writeDirectory(List.of(next));
+                down =
+                        writer.joinSlices(
+                                List.of(new ManifestWriter.Slice(slice, 1, next.name()), end));
             }
             piece = commit(sealer, down);
         }
@@ -307,10 +312,10 @@ class RestoreJobTest {
         try (ChunkSealer sealer = new ChunkSealer(jobs.keys)) {
             ManifestWriter writer =
                     new ManifestWriter((bytes, children) -> put(sealer, bytes, children));
-            Reference down = writer.directory(List.of());
+            Reference down = writer.writeDirectory(List.of());
             for (int i = 0; i < 3_000; i++) {
                 down =
-                        writer.directory(
+                        writer.writeDirectory(
                                 List.of(
                                         ManifestEntry.directory(
                                                 new byte[] {'d'}, mode(0755), down)));
@@ -352,7 +357,7 @@ class RestoreJobTest {
                 byte[] name = "%06d".formatted(i).getBytes(StandardCharsets.UTF_8);
                 files.add(ManifestEntry.file(name, attributes, 0, 0, List.of()));
             }
-            piece = commit(sealer, writer.directory(files));
+            piece = commit(sealer, writer.writeDirectory(files));
         }
         assertThat(jobs.restore(piece, target, false).files()).isEqualTo(many);
     }
@@ -380,13 +385,13 @@ class RestoreJobTest {
             List<ManifestEntry> entries = new ArrayList<>();
             entries.add(
                     ManifestEntry.directory(
-                            new byte[] {'a'}, mode(0555), writer.directory(List.of(inside))));
+                            new byte[] {'a'}, mode(0555), writer.writeDirectory(List.of(inside))));
             for (int i = 0; i < many; i++) {
                 byte[] name = "f%06d".formatted(i).getBytes(StandardCharsets.UTF_8);
                 entries.add(ManifestEntry.file(name, mode(0644), 0, 7, List.of()));
             }
             entries.add(part("last", 0, List.of(), List.of(), 0));
-            piece = commit(sealer, writer.directory(entries));
+            piece = commit(sealer, writer.writeDirectory(entries));
         }
         RestoreJob.Result result = jobs.restore(piece, target, false);
         assertThat(result.errors()).isZero();
@@ -403,10 +408,10 @@ class RestoreJobTest {
                     new ManifestWriter((bytes, children) -> put(sealer, bytes, children));
             ManifestEntry file =
                     ManifestEntry.file(new byte[] {'f'}, mode(0644), 0, 1, List.of(), List.of(), 0);
-            Reference down = writer.directory(List.of(file));
+            Reference down = writer.writeDirectory(List.of(file));
             for (int i = 0; i < levels; i++) {
                 down =
-                        writer.directory(
+                        writer.writeDirectory(
                                 List.of(
                                         ManifestEntry.directory(new byte[] {'a'}, mode(0555), down),
                                         ManifestEntry.directory(
@@ -509,7 +514,7 @@ class RestoreJobTest {
                     commit(
                             sealer,
                             new ManifestWriter((bytes, children) -> put(sealer, bytes, children))
-                                    .directory(
+                                    .writeDirectory(
                                             List.of(
                                                     ManifestEntry.special(
                                                             closed,
@@ -544,12 +549,12 @@ class RestoreJobTest {
                             ManifestEntry.directory(
                                     RestoreFolderManager.utf8("folder"),
                                     known,
-                                    manifest.directory(List.of())),
+                                    manifest.writeDirectory(List.of())),
                             ManifestEntry.file(
                                     RestoreFolderManager.utf8("link"), known, 0, 5, List.of()),
                             ManifestEntry.file(
                                     RestoreFolderManager.utf8("other"), unknown, 0, 0, List.of()));
-            piece = commit(sealer, manifest.directory(entries));
+            piece = commit(sealer, manifest.writeDirectory(entries));
         }
         assertThat(jobs.restore(piece, target, false).errors()).isZero();
         for (String name : List.of("file", "folder")) {
@@ -589,7 +594,7 @@ class RestoreJobTest {
     private ChunkId commit(ChunkSealer sealer, Reference folder) throws Exception {
         Reference root =
                 new ManifestWriter((bytes, children) -> put(sealer, bytes, children))
-                        .root(ManifestEntry.directory(new byte[0], mode(0755), folder));
+                        .writeRoot(ManifestEntry.directory(new byte[0], mode(0755), folder));
         jobs.piece = UUID.randomUUID();
         PieceHeader header =
                 PieceHeader.seal(
@@ -634,7 +639,7 @@ class RestoreJobTest {
                     commit(
                             sealer,
                             new ManifestWriter((bytes, children) -> put(sealer, bytes, children))
-                                    .directory(entries));
+                                    .writeDirectory(entries));
         }
         assertThat(jobs.restore(piece, target, false).errors()).isZero();
         assertThat(target.resolve("a")).hasContent("one");
@@ -805,10 +810,10 @@ class RestoreJobTest {
                     new ManifestWriter((bytes, children) -> put(sealer, bytes, children));
             ChunkSealer.Sealed empty = sealer.data(new byte[0], 0, 0);
             jobs.storage.put(empty.frame());
-            Reference noData = manifest.directory(List.of());
+            Reference noData = manifest.writeDirectory(List.of());
             for (Reference chunk : List.of(empty.reference(), noData)) {
                 ManifestEntry file = part("f", 1, List.of(), Collections.nCopies(30_000, chunk), 0);
-                ChunkId piece = commit(sealer, manifest.directory(List.of(file)));
+                ChunkId piece = commit(sealer, manifest.writeDirectory(List.of(file)));
                 AtomicInteger reads = new AtomicInteger();
                 jobs.storage.beforeRead = reads::incrementAndGet;
                 assertThat(jobs.restore(piece, target, true).errors()).isEqualTo(1);

@@ -284,9 +284,9 @@ class RehearsalSandboxTest {
             FileAttributes mode =
                     new FileAttributes(0755, 0, 0, "", "", new Timestamp(0, 0), 0, new TreeMap<>());
             Reference root =
-                    writer.root(
+                    writer.writeRoot(
                             ManifestEntry.directory(
-                                    new byte[0], mode, writer.directory(List.of())));
+                                    new byte[0], mode, writer.writeDirectory(List.of())));
             PieceHeader header = PieceHeader.seal(row, job, false, Chunking.DEFAULT, root, keys);
             assertThat(store.commitPiece(job, header.frame())).isEmpty();
             return header.id();
