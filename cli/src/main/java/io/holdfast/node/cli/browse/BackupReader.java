@@ -3,7 +3,7 @@ package io.holdfast.node.cli.browse;
 import com.google.common.math.LongMath;
 import io.holdfast.agent.files.PathBytes;
 import io.holdfast.agent.files.PieceListingJob;
-import io.holdfast.agent.piece.JobStorage;
+import io.holdfast.agent.piece.FrameSource;
 import io.holdfast.agent.piece.PieceKey;
 import io.holdfast.agent.piece.PieceReader;
 import io.holdfast.agent.proto.v1.ListEntry;
@@ -134,7 +134,7 @@ final class BackupReader implements Closeable {
     }
 
     /** The header, key and storage needed to restore or list a backup. */
-    record Unlocked(ChunkId header, PieceKey key, JobStorage storage) {}
+    record Unlocked(ChunkId header, PieceKey key, FrameSource storage) {}
 
     Unlocked unlock(PieceView backup) throws IOException {
         Unlocked known = unlockedById.get(backup.piece());

@@ -13,4 +13,9 @@ public interface FrameSource {
      * @throws IOException if a frame is missing or damaged; the sink has then received exactly the frames before it
      */
     void read(List<ChunkId> ids, FrameSink sink) throws IOException;
+
+    /** How many reads should be open at once, so that the link to the storage is not idle between them. */
+    default int readsToFillLink() {
+        return 1;
+    }
 }

@@ -41,11 +41,6 @@ public interface JobStorage extends FrameSource, AutoCloseable {
     /** Frames acknowledged as fsynced. */
     long durableFrames();
 
-    /** How many reads should be open at once, so that the link to the storage is not idle between them. */
-    default int readsToFillLink() {
-        return 1;
-    }
-
     /** Commits the data piece, or returns the missing ids. */
     Committed commit(byte[] pieceFrame) throws IOException;
 

@@ -4,8 +4,8 @@ import com.google.common.hash.HashFunction;
 import com.google.common.hash.Hashing;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
+import io.holdfast.agent.piece.FrameSource;
 import io.holdfast.agent.piece.JobFailed;
-import io.holdfast.agent.piece.JobStorage;
 import io.holdfast.agent.piece.PieceKey;
 import io.holdfast.agent.piece.PieceReader;
 import io.holdfast.agent.proto.v1.ListEntry;
@@ -38,12 +38,12 @@ public final class PieceListingJob {
     private static final HashFunction CONTENT_IDS = keyedHash(new SecureRandom());
 
     private final PieceKey key;
-    private final JobStorage storage;
+    private final FrameSource storage;
     private final Consumer<ListEntry> entries;
     private final HardLinkIndex firstNames = new HardLinkIndex();
 
     /** Lists into {@code entries}, which may block. */
-    public PieceListingJob(PieceKey key, JobStorage storage, Consumer<ListEntry> entries) {
+    public PieceListingJob(PieceKey key, FrameSource storage, Consumer<ListEntry> entries) {
         this.key = key;
         this.storage = storage;
         this.entries = entries;

@@ -1,8 +1,8 @@
 package io.holdfast.agent.files;
 
+import io.holdfast.agent.piece.FrameSource;
 import io.holdfast.agent.piece.JobFailed;
 import io.holdfast.agent.piece.JobMonitor;
-import io.holdfast.agent.piece.JobStorage;
 import io.holdfast.agent.piece.PieceKey;
 import io.holdfast.agent.piece.PieceReader;
 import io.holdfast.chunk.ChunkId;
@@ -50,7 +50,7 @@ public final class RestoreJob {
 
     private final Spec spec;
     private final PieceKey key;
-    private final JobStorage storage;
+    private final FrameSource storage;
     private final JobMonitor monitor;
     private final TargetSymlinkTrace symlinkTrace = new TargetSymlinkTrace();
     private final SharedRestoreContext context;
@@ -128,7 +128,7 @@ public final class RestoreJob {
             String symlinkNotice) {}
 
     /** The time to first byte is measured from this call. */
-    public RestoreJob(Spec spec, PieceKey key, JobStorage storage, JobMonitor monitor) {
+    public RestoreJob(Spec spec, PieceKey key, FrameSource storage, JobMonitor monitor) {
         this.spec = spec;
         this.key = key;
         this.storage = storage;
@@ -150,7 +150,6 @@ public final class RestoreJob {
      * @throws IOException when the storage failed, or the target is full; what was written stays
      */
     public Result run() throws IOException {
-        monitor.session(storage);
         monitor.phase("restore");
         PrivilegedFileCounts privileged;
         try (PieceReader piece =

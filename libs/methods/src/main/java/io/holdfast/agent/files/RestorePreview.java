@@ -1,8 +1,8 @@
 package io.holdfast.agent.files;
 
+import io.holdfast.agent.piece.FrameSource;
 import io.holdfast.agent.piece.JobFailed;
 import io.holdfast.agent.piece.JobMonitor;
-import io.holdfast.agent.piece.JobStorage;
 import io.holdfast.agent.piece.PieceKey;
 import io.holdfast.agent.piece.PieceReader;
 import io.holdfast.chunk.ManifestEntry;
@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
 public final class RestorePreview {
     private final RestoreJob.Spec spec;
     private final PieceKey key;
-    private final JobStorage storage;
+    private final FrameSource storage;
     private final JobMonitor monitor;
     private final TargetSymlinkTrace symlinkTrace = new TargetSymlinkTrace();
     private final OwnerMapper ownerMapper;
@@ -63,7 +63,7 @@ public final class RestorePreview {
     }
 
     public RestorePreview(
-            RestoreJob.Spec spec, PieceKey key, JobStorage storage, JobMonitor monitor) {
+            RestoreJob.Spec spec, PieceKey key, FrameSource storage, JobMonitor monitor) {
         this.spec = spec;
         this.key = key;
         this.storage = storage;
@@ -93,7 +93,6 @@ public final class RestorePreview {
      * @throws java.util.concurrent.CancellationException if the job was cancelled
      */
     public Result run() throws IOException {
-        monitor.session(storage);
         monitor.phase("compare");
         int target = openTarget();
         try (PieceReader piece =

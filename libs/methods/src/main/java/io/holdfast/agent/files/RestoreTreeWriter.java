@@ -1,7 +1,7 @@
 package io.holdfast.agent.files;
 
+import io.holdfast.agent.piece.FrameSource;
 import io.holdfast.agent.piece.JobMonitor;
-import io.holdfast.agent.piece.JobStorage;
 import io.holdfast.agent.piece.PieceReader;
 import io.holdfast.chunk.ManifestEntry;
 import io.holdfast.chunk.ManifestReader;
@@ -95,7 +95,7 @@ final class RestoreTreeWriter {
      */
     RestoreTreeWriter(
             SharedRestoreContext context,
-            JobStorage storage,
+            FrameSource storage,
             PieceReader piece,
             int targetFd,
             boolean blank,

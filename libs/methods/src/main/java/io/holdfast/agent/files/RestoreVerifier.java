@@ -1,7 +1,7 @@
 package io.holdfast.agent.files;
 
+import io.holdfast.agent.piece.FrameSource;
 import io.holdfast.agent.piece.JobMonitor;
-import io.holdfast.agent.piece.JobStorage;
 import io.holdfast.agent.piece.PieceKey;
 import io.holdfast.agent.piece.PieceReader;
 import io.holdfast.chunk.ChunkId;
@@ -51,7 +51,7 @@ public final class RestoreVerifier {
 
     private final ClientKeys keys;
     private final PieceKey key;
-    private final JobStorage storage;
+    private final FrameSource storage;
     private final JobMonitor monitor;
     private final Consumer<String> problems;
     private final Set<Integer> comparedInodes = new HashSet<>();
@@ -59,7 +59,7 @@ public final class RestoreVerifier {
 
     /** @param problems receives each difference, with its path */
     public RestoreVerifier(
-            ClientKeys keys, JobStorage storage, JobMonitor monitor, Consumer<String> problems) {
+            ClientKeys keys, FrameSource storage, JobMonitor monitor, Consumer<String> problems) {
         this(keys, header -> header.open(keys), storage, monitor, problems);
     }
 
@@ -69,7 +69,7 @@ public final class RestoreVerifier {
             PieceKey key,
             ChunkId pieceHeader,
             Path target,
-            JobStorage storage,
+            FrameSource storage,
             JobMonitor monitor)
             throws IOException {
         var _ =
@@ -85,7 +85,7 @@ public final class RestoreVerifier {
     private RestoreVerifier(
             ClientKeys keys,
             PieceKey key,
-            JobStorage storage,
+            FrameSource storage,
             JobMonitor monitor,
             Consumer<String> problems) {
         this.keys = keys;
