@@ -43,7 +43,6 @@ import io.holdfast.agent.proto.v1.ListEntry;
 import io.holdfast.agent.proto.v1.ListOrder;
 import io.holdfast.agent.proto.v1.MediaAgentGrpc;
 import io.holdfast.agent.proto.v1.OpenSessionRequest.Purpose;
-import io.holdfast.agent.proto.v1.Outcome;
 import io.holdfast.agent.proto.v1.PushReply;
 import io.holdfast.agent.proto.v1.PushRequest;
 import io.holdfast.agent.proto.v1.QueryReply;
@@ -57,11 +56,9 @@ import io.holdfast.chunk.ChunkId;
 import io.holdfast.chunk.ClientKeys;
 import io.holdfast.common.ErrorText;
 import io.holdfast.common.SecurityAlarmSink;
-import io.holdfast.standard.EndReason;
 import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.Epoch;
 import io.holdfast.standard.Identifier;
-import io.holdfast.standard.WalSource;
 import io.holdfast.storage.client.StorageTarget;
 import io.holdfast.transport.auth.JobTickets;
 import io.holdfast.transport.auth.RequestContextCheck;
@@ -77,19 +74,12 @@ import java.nio.file.Path;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
-import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CancellationException;
-import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.Semaphore;
-import java.util.concurrent.TimeUnit;
 import java.util.function.BiFunction;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * The MediaAgent gRPC service: identifies the agent and runs the jobs that nodes order. Thread-safe.
@@ -105,27 +95,18 @@ import org.slf4j.LoggerFactory;
  */
 public final class MediaAgentService extends MediaAgentGrpc.MediaAgentImplBase
         implements AutoCloseable {
-    private static final Logger log = LoggerFactory.getLogger(MediaAgentService.class);
-
-    static final int MAX_RUNNING_JOBS = 2;
-    static final int MAX_OPEN_JOBS = 64;
     private static final long EVENT_INTERVAL_MILLIS = 250;
-    private static final long STOP_TIMEOUT_MILLIS = 5_000;
     static final Set<String> ROLES = Set.of(PeerIdentity.NODE);
 
     private final Options options;
     private final RequestContextCheck contextCheck;
-    private final JobStateStore jobStateStore;
     private final JobTaskFactory taskFactory;
+    private final AgentJobRunner jobs;
     private final ChildProcessJobRunner childRunner;
     private final FileNameIndex fileNameIndex;
 
     private final MethodRegistry methods;
     private final PackageReceiver packageReceiver;
-    private final Map<UUID, AgentJob> jobs = new ConcurrentHashMap<>();
-    private final Semaphore jobPermits = new Semaphore(MAX_RUNNING_JOBS, true);
-    private final Semaphore grantedRestorePermits = new Semaphore(MAX_RUNNING_JOBS, true);
-    private volatile boolean closed;
 
     /**
      * The agent's identity and settings.
@@ -176,7 +157,7 @@ public final class MediaAgentService extends MediaAgentGrpc.MediaAgentImplBase
         this.fileNameIndex =
                 new FileNameIndex(
                         options.dataDir().resolve("names"), options.keys(), options.clock());
-        this.jobStateStore = JobStateStore.open(options.dataDir().resolve("jobs"));
+        JobStateStore jobStateStore = JobStateStore.open(options.dataDir().resolve("jobs"));
         MethodHost host =
                 new MethodHost(
                         options.version(), options.dataDir(), options.workers(), options.clock());
@@ -189,32 +170,12 @@ public final class MediaAgentService extends MediaAgentGrpc.MediaAgentImplBase
                         new HookedBackupRunner(
                                 new HookRunner(options.dataDir().resolve("hooks")), jobStateStore),
                         childRunner);
-        this.packageReceiver = new PackageReceiver(host, options.tls(), methods, new OpenJobs());
+        this.jobs = new AgentJobRunner(jobStateStore, taskFactory);
+        this.packageReceiver = new PackageReceiver(host, options.tls(), methods, jobs);
     }
 
     PackageReceiver packageReceiver() {
         return packageReceiver;
-    }
-
-    private final class OpenJobs implements PackageReceiver.Jobs {
-        @Override
-        public boolean isIdle() {
-            synchronized (MediaAgentService.this) {
-                return jobs.values().stream()
-                        .allMatch(job -> job.hasEnded() || job.isLogShipping());
-            }
-        }
-
-        @Override
-        public boolean stopIfIdle() {
-            synchronized (MediaAgentService.this) {
-                boolean idle = isIdle();
-                if (idle) {
-                    closed = true;
-                }
-                return idle;
-            }
-        }
     }
 
     private Path cacheFolder() {
@@ -273,7 +234,7 @@ public final class MediaAgentService extends MediaAgentGrpc.MediaAgentImplBase
         try {
             PeerIdentity.requireCallerRole(ROLES, "ordering a job");
             Epoch epoch = contextCheck.accept(order.getContext()).epoch();
-            job = findOrStartJob(order, epoch);
+            job = jobs.findOrStartJob(order, epoch);
         } catch (IOException | RuntimeException e) {
             events.onError(RpcErrors.fromHandler(e));
             return;
@@ -292,114 +253,6 @@ public final class MediaAgentService extends MediaAgentGrpc.MediaAgentImplBase
                 });
     }
 
-    /** Returns the running or finished job with the order's id, or starts a new one. */
-    private synchronized AgentJob findOrStartJob(JobOrder order, Epoch epoch) throws IOException {
-        UUID id = WireCodec.uuid(order.getJob(), "job id");
-        AgentJob known = jobs.get(id);
-        if (known != null) {
-            return known;
-        }
-        Optional<JobStateStore.Finished> finished = jobStateStore.outcome(id);
-        if (finished.isPresent()) {
-            AgentJob job = new AgentJob(id, finished.get());
-            jobs.put(id, job);
-            return job;
-        }
-        if (closed) {
-            throw RpcErrors.unavailable("This agent is stopping", "Try again");
-        }
-        if (jobs.values().stream().filter(job -> !job.hasEnded()).count() >= MAX_OPEN_JOBS) {
-            throw RpcErrors.unavailable(
-                    "This agent already has " + MAX_OPEN_JOBS + " jobs to do",
-                    "Try again when some have ended");
-        }
-        JobTask work = taskFactory.create(id, order, epoch);
-        jobStateStore.begin(id, HookedBackupRunner.encodeCleanup(order));
-        AgentJob job = new AgentJob(id);
-        jobs.put(id, job);
-        Semaphore permits = order.getRestore().hasGrant() ? grantedRestorePermits : jobPermits;
-        if (order.getBackup().getLevel().equals(WalSource.LEVEL)) {
-            job.markLogShipping();
-        }
-        Thread.ofPlatform()
-                .name("job-" + id)
-                .daemon()
-                .start(() -> runJob(job, work, job.isLogShipping() ? new Semaphore(1) : permits));
-        return job;
-    }
-
-    private void runJob(AgentJob job, JobTask work, Semaphore permits) {
-        Outcome.Builder outcome;
-        boolean mayRun = false;
-        try {
-            while (!mayRun) {
-                if (job.monitor().isCancelled()) {
-                    throw new CancellationException("cancelled before it began");
-                }
-                mayRun = permits.tryAcquire(200, TimeUnit.MILLISECONDS);
-            }
-            outcome = work.perform(job.monitor());
-        } catch (Throwable e) {
-            outcome = outcomeOf(job, e);
-        } finally {
-            if (mayRun) {
-                permits.release();
-            }
-        }
-        Optional<ChunkId> part = job.monitor().partPiece();
-        if (outcome.getPieceHeader().isEmpty() && part.isPresent()) {
-            outcome.setPieceHeader(WireCodec.bytes(part.get()));
-        }
-        Outcome built = outcome.setTotals(job.monitor().progress()).build();
-        log.info("job {} ended: {} {}", job.id(), built.getState(), built.getMessage());
-        try {
-            jobStateStore.finish(job.id(), job.closeLog(), built);
-        } catch (IOException e) {
-            // Still reported; after an agent restart the job would be reported as failed.
-            log.error("outcome of job {} is not durable: {}", job.id(), e.getMessage());
-        }
-        job.end(built);
-    }
-
-    private static Outcome.Builder outcomeOf(AgentJob job, Throwable thrown) {
-        Outcome.Builder outcome = Outcome.newBuilder();
-        outcome.setMessage(ErrorText.of(thrown)).setReason(EndReason.OTHER.word());
-        if (job.isCheckpointing()) {
-            return checkpointOutcome();
-        }
-        if (job.isStopping()) {
-            return outcome.setState(Outcome.State.FAILED)
-                    .setReason(EndReason.AGENT_STOPPED.word())
-                    .setMessage("The agent was stopped while the job was running; run it again");
-        }
-        if (job.monitor().isCancelled()) {
-            return outcome.setState(Outcome.State.CANCELLED).setMessage("Cancelled on request");
-        }
-        return switch (thrown) {
-            case RemoteException.Refused refused
-                    when refused.code() != ErrorDetail.Code.FULL
-                            && refused.code() != ErrorDetail.Code.CORRUPT
-                            && refused.code() != ErrorDetail.Code.NOT_FOUND ->
-                    outcome.setState(Outcome.State.REFUSED);
-            case JobFailed failed ->
-                    outcome.setState(Outcome.State.FAILED).setReason(failed.reason().word());
-            case IOException failed -> outcome.setState(Outcome.State.FAILED);
-            default -> {
-                log.error("job {} failed", job.id(), thrown);
-                yield outcome.setState(Outcome.State.FAILED)
-                        .setMessage(
-                                "The agent failed: %s; see its own log, then run the job again"
-                                        .formatted(ErrorText.of(thrown)));
-            }
-        };
-    }
-
-    private static Outcome.Builder checkpointOutcome() {
-        return Outcome.newBuilder()
-                .setState(Outcome.State.CHECKPOINTED)
-                .setMessage("Stopped for a switchover; data already stored is kept");
-    }
-
     @Override
     public void acknowledge(AcknowledgeRequest request, StreamObserver<AcknowledgeReply> reply) {
         respond(
@@ -407,17 +260,7 @@ public final class MediaAgentService extends MediaAgentGrpc.MediaAgentImplBase
                 () -> {
                     PeerIdentity.requireCallerRole(ROLES, "acknowledging a job");
                     contextCheck.accept(request.getContext());
-                    UUID id = WireCodec.uuid(request.getJob(), "job id");
-                    synchronized (this) {
-                        AgentJob job = jobs.get(id);
-                        if (job != null && !job.hasEnded()) {
-                            throw RpcErrors.refused(
-                                    "Refused to forget job " + id + ": it is still running",
-                                    "Wait for its outcome, or cancel it");
-                        }
-                        jobStateStore.forget(id);
-                        jobs.remove(id);
-                    }
+                    jobs.forget(WireCodec.uuid(request.getJob(), "job id"));
                     return AcknowledgeReply.getDefaultInstance();
                 });
     }
@@ -430,31 +273,11 @@ public final class MediaAgentService extends MediaAgentGrpc.MediaAgentImplBase
                     PeerIdentity.requireCallerRole(ROLES, "cancelling a job");
                     contextCheck.accept(request.getContext());
                     boolean wasRunning =
-                            cancel(WireCodec.uuid(request.getJob(), "job id"), request.getReason());
+                            jobs.cancel(
+                                    WireCodec.uuid(request.getJob(), "job id"),
+                                    request.getReason());
                     return CancelReply.newBuilder().setWasRunning(wasRunning).build();
                 });
-    }
-
-    /** Cancels a job, and returns whether it was running. */
-    private synchronized boolean cancel(UUID id, CancelRequest.Reason reason) throws IOException {
-        AgentJob job = jobs.get(id);
-        if (job == null && jobStateStore.outcome(id).isEmpty()) {
-            // The order may still be in flight or queued at the node; the outcome keeps it from
-            // starting.
-            Outcome.Builder over =
-                    reason == CancelRequest.Reason.CHECKPOINT
-                            ? checkpointOutcome()
-                            : Outcome.newBuilder()
-                                    .setState(Outcome.State.CANCELLED)
-                                    .setMessage("Cancelled before it began");
-            jobStateStore.finish(id, List.of(), over.build());
-            return false;
-        }
-        if (job == null || job.hasEnded()) {
-            return false;
-        }
-        job.cancel(reason);
-        return true;
     }
 
     @Override
@@ -615,21 +438,8 @@ public final class MediaAgentService extends MediaAgentGrpc.MediaAgentImplBase
     /** Stops the running jobs, and waits a limited time for their failed outcomes to become durable. */
     @Override
     public void close() {
-        List<AgentJob> open;
-        synchronized (this) {
-            closed = true;
-            open = jobs.values().stream().filter(job -> !job.hasEnded()).toList();
-        }
-        open.forEach(AgentJob::stop);
+        List<AgentJob> stopping = jobs.stop();
         fileNameIndex.close();
-        try {
-            for (AgentJob job : open) {
-                if (!job.awaitEnd(STOP_TIMEOUT_MILLIS)) {
-                    log.warn("job {} did not stop in time", job.id());
-                }
-            }
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-        }
+        AgentJobRunner.awaitEnd(stopping);
     }
 }
