@@ -30,7 +30,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.BitSet;
-import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -54,15 +53,6 @@ final class FolderGcExecutor {
     interface Reader {
         byte[] read(ChunkId id) throws IOException;
     }
-
-    private static final GcPlan.Fate LOCKED =
-            new GcPlan.Fate(true, "locked by the policy that it was made under");
-
-    /** Bounds the node cache of {@link #explain}. Further nodes are read again on each use. */
-    private static final int MAX_CACHED_CHILDREN = 4 << 20;
-
-    /** The fixed memory cost of a cached node, in units of one child. */
-    private static final int NODE_OVERHEAD = 20;
 
     private final ChunkIndex index;
     private final PieceCompletenessVerifier verifier;
@@ -142,7 +132,7 @@ final class FolderGcExecutor {
      * Whether a complete piece is under its retention lock by this store's own clock, which no order can override. The lock
      * runs from the pack's last write, which is no earlier than the commit.
      */
-    private boolean isLocked(PieceHeader piece, int pack, long storeMicros) throws IOException {
+    boolean isLocked(PieceHeader piece, int pack, long storeMicros) throws IOException {
         Duration lock = lockDuration(piece);
         return !piece.part()
                 && !lock.isZero()
@@ -382,7 +372,7 @@ final class FolderGcExecutor {
                                 .formatted(backups.summary(), backups.remedy()));
     }
 
-    private PieceHeader readPieceHeader(int number) throws IOException {
+    PieceHeader readPieceHeader(int number) throws IOException {
         return PieceHeader.parse(reader.read(index.get(number).id()));
     }
 
@@ -411,7 +401,7 @@ final class FolderGcExecutor {
                 reached);
     }
 
-    private int[] children(int number) throws IOException {
+    int[] children(int number) throws IOException {
         return children(number, _ -> {});
     }
 
@@ -607,78 +597,8 @@ final class FolderGcExecutor {
             stateNow = state;
             end = index.durableCount();
         }
-        BitSet removed = fossilsNow.deleted();
-        FolderSpaceUsage files = FolderSpaceUsage.scan(folder);
-        List<GcPlan.Root> roots = new ArrayList<>();
-        PartPieceRetention parts = new PartPieceRetention(order.leaderMicros());
-        BitSet damaged = index.damagedFrames().get(0, end);
-        BitSet pieces = index.pieces().get(0, end);
-        pieces.andNot(damaged);
-        for (int n = pieces.nextSetBit(0); n >= 0; n = pieces.nextSetBit(n + 1)) {
-            ChunkIndex.Located at = index.get(n);
-            PieceHeader piece = PieceHeader.parse(reader.read(at.id()));
-            if (piece.part() && !fates.isOrphanedPart(piece)) {
-                parts.add(n, piece);
-                continue;
-            }
-            GcPlan.Fate fate = piece.part() ? GcPlan.Fate.ORPHANED : fates.of(piece.job(), at.id());
-            boolean backup = !fate.equals(GcPlan.Fate.ORPHANED);
-            if (backup) {
-                parts.add(n, piece);
-            }
-            if (isLocked(piece, at.pack(), order.storeMicros())) {
-                fate = LOCKED;
-            }
-            roots.add(
-                    new GcPlan.Root(
-                            piece.record().piece(), n, fate.stays(), fate.reason(), backup));
-        }
-        parts.parts()
-                .forEach(part -> {
-                    boolean over = parts.isObsolete(part);
-                    roots.add(
-                            new GcPlan.Root(
-                                    part.piece(),
-                                    part.frame(),
-                                    !over,
-                                    over
-                                            ? "an interrupted backup's, and another has followed"
-                                            : "what an interrupted backup had sent",
-                                    false));
-                });
-        Map<Integer, int[]> known = new HashMap<>();
-        int[] cacheBudget = {MAX_CACHED_CHILDREN};
-        ReachableFrames.Graph graph =
-                n -> {
-                    fates.checkCancelled();
-                    int[] children = known.get(n);
-                    if (children == null) {
-                        children = damaged.get(n) ? new int[0] : children(n);
-                        if (children.length > 0 && children.length <= cacheBudget[0]) {
-                            cacheBudget[0] -= children.length + NODE_OVERHEAD;
-                            known.put(n, children);
-                        }
-                    }
-                    return children;
-                };
-        BitSet keptDamage = (BitSet) damaged.clone();
-        fossilsNow.fossils().values().forEach(keptDamage::andNot);
-        SweepRequestEstimator costs = new SweepRequestEstimator(index, backend);
-        GcPlan plan =
-                GcPlan.of(
-                        roots,
-                        end,
-                        n -> removed.get(n) ? 0 : files.recordBytes(index.get(n)),
-                        graph,
-                        keptDamage,
-                        fossilsNow,
-                        stateNow,
-                        order,
-                        standing,
-                        fates,
-                        costs::addSweptFrame);
-        return costs.addCostTo(
-                plan.withOverhead(files.overheadGroups(index, end, removed, backend)));
+        return new FolderGcDryRun(this, index, backend, folder)
+                .plan(fossilsNow, stateNow, end, order, standing, fates);
     }
 
     private synchronized void beginWork() {

@@ -13,12 +13,8 @@ import io.holdfast.agent.proto.v1.EndJobsReply;
 import io.holdfast.agent.proto.v1.EndJobsRequest;
 import io.holdfast.agent.proto.v1.EndedJob;
 import io.holdfast.agent.proto.v1.EpochNamespace;
-import io.holdfast.agent.proto.v1.ExplainGroup;
-import io.holdfast.agent.proto.v1.ExplainPiece;
 import io.holdfast.agent.proto.v1.ExplainReply;
 import io.holdfast.agent.proto.v1.ExplainRequest;
-import io.holdfast.agent.proto.v1.ExplainTotals;
-import io.holdfast.agent.proto.v1.FateGroup;
 import io.holdfast.agent.proto.v1.FossilRun;
 import io.holdfast.agent.proto.v1.GcOrder;
 import io.holdfast.agent.proto.v1.GcStanding;
@@ -32,7 +28,6 @@ import io.holdfast.agent.proto.v1.VerifyReply;
 import io.holdfast.agent.proto.v1.VerifyRequest;
 import io.holdfast.chunk.ChunkId;
 import io.holdfast.chunk.EndedJobPieces;
-import io.holdfast.chunk.PieceHeader;
 import io.holdfast.chunk.gc.CollectableStore;
 import io.holdfast.chunk.gc.GcEffect;
 import io.holdfast.chunk.gc.GcEvent;
@@ -335,8 +330,7 @@ public final class GcService extends CollectorGrpc.CollectorImplBase implements 
         return tasks;
     }
 
-    private static EndedJobPieces toEndedJobPieces(
-            List<EndedJob> jobs, List<RevokedClient> revoked) {
+    static EndedJobPieces toEndedJobPieces(List<EndedJob> jobs, List<RevokedClient> revoked) {
         Map<UUID, Optional<ChunkId>> pieces = new HashMap<>();
         for (EndedJob job : jobs) {
             pieces.put(
@@ -545,86 +539,16 @@ public final class GcService extends CollectorGrpc.CollectorImplBase implements 
         }
         try {
             Epoch epoch = contextCheck.acceptStale(request.getContext()).epoch();
-            Map<ChunkId, GcPlan.Fate> fates = new HashMap<>();
-            for (FateGroup group : request.getGroupsList()) {
-                GcPlan.Fate fate = new GcPlan.Fate(group.getStays(), group.getReason());
-                WireCodec.chunkIds(group.getIds(), MAX_IDS).forEach(id -> fates.put(id, fate));
-            }
-            GcPlan.Fate unknown =
-                    new GcPlan.Fate(
-                            request.getUnknown().getStays(), request.getUnknown().getReason());
-            EndedJobPieces ended =
-                    toEndedJobPieces(request.getEndedList(), request.getRevokedList());
-            GcPlan plan =
-                    store.explain(
-                            order(epoch, request.getOrder()),
-                            combinedStanding(epoch, request.getStanding()),
-                            new GcPlan.Fates() {
-                                @Override
-                                public GcPlan.Fate of(UUID job, ChunkId id) {
-                                    return ended.isOrphaned(job, id)
-                                            ? GcPlan.Fate.ORPHANED
-                                            : fates.getOrDefault(id, unknown);
-                                }
-
-                                @Override
-                                public boolean isOrphanedPart(PieceHeader part) {
-                                    return ended.isOrphanedPart(part);
-                                }
-
-                                @Override
-                                public void checkCancelled() throws IOException {
-                                    if (call.isCancelled()) {
-                                        throw new IOException("Nobody waits for the plan any more");
-                                    }
-                                }
-                            });
-            send(plan, call);
+            GcPlan.Fates fates = GcPlanCodec.fates(request, call);
+            GcEvent.Order order = order(epoch, request.getOrder());
+            GcPlanCodec.send(
+                    store.explain(order, combinedStanding(epoch, request.getStanding()), fates),
+                    call);
         } catch (IOException | RuntimeException e) {
             replies.onError(RpcErrors.fromHandler(e));
         } finally {
             explainPermit.release();
         }
-    }
-
-    private static void send(GcPlan plan, ServerCallStreamObserver<ExplainReply> replies) {
-        ExplainTotals.Builder totals =
-                ExplainTotals.newBuilder().setFrames(plan.frames()).setBytes(plan.bytes());
-        plan.cost()
-                .ifPresent(cost ->
-                        totals.getCostBuilder()
-                                .setRequests(cost.requests())
-                                .setBytesRead(cost.bytesRead())
-                                .setBytesWritten(cost.bytesWritten())
-                                .setBytesFreed(cost.bytesFreed()));
-        replies.onNext(ExplainReply.newBuilder().setTotals(totals).build());
-        for (GcPlan.Group group : plan.groups()) {
-            replies.onNext(
-                    ExplainReply.newBuilder()
-                            .setGroup(
-                                    ExplainGroup.newBuilder()
-                                            .setOutcome(group.outcome().name())
-                                            .setReason(group.reason())
-                                            .setFrames(group.frames())
-                                            .setBytes(group.bytes()))
-                            .build());
-        }
-        for (GcPlan.PieceLine piece : plan.pieces()) {
-            if (replies.isCancelled()) {
-                return;
-            }
-            replies.onNext(
-                    ExplainReply.newBuilder()
-                            .setPiece(
-                                    ExplainPiece.newBuilder()
-                                            .setPiece(WireCodec.bytes(piece.piece()))
-                                            .setStays(piece.stays())
-                                            .setReason(piece.reason())
-                                            .setBytes(piece.bytes())
-                                            .setOwnBytes(piece.ownBytes()))
-                            .build());
-        }
-        replies.onCompleted();
     }
 
     /** Takes no more orders, and gives the one in progress a moment to end. The store stays open. */
