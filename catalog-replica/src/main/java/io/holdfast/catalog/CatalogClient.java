@@ -269,12 +269,11 @@ public final class CatalogClient implements BackupHistoryStore {
 
     private static CatalogStatus toStatus(StatusReply reply) {
         Map<UUID, CatalogStatus.Cursor> applied = new HashMap<>();
-        reply.getAppliedList()
-                .forEach(cursor ->
-                        applied.put(
-                                WireCodec.uuid(cursor.getOrigin(), "origin database id"),
-                                new CatalogStatus.Cursor(
-                                        cursor.getSeq(), Epoch.decode(cursor.getEpoch()))));
+        for (var cursor : reply.getAppliedList()) {
+            applied.put(
+                    WireCodec.uuid(cursor.getOrigin(), "origin database id"),
+                    new CatalogStatus.Cursor(cursor.getSeq(), Epoch.decode(cursor.getEpoch())));
+        }
         return new CatalogStatus(
                 WireCodec.uuid(reply.getDatabase(), "database id"),
                 reply.getFirstSeq(),

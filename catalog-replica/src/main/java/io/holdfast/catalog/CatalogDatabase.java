@@ -29,6 +29,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 
 /**
@@ -359,13 +360,7 @@ public final class CatalogDatabase implements AutoCloseable {
             boolean more = found.size() > rows;
             List<CatalogPiece> page = tables.loadPieces(more ? found.subList(0, rows) : found);
             return new CatalogPage(
-                    page,
-                    more
-                            ? Optional.of(
-                                    new PageToken(
-                                            page.getLast().row().record().backupTimeMicros(),
-                                            page.getLast().row().piece()))
-                            : Optional.empty());
+                    page, more ? Optional.of(PageToken.after(page.getLast())) : Optional.empty());
         });
     }
 
@@ -555,15 +550,11 @@ public final class CatalogDatabase implements AutoCloseable {
         return result;
     }
 
-    private interface Read<T> {
-        T run();
-    }
-
-    private <T> T read(Read<T> work) throws CatalogException {
+    private <T> T read(Supplier<T> work) throws CatalogException {
         try {
             // Not declared read-only: SQLite's driver cannot change that flag on an open
             // connection.
-            return transactions.execute(TransactionDefinition.DEFAULT, status -> work.run());
+            return transactions.execute(TransactionDefinition.DEFAULT, status -> work.get());
         } catch (RuntimeException e) {
             notifyIfBroken(e);
             throw new CatalogException.Unavailable(databaseId, e);

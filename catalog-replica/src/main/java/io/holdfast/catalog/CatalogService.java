@@ -336,9 +336,7 @@ public final class CatalogService extends CatalogGrpc.CatalogImplBase {
             var row = CatalogCodec.row(piece.row());
             bytes += row.getSerializedSize();
             if (bytes > MAX_REPLY_BYTES && message.getRowsCount() > 0) {
-                CatalogPiece last = page.pieces().get(message.getRowsCount() - 1);
-                PageToken token =
-                        new PageToken(last.row().record().backupTimeMicros(), last.row().piece());
+                PageToken token = PageToken.after(page.pieces().get(message.getRowsCount() - 1));
                 return message.setNextPageToken(ByteString.copyFrom(token.encoded())).build();
             }
             message.addRows(row);

@@ -37,4 +37,9 @@ public record PageToken(long backupTimeMicros, UUID piece) {
         ByteBuffer in = ByteBuffer.wrap(bytes, 1, BYTES - 1);
         return new PageToken(in.getLong(), new UUID(in.getLong(), in.getLong()));
     }
+
+    /** Returns the token of the page that follows this piece. */
+    static PageToken after(CatalogPiece last) {
+        return new PageToken(last.row().record().backupTimeMicros(), last.row().piece());
+    }
 }

@@ -9,6 +9,7 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.BiConsumer;
 
 /** Table {@code piece}. */
 @JdbcRepository(dialect = Dialect.MYSQL)
@@ -27,31 +28,18 @@ abstract class PieceRepository implements CrudRepository<PieceEntity, String> {
     List<PieceEntity> page(CatalogFilter filter, Optional<PageToken> after, int limit) {
         List<Object> values = new ArrayList<>();
         StringBuilder sql = new StringBuilder("SELECT p.* FROM piece p WHERE 1 = 1");
-        filter.client()
-                .ifPresent(id -> {
-                    sql.append(" AND p.client_id = ?");
-                    values.add(id.toString());
-                });
+        BiConsumer<String, Object> where =
+                (condition, value) -> {
+                    sql.append(" AND ").append(condition);
+                    values.add(value);
+                };
+        filter.client().ifPresent(id -> where.accept("p.client_id = ?", id.toString()));
         filter.dataPiece()
-                .ifPresent(source -> {
-                    sql.append(" AND p.data_piece_hash = ?");
-                    values.add(CatalogCodec.hash(source));
-                });
-        filter.fromMicros()
-                .ifPresent(from -> {
-                    sql.append(" AND p.backup_time >= ?");
-                    values.add(from);
-                });
-        filter.toMicros()
-                .ifPresent(to -> {
-                    sql.append(" AND p.backup_time < ?");
-                    values.add(to);
-                });
-        filter.originCatalog()
-                .ifPresent(origin -> {
-                    sql.append(" AND p.origin_catalog = ?");
-                    values.add(origin);
-                });
+                .map(CatalogCodec::hash)
+                .ifPresent(hash -> where.accept("p.data_piece_hash = ?", hash));
+        filter.fromMicros().ifPresent(from -> where.accept("p.backup_time >= ?", from));
+        filter.toMicros().ifPresent(to -> where.accept("p.backup_time < ?", to));
+        filter.originCatalog().ifPresent(origin -> where.accept("p.origin_catalog = ?", origin));
         after.ifPresent(token -> {
             sql.append(" AND p.backup_time <= ? AND (p.backup_time < ? OR p.piece_id < ?)");
             values.add(token.backupTimeMicros());

@@ -70,6 +70,10 @@ public final class PoolMemberClient {
         void accept(List<ChunkId> ids) throws IOException;
     }
 
+    private PoolGrpc.PoolBlockingStub stub(Duration deadline) {
+        return PoolGrpc.newBlockingStub(channel).withDeadlineAfter(deadline);
+    }
+
     StorageClient storage() {
         return new StorageClient(channel, contexts, StorageClient.Options.DEFAULT);
     }
@@ -103,8 +107,7 @@ public final class PoolMemberClient {
     /** Returns the member's sync status, grid membership and running tasks. */
     public StandingReply report(Duration deadline) throws RemoteException {
         try {
-            return PoolGrpc.newBlockingStub(channel)
-                    .withDeadlineAfter(deadline)
+            return stub(deadline)
                     .standing(StandingRequest.newBuilder().setContext(contexts.get()).build());
         } catch (StatusRuntimeException e) {
             throw RpcErrors.of(e);
@@ -114,8 +117,7 @@ public final class PoolMemberClient {
     /** Returns the sync status of all members that this member can reach, by node. */
     public Map<String, PoolSyncStatus> census() throws RemoteException {
         try {
-            return PoolGrpc.newBlockingStub(channel)
-                    .withDeadlineAfter(PoolResponses.SHORT_GRACE)
+            return stub(PoolResponses.SHORT_GRACE)
                     .census(CensusRequest.newBuilder().setContext(contexts.get()).build())
                     .getMembersMap()
                     .entrySet()
@@ -131,8 +133,7 @@ public final class PoolMemberClient {
     Page page(LogPosition from, int maxPieces) throws RemoteException {
         try {
             StandingReply reply =
-                    PoolGrpc.newBlockingStub(channel)
-                            .withDeadlineAfter(PoolResponses.SHORT_GRACE)
+                    stub(PoolResponses.SHORT_GRACE)
                             .standing(
                                     StandingRequest.newBuilder()
                                             .setContext(contexts.get())

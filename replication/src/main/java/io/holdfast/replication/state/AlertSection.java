@@ -17,7 +17,7 @@ final class AlertSection extends ClusterStateSection {
 
     @Override
     void write(State.Builder builder) {
-        sentByAlert.forEach(e -> {
+        for (var e : sentByAlert) {
             var book =
                     builder.addAlertBooksBuilder()
                             .setAlert(StateValueCodec.uuid(e.getKey()))
@@ -26,7 +26,7 @@ final class AlertSection extends ClusterStateSection {
             e.getValue()
                     .open()
                     .forEach((key, micros) -> book.addOpenBuilder().setKey(key).setMicros(micros));
-        });
+        }
     }
 
     @Override

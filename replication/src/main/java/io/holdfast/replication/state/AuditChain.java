@@ -189,13 +189,13 @@ public final class AuditChain {
         var b = state.getAuditChainBuilder().setSize(size);
         lines.values().forEach(b::addLines);
         partHashes.values().forEach(b::addSeals);
-        serialsBySource.forEach(e -> {
+        for (var e : serialsBySource) {
             var source = b.addSourcesBuilder().setName(e.getKey()).setNewest(e.getValue().newest());
             e.getValue()
                     .ranges()
                     .forEach((first, last) ->
                             source.addRangesBuilder().setFirst(first).setLast(last));
-        });
+        }
     }
 
     static AuditChain read(State state) {

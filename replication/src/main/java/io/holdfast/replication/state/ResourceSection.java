@@ -120,14 +120,13 @@ final class ResourceSection extends ClusterStateSection {
         Map<UUID, Resource> then = new TreeMap<>();
         byId.values().forEach(r -> then.put(r.resource().id(), r.resource()));
         for (FailoverBaseline fork : baselines.reversed()) {
-            fork.base()
-                    .forEach(e -> {
-                        if (e.getValue().isPresent()) {
-                            then.put(e.getKey(), e.getValue().get().resource());
-                        } else {
-                            then.remove(e.getKey());
-                        }
-                    });
+            for (var e : fork.base()) {
+                if (e.getValue().isPresent()) {
+                    then.put(e.getKey(), e.getValue().get().resource());
+                } else {
+                    then.remove(e.getKey());
+                }
+            }
             if (fork.epoch().equals(forced)) {
                 return then;
             }
@@ -144,14 +143,12 @@ final class ResourceSection extends ClusterStateSection {
                         .setMicros(e.getValue()));
         for (FailoverBaseline fork : baselines) {
             var f = builder.addForksBuilder().setEpoch(epoch(fork.epoch()));
-            fork.base()
-                    .forEach(e -> {
-                        var base = f.addBaseBuilder().setId(uuid(e.getKey()));
-                        e.getValue()
-                                .ifPresent(r ->
-                                        base.setResource(resource(r.resource()))
-                                                .setVersion(r.version()));
-                    });
+            for (var e : fork.base()) {
+                var base = f.addBaseBuilder().setId(uuid(e.getKey()));
+                e.getValue()
+                        .ifPresent(r ->
+                                base.setResource(resource(r.resource())).setVersion(r.version()));
+            }
         }
     }
 

@@ -32,38 +32,36 @@ final class RetentionSection extends ClusterStateSection {
 
     @Override
     void write(State.Builder builder) {
-        expiries.values()
-                .forEach(e ->
-                        builder.addExpiriesBuilder()
-                                .setPiece(uuid(e.piece()))
-                                .setHeader(ByteString.copyFrom(e.header().bytes()))
-                                .setClient(uuid(e.client()))
-                                .setJob(optionalUuid(e.job()))
-                                .setTimeMicros(e.timeMicros())
-                                .setWho(e.who())
-                                .setReason(e.reason())
-                                .setOnlyAt(optionalSite(e.onlyAt())));
-        holds.values()
-                .forEach(h ->
-                        builder.addHoldsBuilder()
-                                .setId(uuid(h.id()))
-                                .setPiece(optionalUuid(h.piece()))
-                                .setClient(optionalUuid(h.client()))
-                                .setTimeMicros(h.timeMicros())
-                                .setWho(h.who())
-                                .setReason(h.reason()));
-        pendingExpiries
-                .values()
-                .forEach(e -> {
-                    var ending =
-                            builder.addEndingsBuilder()
-                                    .setId(uuid(e.id()))
-                                    .setTimeMicros(e.timeMicros())
-                                    .setDueMicros(e.dueMicros())
-                                    .setWho(e.who())
-                                    .setReason(e.reason());
-                    e.piece().ifPresent(piece -> ending.setPiece(StateValueCodec.expiring(piece)));
-                });
+        for (ExpiredPiece e : expiries.valueList()) {
+            builder.addExpiriesBuilder()
+                    .setPiece(uuid(e.piece()))
+                    .setHeader(ByteString.copyFrom(e.header().bytes()))
+                    .setClient(uuid(e.client()))
+                    .setJob(optionalUuid(e.job()))
+                    .setTimeMicros(e.timeMicros())
+                    .setWho(e.who())
+                    .setReason(e.reason())
+                    .setOnlyAt(optionalSite(e.onlyAt()));
+        }
+        for (LegalHold h : holds.valueList()) {
+            builder.addHoldsBuilder()
+                    .setId(uuid(h.id()))
+                    .setPiece(optionalUuid(h.piece()))
+                    .setClient(optionalUuid(h.client()))
+                    .setTimeMicros(h.timeMicros())
+                    .setWho(h.who())
+                    .setReason(h.reason());
+        }
+        for (PendingExpiry e : pendingExpiries.valueList()) {
+            var ending =
+                    builder.addEndingsBuilder()
+                            .setId(uuid(e.id()))
+                            .setTimeMicros(e.timeMicros())
+                            .setDueMicros(e.dueMicros())
+                            .setWho(e.who())
+                            .setReason(e.reason());
+            e.piece().ifPresent(piece -> ending.setPiece(StateValueCodec.expiring(piece)));
+        }
         for (GcRun r : gcRuns) {
             builder.addGcRunsBuilder()
                     .setId(uuid(r.id()))

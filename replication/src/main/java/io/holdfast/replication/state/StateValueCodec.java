@@ -338,12 +338,12 @@ final class StateValueCodec {
 
     private static Identifier identifier(io.holdfast.replication.proto.cluster.v1.Identifier p) {
         List<Identifier.Param> params = new ArrayList<>();
-        p.getParamsList()
-                .forEach(q ->
-                        params.add(
-                                q.hasKey()
-                                        ? new Identifier.Param.KeyValue(q.getKey(), q.getValue())
-                                        : new Identifier.Param.Positional(q.getValue())));
+        for (var q : p.getParamsList()) {
+            params.add(
+                    q.hasKey()
+                            ? new Identifier.Param.KeyValue(q.getKey(), q.getValue())
+                            : new Identifier.Param.Positional(q.getValue()));
+        }
         return new Identifier(endpoint(p.getEndpoint()), p.getMethod(), params, p.getLocation());
     }
 

@@ -24,17 +24,16 @@ final class StorageFailoverSection extends ClusterStateSection {
 
     @Override
     void write(State.Builder builder) {
-        failoversByAddress
-                .values()
-                .forEach(m ->
-                        builder.addStorageMovesBuilder()
-                                .setStorage(endpoint(m.storage()))
-                                .setServedAt(m.servedAt().word())
-                                .setSinceMicros(m.sinceMicros())
-                                .setWho(m.who())
-                                .setReason(m.reason())
-                                .addAllLost(m.lost().stream().map(StateValueCodec::uuid).toList())
-                                .setOverMicros(m.overMicros()));
+        for (FailedOverStorage m : failoversByAddress.valueList()) {
+            builder.addStorageMovesBuilder()
+                    .setStorage(endpoint(m.storage()))
+                    .setServedAt(m.servedAt().word())
+                    .setSinceMicros(m.sinceMicros())
+                    .setWho(m.who())
+                    .setReason(m.reason())
+                    .addAllLost(m.lost().stream().map(StateValueCodec::uuid).toList())
+                    .setOverMicros(m.overMicros());
+        }
     }
 
     @Override

@@ -5,7 +5,6 @@ import io.holdfast.agent.piece.ChunkList;
 import io.holdfast.agent.piece.JobMonitor;
 import io.holdfast.agent.piece.KnownChunk;
 import io.holdfast.agent.piece.PieceWriter;
-import io.holdfast.chunk.ChunkSealer;
 import io.holdfast.chunk.FileAttributes;
 import io.holdfast.chunk.ManifestEntry;
 import io.holdfast.chunk.Reference;
@@ -14,7 +13,6 @@ import io.holdfast.standard.WalSource;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
-import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -211,13 +209,13 @@ public final class DumpWriter {
 
     /** Adds the streams and notes of an earlier dump by reference, without its folders. No data is read or sent. */
     public void reuseStreams(StoredDump before) {
-        ByteBuffer noFingerprint = ByteBuffer.allocate(ChunkSealer.FINGERPRINT_BYTES);
         before.files()
                 .forEach((name, file) -> {
                     // Copy the list: a part piece may need it after the earlier backup is closed.
                     ChunkList chunks = context.lane().newList();
                     file.content()
-                            .forEach(chunk -> chunks.add(new KnownChunk(chunk, noFingerprint)));
+                            .forEach(chunk ->
+                                    chunks.add(new KnownChunk(chunk, ImageWriter.NO_FINGERPRINT)));
                     put(name, file.size(), ChunkList.references(chunks));
                 });
     }

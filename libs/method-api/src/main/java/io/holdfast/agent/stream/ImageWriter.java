@@ -26,8 +26,7 @@ final class ImageWriter {
     static final int BLOCK_BYTES = 512 << 10;
 
     private static final byte[] ZEROS = new byte[BLOCK_BYTES];
-    private static final ByteBuffer NO_FINGERPRINT =
-            ByteBuffer.allocate(ChunkSealer.FINGERPRINT_BYTES);
+    static final ByteBuffer NO_FINGERPRINT = ByteBuffer.allocate(ChunkSealer.FINGERPRINT_BYTES);
 
     private final PieceWriter writer;
     private final PieceWriter.Lane lane;

@@ -31,7 +31,8 @@ public final class TreeListing {
         }
 
         byte[] name() {
-            return path().substring(path().lastIndexOf('/') + 1).getBytes(StandardCharsets.UTF_8);
+            String path = path();
+            return path.substring(path.lastIndexOf('/') + 1).getBytes(StandardCharsets.UTF_8);
         }
 
         /** Returns the nesting depth; 0 for an item in the top folder. */

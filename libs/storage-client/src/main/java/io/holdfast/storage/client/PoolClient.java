@@ -1,5 +1,6 @@
 package io.holdfast.storage.client;
 
+import com.google.common.collect.Lists;
 import com.google.common.math.LongMath;
 import com.google.protobuf.ByteString;
 import io.holdfast.agent.proto.v1.CommitPieceReply;
@@ -14,7 +15,6 @@ import io.holdfast.transport.wire.RemoteException;
 import io.holdfast.transport.wire.WireCodec;
 import java.io.IOException;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.Collection;
 import java.util.Collections;
@@ -255,8 +255,7 @@ public final class PoolClient implements StorageTarget {
     @Override
     public void read(StorageSession session, Iterable<ChunkId> ids, FrameSink sink)
             throws IOException {
-        List<ChunkId> all = new ArrayList<>();
-        ids.forEach(all::add);
+        List<ChunkId> all = Lists.newArrayList(ids);
         new ParallelPoolReader(poolSession(session), this::member).run(all, sink);
     }
 

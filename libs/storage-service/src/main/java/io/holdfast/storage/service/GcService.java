@@ -508,10 +508,12 @@ public final class GcService extends CollectorGrpc.CollectorImplBase implements 
                                 run,
                                 WireCodec.chunkIds(request.getPieces(), GcClient.MAX_VERIFY_PIECES),
                                 request.getHeals())
-                        .orElseThrow(() ->
-                                RpcErrors.unavailable(
-                                        "Another verification is in progress at this storage",
-                                        "Try again when it has ended; it ends automatically a minute after its command did"));
+                        .orElse(null);
+        if (now == null) {
+            throw RpcErrors.unavailable(
+                    "Another verification is in progress at this storage",
+                    "Try again when it has ended; it ends automatically a minute after its command did");
+        }
         return VerifyReply.newBuilder()
                 .setEnded(now.ended())
                 .setFrames(now.frames())

@@ -172,13 +172,8 @@ public final class Pem {
 
     /** Encodes bytes as a PEM block. */
     public static String block(String label, byte[] der) {
-        return "-----BEGIN "
-                + label
-                + "-----\n"
-                + Base64.getMimeEncoder(64, new byte[] {'\n'}).encodeToString(der)
-                + "\n-----END "
-                + label
-                + "-----\n";
+        String body = Base64.getMimeEncoder(64, new byte[] {'\n'}).encodeToString(der);
+        return "-----BEGIN " + label + "-----\n" + body + "\n-----END " + label + "-----\n";
     }
 
     private static byte[] bytesOf(Path file) throws IOException {
