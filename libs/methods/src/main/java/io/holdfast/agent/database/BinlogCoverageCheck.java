@@ -35,7 +35,7 @@ final class BinlogCoverageCheck {
                     "binlog_do_db or binlog_ignore_db leaves this database out of the binary log");
         }
         if (!logsReplication(server, monitor)
-                && (!server.sql(monitor, "", IS_REPLICATING_QUERY).isEmpty()
+                && (!server.sql(monitor, IS_REPLICATING_QUERY).isEmpty()
                         || !server.sqlIfPermitted("SHOW ALL SLAVES STATUS").orElse("").isEmpty())) {
             return Optional.of(
                     "this replica or Galera node does not log the changes that it applies. Start it with log_slave_updates");
@@ -53,14 +53,14 @@ final class BinlogCoverageCheck {
 
     private static boolean logsReplication(MariaDbClientRunner server, JobMonitor monitor)
             throws IOException {
-        return server.sql(monitor, "", "SELECT @@log_slave_updates").equals("1");
+        return server.sql(monitor, "SELECT @@log_slave_updates").equals("1");
     }
 
     /** Must be called before the dump begins. The next backup compares the position in {@link #requireNoGap}. */
     static void recordReplicaPosition(MariaDbClientRunner server, DumpWriter dump)
             throws IOException {
         if (!logsReplication(server, dump.monitor())) {
-            dump.addNote(POSITION_NOTE_KEY, server.sql(dump.monitor(), "", REPLICA_POSITION_QUERY));
+            dump.addNote(POSITION_NOTE_KEY, server.sql(dump.monitor(), REPLICA_POSITION_QUERY));
         }
     }
 
@@ -70,7 +70,7 @@ final class BinlogCoverageCheck {
                 dump.previousDump().flatMap(before -> before.note(POSITION_NOTE_KEY));
         if ((previous.isPresent() || !logsReplication(server, dump.monitor()))
                 && !previous.orElse(NEVER_REPLICATED)
-                        .equals(server.sql(dump.monitor(), "", REPLICA_POSITION_QUERY))) {
+                        .equals(server.sql(dump.monitor(), REPLICA_POSITION_QUERY))) {
             throw new JobFailed(
                     "the server has applied changes as a replica without log_slave_updates");
         }

@@ -62,7 +62,6 @@ record MariaDbBinlogs(MariaDbClientRunner server, Path folder) {
             String[] settings =
                     server.sql(
                                     monitor,
-                                    "",
                                     "SELECT @@log_bin, @@binlog_format, @@encrypt_binlog, @@log_bin_basename")
                             .split("\t", -1);
             Path folder = Path.of(settings[3]).getParent();
@@ -120,7 +119,7 @@ record MariaDbBinlogs(MariaDbClientRunner server, Path folder) {
         }
         BinlogCoverageCheck.requireNoGap(server, logs);
         List<String[]> files =
-                server.sql(logs.monitor(), "", "SHOW BINARY LOGS")
+                server.sql(logs.monitor(), "SHOW BINARY LOGS")
                         .lines()
                         .map(line -> line.split("\t", -1))
                         .dropWhile(file -> !file[0].equals(from.group(1)))
@@ -189,9 +188,7 @@ record MariaDbBinlogs(MariaDbClientRunner server, Path folder) {
                     "they hold no change of this database between the earlier dump and " + until);
         }
         server.sql(
-                monitor,
-                "",
-                "GRANT SUPER, SET USER, BINLOG REPLAY ON *.* TO " + loader.tempAccount());
+                monitor, "GRANT SUPER, SET USER, BINLOG REPLAY ON *.* TO " + loader.tempAccount());
         ExternalProgram decoder =
                 server.server()
                         .program("mariadb-binlog", "nobody")

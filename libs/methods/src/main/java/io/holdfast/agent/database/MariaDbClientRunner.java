@@ -92,6 +92,11 @@ record MariaDbClientRunner(
         return client(database).runForText(monitor, statements + ";\n");
     }
 
+    /** Runs statements without a default database. */
+    String sql(JobMonitor monitor, String statements) throws IOException {
+        return sql(monitor, "", statements);
+    }
+
     /** Runs a query and decodes its columns, which must all be {@code HEX(...)} so that any name survives. */
     List<List<String>> queryRows(JobMonitor monitor, String database, String query)
             throws IOException {
@@ -156,7 +161,7 @@ record MariaDbClientRunner(
         JobMonitor quiet = new JobMonitor((_, _, _) -> {});
         quiet.allowSilence(Duration.ofMinutes(5));
         try {
-            return Optional.of(sql(quiet, "", statement));
+            return Optional.of(sql(quiet, statement));
         } catch (JobFailed e) {
             if (ACCESS_DENIED_ERROR.matcher(String.valueOf(e.getMessage())).find()) {
                 return Optional.empty();
@@ -204,7 +209,6 @@ record MariaDbClientRunner(
             throws IOException {
         sql(
                 monitor,
-                "",
                 "CREATE USER %s IDENTIFIED BY '%s'; GRANT ALL ON %s.* TO %s"
                         .formatted(
                                 user.tempAccount(),

@@ -25,8 +25,7 @@ final class MariaDbLogsOnlyBackup {
         StoredDump before =
                 dump.previousDump().filter(_ -> logs.isPresent()).orElseThrow(() -> failure);
         String position = before.note(PitrLogs.POSITION_KEY).orElseThrow(() -> failure);
-        PitrLogs.recordEndTime(
-                dump, () -> server.sql(dump.monitor(), "", "SELECT UNIX_TIMESTAMP()"));
+        PitrLogs.recordEndTime(dump, () -> server.sql(dump.monitor(), "SELECT UNIX_TIMESTAMP()"));
         DumpWriter earlier = dump.folder("before");
         try {
             logs.orElseThrow().addLogsSince(database, position, earlier.folder("logs"));

@@ -172,7 +172,7 @@ record MariaDbMethod(String name, String version, Path home) implements StreamMe
         PitrLogs.add(
                 dump,
                 position,
-                () -> server.sql(monitor, "", "SELECT UNIX_TIMESTAMP()"),
+                () -> server.sql(monitor, "SELECT UNIX_TIMESTAMP()"),
                 (from, into) -> logs.get().addLogsSince(database, from, into));
     }
 

@@ -72,8 +72,7 @@ final class MariaDbPacketLimit {
                         .filter(text -> text.matches("\\d{1,18}"))
                         .map(Long::valueOf);
         long limit =
-                Long.parseLong(
-                        server.sql(dump.monitor(), "", "SELECT @@global.max_allowed_packet"));
+                Long.parseLong(server.sql(dump.monitor(), "SELECT @@global.max_allowed_packet"));
         boolean fits = longest.orElse(size) + PROTOCOL_OVERHEAD_BYTES <= limit;
         if (limit == MAX_PACKET_BYTES || (fits && !replaysLogs)) {
             return;
@@ -92,7 +91,7 @@ final class MariaDbPacketLimit {
         } else if (!dump.dryRun()) {
             undoLog.onClose(
                     "A max_allowed_packet of 1 GiB",
-                    uncancellable -> server.sql(uncancellable, "", SET_LIMIT_SQL + limit));
+                    uncancellable -> server.sql(uncancellable, SET_LIMIT_SQL + limit));
             monitor.say(
                     "max_allowed_packet", "is raised from " + limit + " while the restore runs");
         }

@@ -112,7 +112,6 @@ final class MariaDbRestore {
     private void createDatabase(String database, String collation) throws IOException {
         server.sql(
                 undoLog.uncancellableMonitor(),
-                "",
                 "CREATE DATABASE " + quoted(database) + " COLLATE '" + collation + "'");
         undoLog.onFailure(
                 "Database " + database,
@@ -123,7 +122,7 @@ final class MariaDbRestore {
                                 new MariaDbStoredCodeDao(server, database, uncancellable);
                         code.drop(code.list());
                     } finally {
-                        server.sql(uncancellable, "", "DROP DATABASE " + quoted(database));
+                        server.sql(uncancellable, "DROP DATABASE " + quoted(database));
                     }
                 });
     }
@@ -191,9 +190,7 @@ final class MariaDbRestore {
                     "User " + loader.tempAccount(),
                     uncancellable ->
                             server.sql(
-                                    uncancellable,
-                                    "",
-                                    "DROP USER IF EXISTS " + loader.tempAccount()));
+                                    uncancellable, "DROP USER IF EXISTS " + loader.tempAccount()));
             server.createUser(loader, stagingDatabase, replayUndo.uncancellableMonitor());
             // The logs can create a view on another view only if the latter's definer can read the
             // staging database.
@@ -202,16 +199,12 @@ final class MariaDbRestore {
                         "SELECT, EXECUTE ON %s.*"
                                 .formatted(MariaDbClientRunner.grantPattern(stagingDatabase));
                 server.sql(
-                        replayUndo.uncancellableMonitor(),
-                        "",
-                        "GRANT " + privilege + " TO " + reader);
+                        replayUndo.uncancellableMonitor(), "GRANT " + privilege + " TO " + reader);
                 replayUndo.onClose(
                         "A grant to " + reader,
                         uncancellable ->
                                 server.sql(
-                                        uncancellable,
-                                        "",
-                                        "REVOKE " + privilege + " FROM " + reader));
+                                        uncancellable, "REVOKE " + privilege + " FROM " + reader));
             }
             List<MariaDbCodeDefinition> before = stagedViews();
             MariaDbBinlogs.replay(server, loader, base, original, stagingDatabase, until);

@@ -112,7 +112,7 @@ final class MariaDbStagingSwap {
         requireReplaceable(server, target, monitor); // again: the load may have taken hours
         monitor.checkCancelled();
 
-        server.sql(uncancellable, "", "CREATE DATABASE " + oldDatabase);
+        server.sql(uncancellable, "CREATE DATABASE " + oldDatabase);
         undoLog.onFailure(
                 "Database " + oldDatabase + ", with the tables that " + target + " had,",
                 _ -> dropOldIfEmpty());
@@ -133,10 +133,10 @@ final class MariaDbStagingSwap {
                 "Each replaced view, now " + oldDatabase + "_N,", _ -> live.drop(viewsAside));
         undoLog.onClose(
                 "Database " + stagingDatabase,
-                _ -> server.sql(uncancellable, "", "DROP DATABASE " + stagingDatabase));
+                _ -> server.sql(uncancellable, "DROP DATABASE " + stagingDatabase));
         undoLog.onClose(
                 "The replaced database, now " + oldDatabase + ",",
-                _ -> server.sql(uncancellable, "", "DROP DATABASE " + oldDatabase));
+                _ -> server.sql(uncancellable, "DROP DATABASE " + oldDatabase));
     }
 
     private static String qualify(String database, String table) {
@@ -241,7 +241,7 @@ final class MariaDbStagingSwap {
         if (!server.tables(uncancellable, oldDatabase).isEmpty()) {
             throw new JobFailed("they could not be moved back");
         }
-        server.sql(uncancellable, "", "DROP DATABASE " + oldDatabase);
+        server.sql(uncancellable, "DROP DATABASE " + oldDatabase);
     }
 
     /** Table, column and default of each column that takes its values from a sequence. */

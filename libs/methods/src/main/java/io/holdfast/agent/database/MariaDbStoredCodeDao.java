@@ -62,17 +62,13 @@ record MariaDbStoredCodeDao(MariaDbClientRunner server, String database, JobMoni
         }
         for (int i = 0; i < shown.size(); i++) {
             MariaDbObject object = shown.get(i);
-            MariaDbCodeDefinition.parse(object, result.rows().get(i))
-                    .ifPresentOrElse(
-                            read.definitions()::add,
-                            () ->
-                                    read.failures()
-                                            .put(
-                                                    object,
-                                                    new Failure(
-                                                            0,
-                                                            0,
-                                                            "the restoring user may not read its definition")));
+            var definition = MariaDbCodeDefinition.parse(object, result.rows().get(i));
+            if (definition.isPresent()) {
+                read.definitions().add(definition.get());
+            } else {
+                String why = "the restoring user may not read its definition";
+                read.failures().put(object, new Failure(0, 0, why));
+            }
         }
         return read;
     }

@@ -94,7 +94,7 @@ record MariaDbTable(String name, List<Column> columns, boolean isPlain, boolean 
     static List<MariaDbTable> listAll(
             MariaDbClientRunner server, String database, JobMonitor monitor) throws IOException {
         boolean takesHistory =
-                !server.sql(monitor, "", "SHOW VARIABLES LIKE 'system_versioning_insert_history'")
+                !server.sql(monitor, "SHOW VARIABLES LIKE 'system_versioning_insert_history'")
                         .isEmpty();
         Map<String, List<List<String>>> columns = new LinkedHashMap<>();
         for (List<String> column : server.queryRows(monitor, database, COLUMNS_QUERY)) {

@@ -131,7 +131,7 @@ final class ScratchServerLauncher {
                                 "--secure-file-priv=/tmp",
                                 "--max-allowed-packet=1G"),
                 monitor,
-                _ -> client.sql(monitor, "", "DO 1"));
+                _ -> client.sql(monitor, "DO 1"));
         String database =
                 MariaDbClientRunner.SYSTEM_DATABASES.contains(source.what())
                         ? "copy"
