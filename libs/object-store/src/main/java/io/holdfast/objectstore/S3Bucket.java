@@ -359,6 +359,7 @@ final class S3Bucket implements Bucket {
     @Override
     public byte[] read(String key, String version, long offset, int length) throws IOException {
         String id = requestVersionId(version);
+        String range = "bytes=" + offset + "-" + (offset + length - 1);
         return call(
                 "read from",
                 id == null ? "s3:GetObject" : "s3:GetObjectVersion",
@@ -369,11 +370,7 @@ final class S3Bucket implements Bucket {
                                         r.bucket(bucketName)
                                                 .key(fullKey(key))
                                                 .versionId(id)
-                                                .range(
-                                                        "bytes="
-                                                                + offset
-                                                                + "-"
-                                                                + (offset + length - 1)),
+                                                .range(range),
                                 (answer, in) -> readRangeBody(answer, in, offset, length));
                     } catch (S3Exception e) {
                         if (e.statusCode() == RANGE_NOT_SATISFIABLE) {

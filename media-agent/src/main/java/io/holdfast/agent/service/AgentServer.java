@@ -237,24 +237,18 @@ public final class AgentServer implements AgentMain.Program {
                                             channels.channel(endpoint, PeerIdentity.REHEARSAL, id),
                                     config.dataDir().resolve("rehearsal"),
                                     config.workers()));
+            var contextCheck = new RequestContextCheck(identity.cluster(), guard, alarms);
+            var settings =
+                    new DeviceSettingsService(tls, keys, contextCheck, config.dataDir(), clock);
+            var credentials = new CredentialUpdateService(tls, revocations, keys);
             GrpcServerHost grpcServer =
                     GrpcServerHost.builder(tls)
                             .alarms(alarms)
                             .listen(bindAddress(config))
                             .service(service, MediaAgentService.ROLES)
                             .service(rehearsal, RehearsalService.ROLES)
-                            .service(
-                                    new DeviceSettingsService(
-                                            tls,
-                                            keys,
-                                            new RequestContextCheck(
-                                                    identity.cluster(), guard, alarms),
-                                            config.dataDir(),
-                                            clock),
-                                    DeviceSettingsService.ROLES)
-                            .service(
-                                    new CredentialUpdateService(tls, revocations, keys),
-                                    CredentialUpdateService.ROLES)
+                            .service(settings, DeviceSettingsService.ROLES)
+                            .service(credentials, CredentialUpdateService.ROLES)
                             .start();
             Optional<RoamingConnection> roaming =
                     config.servers().isEmpty()

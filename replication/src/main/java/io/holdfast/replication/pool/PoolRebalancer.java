@@ -501,13 +501,14 @@ public final class PoolRebalancer implements PoolMembership, AutoCloseable {
         Map<String, StandingReply> answers = new HashMap<>(known);
         Map<String, PoolMap.Member> asked = new LinkedHashMap<>();
         members.forEach(member -> asked.putIfAbsent(member.node(), member));
+        List<String> unknown =
+                asked.keySet().stream()
+                        .filter(node -> !node.equals(self) && !known.containsKey(node))
+                        .toList();
         try {
             answers.putAll(
                     PoolResponses.of(
-                                    asked.keySet().stream()
-                                            .filter(node ->
-                                                    !node.equals(self) && !known.containsKey(node))
-                                            .toList(),
+                                    unknown,
                                     deadline,
                                     node ->
                                             clientFactory

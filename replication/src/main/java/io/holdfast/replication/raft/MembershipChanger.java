@@ -33,10 +33,6 @@ final class MembershipChanger {
         this.settings = settings;
     }
 
-    void addMember(UUID lineage, RaftMember member) throws IOException {
-        addMembers(lineage, List.of(member));
-    }
-
     void addMembers(UUID lineage, List<RaftMember> added) throws IOException {
         reconfigure(
                 lineage,
@@ -46,12 +42,6 @@ final class MembershipChanger {
                     next.addAll(added);
                     return next;
                 });
-    }
-
-    private static List<RaftMember> without(List<RaftMember> members, String node) {
-        return members.stream()
-                .filter(m -> !m.nodeId().equals(node))
-                .collect(Collectors.toCollection(ArrayList::new));
     }
 
     /** Applies a membership change, retrying if the members or the leader change concurrently. */

@@ -324,7 +324,7 @@ public final class RaftHost implements AutoCloseable {
      * @throws IOException if the change times out
      */
     public void addMember(UUID lineage, RaftMember member) throws IOException {
-        membershipChanger.addMember(lineage, member);
+        addMembers(lineage, List.of(member));
     }
 
     /** Like {@link #addMember}, but adds several members atomically, so that no site has a majority in between. */

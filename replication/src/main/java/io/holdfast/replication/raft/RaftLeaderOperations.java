@@ -51,10 +51,8 @@ final class RaftLeaderOperations {
     private RaftClientReply writeLocally(UUID lineage, Message message) throws IOException {
         RaftClientReply reply;
         try {
-            reply =
-                    ratis.submitLocally(
-                            ratis.newRequest(
-                                    lineage, message, RaftClientRequest.writeRequestType()));
+            reply = ratis.submitLocally(lineage, message, RaftClientRequest.writeRequestType());
+
         } catch (IOException e) {
             throw outcomeUnknown(lineage, e);
         }
@@ -120,10 +118,7 @@ final class RaftLeaderOperations {
             try {
                 RaftClientReply reply =
                         ratis.submitLocally(
-                                ratis.newRequest(
-                                        lineage,
-                                        Message.EMPTY,
-                                        RaftClientRequest.readRequestType()));
+                                lineage, Message.EMPTY, RaftClientRequest.readRequestType());
                 if (reply.isSuccess()) {
                     return;
                 }
@@ -145,8 +140,7 @@ final class RaftLeaderOperations {
         try {
             RaftClientReply reply =
                     ratis.submitLocally(
-                            ratis.newRequest(
-                                    lineage, Message.EMPTY, RaftClientRequest.readRequestType()));
+                            lineage, Message.EMPTY, RaftClientRequest.readRequestType());
             return reply.isSuccess() && isLeaderInTerm(lineage, term);
         } catch (IOException | RuntimeException e) {
             LOG.debug("{}: no majority of {} answers", ratis.self(), lineage, e);

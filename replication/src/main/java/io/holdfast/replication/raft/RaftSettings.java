@@ -21,7 +21,6 @@ public record RaftSettings(
         long preservedEntries,
         int segmentBytes,
         long freeSpaceMinBytes) {
-
     /** For nodes on one machine: fast elections. */
     public static final RaftSettings LOOPBACK =
             new RaftSettings(

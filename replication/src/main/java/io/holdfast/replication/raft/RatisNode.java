@@ -182,43 +182,31 @@ final class RatisNode {
         RaftGroupId id = RaftGroupId.valueOf(spec.lineage());
         RaftGroup group =
                 RaftGroup.valueOf(id, spec.members().stream().map(this::registerPeer).toList());
-        requireSuccess(
-                requireServer()
-                        .groupManagement(
-                                GroupManagementRequest.newAdd(
-                                        clientId,
-                                        self,
-                                        lastCallId.incrementAndGet(),
-                                        group,
-                                        fresh)));
+        var request =
+                GroupManagementRequest.newAdd(
+                        clientId, self, lastCallId.incrementAndGet(), group, fresh);
+        requireSuccess(requireServer().groupManagement(request));
     }
 
     /** Stops the group of a lineage, and leaves its folder where it is. */
     void removeGroup(UUID lineage) throws IOException {
-        requireSuccess(
-                requireServer()
-                        .groupManagement(
-                                GroupManagementRequest.newRemove(
-                                        clientId,
-                                        self,
-                                        lastCallId.incrementAndGet(),
-                                        RaftGroupId.valueOf(lineage),
-                                        false,
-                                        false)));
+        RaftGroupId id = RaftGroupId.valueOf(lineage);
+        var request =
+                GroupManagementRequest.newRemove(
+                        clientId, self, lastCallId.incrementAndGet(), id, false, false);
+        requireSuccess(requireServer().groupManagement(request));
     }
 
     long takeSnapshot(UUID lineage) throws IOException {
-        return requireSuccess(
-                        requireServer()
-                                .snapshotManagement(
-                                        SnapshotManagementRequest.newCreate(
-                                                clientId,
-                                                self,
-                                                RaftGroupId.valueOf(lineage),
-                                                lastCallId.incrementAndGet(),
-                                                settings.submitTimeout().toMillis(),
-                                                1)))
-                .getLogIndex();
+        var request =
+                SnapshotManagementRequest.newCreate(
+                        clientId,
+                        self,
+                        RaftGroupId.valueOf(lineage),
+                        lastCallId.incrementAndGet(),
+                        settings.submitTimeout().toMillis(),
+                        1);
+        return requireSuccess(requireServer().snapshotManagement(request)).getLogIndex();
     }
 
     /** Closes the clients and stops the server. */
@@ -350,7 +338,8 @@ final class RatisNode {
 
     // Requests
 
-    RaftClientRequest newRequest(UUID lineage, Message message, RaftClientRequest.Type type) {
+    private RaftClientRequest newRequest(
+            UUID lineage, Message message, RaftClientRequest.Type type) {
         return RaftClientRequest.newBuilder()
                 .setClientId(clientId)
                 .setServerId(self)
@@ -362,7 +351,9 @@ final class RatisNode {
     }
 
     /** Submits a request to the local server, and waits up to the submit timeout. */
-    RaftClientReply submitLocally(RaftClientRequest request) throws IOException {
+    RaftClientReply submitLocally(UUID lineage, Message message, RaftClientRequest.Type type)
+            throws IOException {
+        RaftClientRequest request = newRequest(lineage, message, type);
         CompletableFuture<RaftClientReply> reply =
                 requireServer().submitClientRequestAsync(request);
         try {

@@ -30,26 +30,14 @@ final class CatchUpMeter {
     synchronized void recordAlreadyPresent(LogPosition after, long bytes) {
         if (isInCatchUp(after) && after.compareTo(countedUpTo) > 0) {
             countedUpTo = after;
-            current =
-                    new ShipStatus.CatchUp(
-                            false,
-                            current.framesMissing() - 1,
-                            current.bytesMissing() - bytes,
-                            current.framesMoved(),
-                            current.bytesMoved());
+            current = current.plus(new ShipStatus.CatchUp(false, -1, -bytes, 0, 0));
         }
     }
 
     synchronized void recordSent(LogPosition after, long bytes) {
         if (isInCatchUp(after)) {
             countedUpTo = after.compareTo(countedUpTo) > 0 ? after : countedUpTo;
-            current =
-                    new ShipStatus.CatchUp(
-                            false,
-                            current.framesMissing(),
-                            current.bytesMissing(),
-                            current.framesMoved() + 1,
-                            current.bytesMoved() + bytes);
+            current = current.plus(new ShipStatus.CatchUp(false, 0, 0, 1, bytes));
         }
     }
 

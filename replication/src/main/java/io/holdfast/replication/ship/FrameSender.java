@@ -114,14 +114,7 @@ final class FrameSender implements PriorityShipper.PeerLink {
             BitSet missing = missing(some.stream().map(ShipStatus.Unshipped::piece).toList());
             for (int i = 0; i < some.size() && connection.isRunning(); i++) {
                 var _ = priorityShipper.takeTurn(this);
-                shipPiece(
-                        new ChunkStore.TailEntry(
-                                some.get(i).piece(),
-                                FrameKind.PIECE,
-                                0,
-                                some.get(i).after(),
-                                Optional.empty()),
-                        missing.get(i));
+                shipPiece(pieceEntry(some.get(i).piece(), some.get(i).after()), missing.get(i));
             }
         }
     }
@@ -247,10 +240,7 @@ final class FrameSender implements PriorityShipper.PeerLink {
                 i >= 0 && connection.isRunning();
                 i = missing.nextSetBit(i + 1)) {
             log.warn("Backup {} was shipped to {}, which lacks it", pieces.get(i), peerName);
-            shipPiece(
-                    new ChunkStore.TailEntry(
-                            pieces.get(i), FrameKind.PIECE, 0, nextPosition, Optional.empty()),
-                    true);
+            shipPiece(pieceEntry(pieces.get(i), nextPosition), true);
         }
     }
 
@@ -414,5 +404,9 @@ final class FrameSender implements PriorityShipper.PeerLink {
             var _ = priorityShipper.takeTurn(this);
             var _ = resend(owner, ids.get(i));
         }
+    }
+
+    private static ChunkStore.TailEntry pieceEntry(ChunkId piece, LogPosition after) {
+        return new ChunkStore.TailEntry(piece, FrameKind.PIECE, 0, after, Optional.empty());
     }
 }

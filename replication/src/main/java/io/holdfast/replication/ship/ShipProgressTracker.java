@@ -1,9 +1,10 @@
 package io.holdfast.replication.ship;
 
+import static com.google.common.collect.Comparators.min;
+
 import io.holdfast.chunk.ChunkId;
 import io.holdfast.chunk.LogPosition;
 import java.util.ArrayDeque;
-import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -178,17 +179,14 @@ final class ShipProgressTracker {
     }
 
     synchronized List<ShipStatus.Damage> damageList() {
-        List<ShipStatus.Damage> list = new ArrayList<>();
-        damage.values().forEach(problem -> list.add(problem.damage()));
-        return list;
+        return damage.values().stream().map(Problem::damage).toList();
     }
 
     synchronized List<ShipStatus.Unshipped> unshippedList() {
-        List<ShipStatus.Unshipped> list = new ArrayList<>();
-        unshipped.values().stream()
+        return unshipped.values().stream()
                 .limit(MAX_LISTED_PROBLEMS)
-                .forEach(stuck -> list.add(stuck.unshipped()));
-        return list;
+                .map(Stuck::unshipped)
+                .toList();
     }
 
     synchronized long framesMoved() {
@@ -201,9 +199,5 @@ final class ShipProgressTracker {
 
     synchronized long piecesCommitted() {
         return piecesCommitted;
-    }
-
-    private static LogPosition min(LogPosition a, LogPosition b) {
-        return a.compareTo(b) <= 0 ? a : b;
     }
 }

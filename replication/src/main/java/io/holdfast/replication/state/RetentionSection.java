@@ -171,23 +171,19 @@ final class RetentionSection extends ClusterStateSection {
         return holds.values()
                 .filter(h -> h.covers(expiring.piece(), expiring.client()))
                 .findFirst()
-                .map(hold ->
-                        refused(
-                                Code.CONFLICT,
-                                "Refused to expire piece %s: hold %s of %s names it (%s)."
-                                        .formatted(
-                                                expiring.piece(),
-                                                hold.id(),
-                                                hold.who(),
-                                                hold.reason()),
-                                pendingExpiries
-                                        .get(hold.id())
-                                        .map(e ->
-                                                "It is released, and ends at %s: try again then."
-                                                        .formatted(Micros.toInstant(e.dueMicros())))
-                                        .orElse(
-                                                "Release it first: holdfast hold release "
-                                                        + hold.id())));
+                .map(hold -> refuseHeld(expiring.piece(), hold));
+    }
+
+    private CommandReply refuseHeld(UUID piece, LegalHold hold) {
+        return refused(
+                Code.CONFLICT,
+                "Refused to expire piece %s: hold %s of %s names it (%s)."
+                        .formatted(piece, hold.id(), hold.who(), hold.reason()),
+                pendingExpiries
+                        .get(hold.id())
+                        .map(release -> Micros.toInstant(release.dueMicros()))
+                        .map(due -> "It is released, and ends at " + due + ": try again then.")
+                        .orElse("Release it first: holdfast hold release " + hold.id()));
     }
 
     CommandReply scheduleExpiry(StateCommand.EndLater command, long nowMicros) {

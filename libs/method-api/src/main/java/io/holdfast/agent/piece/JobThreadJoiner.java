@@ -17,7 +17,6 @@ public final class JobThreadJoiner {
     public static void rethrow(@Nullable Throwable failed) throws IOException {
         switch (failed) {
             case null -> {}
-
             case IOException e -> throw e;
             case RuntimeException e -> throw e;
             case Error e -> throw e;
