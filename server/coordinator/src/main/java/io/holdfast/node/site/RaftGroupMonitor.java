@@ -84,16 +84,12 @@ public final class RaftGroupMonitor implements RaftHostEventListener, AutoClosea
     }
 
     private void loop(IdleBackoff backoff, Duration interval, Runnable task) {
-        while (!closed) {
-            try {
-                task.run();
-                backoff.sleep(interval, IDLE_INTERVAL);
-            } catch (InterruptedException e) {
-                return;
-            } catch (RuntimeException e) {
-                LOG.debug("the group is just being opened or closed", e);
-            }
-        }
+        backoff.repeat(
+                interval,
+                IDLE_INTERVAL,
+                () -> closed,
+                task,
+                e -> LOG.debug("the group is just being opened or closed", e));
     }
 
     /** Whether there are voters at both sites and the witness, so that no site has a majority alone. */

@@ -11,6 +11,7 @@ import io.holdfast.common.SecurityAlarmSink;
 import io.holdfast.node.api.LinkView;
 import io.holdfast.node.site.PeerMonitor;
 import io.holdfast.node.site.SiteStateMachineDriver;
+import io.holdfast.node.state.IdleBackoff;
 import io.holdfast.node.state.NodeRpcClients;
 import io.holdfast.node.state.PoolQueries;
 import io.holdfast.node.state.RaftClusterStateStore;
@@ -142,17 +143,18 @@ public final class StoreReplicationService implements AutoCloseable {
     }
 
     private void run(SiteStateMachineDriver driver, Runnable beforeEachRound) {
-        while (!closed) {
-            try {
-                beforeEachRound.run();
-                updateShipper(driver);
-                driver.idleBackoff().sleep(POLL_INTERVAL, IDLE_POLL_INTERVAL);
-            } catch (InterruptedException e) {
-                return;
-            } catch (RuntimeException e) {
-                LOG.warn("Shipping: {}", e.toString(), e);
-            }
-        }
+        Runnable round =
+                () -> {
+                    beforeEachRound.run();
+                    updateShipper(driver);
+                };
+        IdleBackoff backoff = driver.idleBackoff();
+        backoff.repeat(
+                POLL_INTERVAL,
+                IDLE_POLL_INTERVAL,
+                () -> closed,
+                round,
+                e -> LOG.warn("Shipping: {}", e.toString(), e));
     }
 
     /** Points the shipper at the peer that the resource DB names now, and lets it run or pause. */

@@ -6,6 +6,8 @@ import java.time.Duration;
 import java.util.UUID;
 import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 
 /**
@@ -75,5 +77,27 @@ public final class IdleBackoff implements RaftHostEventListener {
     @Override
     public void notLeader(UUID lineage) {
         recordActivity();
+    }
+
+    /** Runs a task in rounds, until it is stopped or the thread is interrupted. A failed round is retried after the busy interval. */
+    public void repeat(
+            Duration busy,
+            Duration idle,
+            BooleanSupplier stopped,
+            Runnable task,
+            Consumer<RuntimeException> onFailure) {
+        try {
+            while (!stopped.getAsBoolean()) {
+                try {
+                    task.run();
+                    sleep(busy, idle);
+                } catch (RuntimeException e) {
+                    onFailure.accept(e);
+                    Thread.sleep(busy);
+                }
+            }
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
     }
 }

@@ -52,4 +52,20 @@ class IdleBackoffTest {
         Polling.await().until(() -> thread.getState() == Thread.State.TIMED_WAITING);
         return loop;
     }
+
+    @Test
+    void aFailedRoundIsFollowedByAPause() {
+        Duration pause = Duration.ofMillis(20);
+        AtomicLong failures = new AtomicLong();
+        Runnable failing =
+                () -> {
+                    throw new IllegalStateException("closed");
+                };
+        long start = System.nanoTime();
+
+        backoff.repeat(
+                pause, NEVER, () -> failures.get() == 3, failing, _ -> failures.incrementAndGet());
+
+        assertThat(System.nanoTime() - start).isGreaterThanOrEqualTo(3 * pause.toNanos());
+    }
 }
