@@ -11,9 +11,13 @@ import io.holdfast.standard.DomainKeyResource;
 import io.holdfast.standard.PolicyResource;
 import io.holdfast.standard.Release;
 import io.holdfast.standard.Resource;
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 
 /**
@@ -23,6 +27,42 @@ import java.util.function.Supplier;
 public final class MixedVersionGuard {
     /** A guard that allows every write. */
     public static final MixedVersionGuard NONE = new MixedVersionGuard(Map::of);
+
+    private static final Release V0_3 = new Release(0, 3, 0);
+
+    /** A resource type, field or value, and the first release that supports it. */
+    private record Feature(Release since, Resource.Type type, Predicate<Resource> isUsed) {}
+
+    private static final List<Feature> FEATURES =
+            List.of(
+                    new Feature(V0_3, Resource.Type.LINK, _ -> true),
+                    // A node of 0.2 cannot read the policy.
+                    new Feature(
+                            V0_3,
+                            Resource.Type.POLICY,
+                            r -> PolicyResource.isLockUntilExpiry(r.info())),
+                    // A node of 0.2 would refuse the entry, and keep the old passphrase.
+                    new Feature(V0_3, Resource.Type.DOMAIN_KEY, DomainKeyResource::hasSignature),
+                    // A leader of 0.2 would announce the last report's key as a resolved problem.
+                    new Feature(V0_3, Resource.Type.ALERT, anyField(AlertTimes.FIELDS)),
+                    new Feature(
+                            V0_3,
+                            Resource.Type.DEVICE,
+                            anyField(List.of(DeviceResource.REBUILD_AFTER_FIELD))),
+                    new Feature(
+                            V0_3,
+                            Resource.Type.DEVICE,
+                            r -> r.info().getOrDefault("location", "").startsWith("azure://")),
+                    new Feature(V0_3, Resource.Type.CLIENT, anyField(ClientResource.SINCE_0_3)),
+                    // A leader of 0.2 would let another client take the old name.
+                    new Feature(
+                            V0_3, Resource.Type.CLIENT, r -> !ClientNames.formerNames(r).isEmpty()),
+                    // A leader of 0.2 would not bring the move to the client's agents, and their
+                    // backups would fail.
+                    new Feature(
+                            V0_3,
+                            Resource.Type.CLIENT,
+                            r -> r.optional().containsKey(DedupDomainMoveFields.MOVE_KEY)));
 
     private final Supplier<Map<String, String>> versions;
 
@@ -45,7 +85,7 @@ public final class MixedVersionGuard {
         } else if (command instanceof StateCommand.JobOpened job
                 && job.level().equals(JobRecord.IMPORT_LEVEL)) {
             // A node of 0.2 would treat an import as a current backup.
-            requireRelease(new Release(0, 3, 0), "the import");
+            requireRelease(V0_3, "the import");
         }
     }
 
@@ -65,40 +105,14 @@ public final class MixedVersionGuard {
 
     /** Returns the first release that fully supports a resource; empty if {@link Release#OLDEST_PEER} does. */
     private static Optional<Release> minRelease(Resource resource) {
-        if (resource.type() == Resource.Type.POLICY
-                && PolicyResource.isLockUntilExpiry(resource.info())) {
-            return Optional.of(new Release(0, 3, 0)); // a node of 0.2 cannot read the policy
-        }
-        if (DomainKeyResource.hasSignature(resource)) {
-            // A node of 0.2 would refuse the entry, and keep the old passphrase.
-            return Optional.of(new Release(0, 3, 0));
-        }
-        if (resource.type() == Resource.Type.ALERT
-                && AlertTimes.FIELDS.stream().anyMatch(resource.info()::containsKey)) {
-            // A leader of 0.2 would announce the key of the last report as a resolved problem.
-            return Optional.of(new Release(0, 3, 0));
-        }
-        if (resource.type() == Resource.Type.LINK
-                || resource.type() == Resource.Type.CLIENT
-                        && ClientResource.SINCE_0_3.stream().anyMatch(resource.info()::containsKey)
-                || resource.type() == Resource.Type.DEVICE
-                        && (resource.info().containsKey(DeviceResource.REBUILD_AFTER_FIELD)
-                                || resource.info()
-                                        .getOrDefault("location", "")
-                                        .startsWith("azure://"))) {
-            return Optional.of(new Release(0, 3, 0));
-        }
-        if (resource.type() == Resource.Type.CLIENT
-                && !ClientNames.formerNames(resource).isEmpty()) {
-            return Optional.of(
-                    new Release(
-                            0, 3, 0)); // a leader of 0.2 would let another client take the old name
-        }
-        // A leader of 0.2 would not bring the move to the client's agents, and their backups would
-        // fail.
-        return resource.type() == Resource.Type.CLIENT
-                        && resource.optional().containsKey(DedupDomainMoveFields.MOVE_KEY)
-                ? Optional.of(new Release(0, 3, 0))
-                : Optional.empty();
+        return FEATURES.stream()
+                .filter(feature ->
+                        feature.type() == resource.type() && feature.isUsed().test(resource))
+                .map(Feature::since)
+                .max(Comparator.naturalOrder());
+    }
+
+    private static Predicate<Resource> anyField(Collection<String> fields) {
+        return resource -> fields.stream().anyMatch(resource.info()::containsKey);
     }
 }
