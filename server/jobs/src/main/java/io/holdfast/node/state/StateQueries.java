@@ -1,7 +1,7 @@
 package io.holdfast.node.state;
 
 import io.holdfast.modeswitch.AddressResolution;
-import io.holdfast.modeswitch.AddressResolver;
+import io.holdfast.modeswitch.ClusterAddressResolver;
 import io.holdfast.modeswitch.EndpointSiteMap;
 import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.IdentifierView;
@@ -25,7 +25,6 @@ import io.holdfast.standard.Retention;
 import io.holdfast.standard.ScheduleResource;
 import io.holdfast.standard.Site;
 import io.holdfast.transport.tls.PeerIdentity;
-import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -328,66 +327,23 @@ public final class StateQueries {
 
     /** Resolves an identifier at the active site, except that a failed-over storage resolves to where it is served. */
     AddressResolution resolve(Identifier logical) {
-        return resolve(logical, placement);
+        return resolver().resolve(logical, placement);
     }
 
     /** Resolves an identifier as if everything were served at one site. */
     AddressResolution resolve(Identifier logical, Site site) {
-        return resolve(logical, EndpointSiteMap.allAt(site));
+        return resolver().resolve(logical, EndpointSiteMap.allAt(site));
     }
 
-    /** A survivor's identifiers resolve unchanged: neither it nor the systems that they name have moved. */
-    private AddressResolution resolve(Identifier logical, EndpointSiteMap siteMap) {
-        return isSurvivorAt(logical.endpoint(), siteMap)
-                ? new AddressResolution.Resolved(logical, List.of())
-                : applyNodeMove(
-                        logical, AddressResolver.resolve(logical, siteMap, state.addresses()));
-    }
-
-    private AddressResolution applyNodeMove(Identifier logical, AddressResolution resolution) {
-        if (!(resolution instanceof AddressResolution.Resolved(Identifier at, var rewrites))) {
-            return resolution;
-        }
-        Endpoint now = applyNodeMove(logical.endpoint(), at.endpoint());
-        if (now.equals(at.endpoint())) {
-            return resolution;
-        }
-        List<AddressResolution.Rewrite> all = new ArrayList<>(rewrites);
-        all.add(
-                new AddressResolution.Rewrite(
-                        "head",
-                        at.endpoint().toString(),
-                        now.toString(),
-                        "node " + mbr().nodeAt(now.host()).orElseThrow().id() + " has moved"));
-        return new AddressResolution.Resolved(
-                new Identifier(now, at.method(), at.params(), at.location()), all);
-    }
-
-    /** A node's services move with it. A client does not, and may have been given the node's former host. */
-    private Endpoint applyNodeMove(Endpoint logical, Endpoint resolved) {
-        Endpoint now = state.mbr().map(mbr -> mbr.current(resolved)).orElse(resolved);
-        boolean stays =
-                now.equals(resolved)
-                        || (state.addresses().clientAt(logical).isPresent()
-                                && devices().stream().noneMatch(d -> d.storage().equals(logical)));
-        return stays ? resolved : now;
-    }
-
-    private Optional<Endpoint> endpoint(Endpoint local, EndpointSiteMap siteMap) {
-        return isSurvivorAt(local, siteMap)
-                ? Optional.of(local)
-                : AddressResolver.resolveEndpoint(local, siteMap, state.addresses())
-                        .map(at -> applyNodeMove(local, at));
-    }
-
-    private boolean isSurvivorAt(Endpoint address, EndpointSiteMap siteMap) {
-        return siteMap.active() == Site.DR
-                && state.addresses()
-                        .clientAt(address)
-                        .filter(found -> found.dr().isEmpty())
-                        .flatMap(found -> state.resource(Resource.Type.CLIENT, found.name()))
-                        .filter(client -> isSurvivor(toClient(client)))
-                        .isPresent();
+    private ClusterAddressResolver resolver() {
+        return new ClusterAddressResolver(
+                state.addresses(),
+                state.mbr(),
+                name ->
+                        state.resource(Resource.Type.CLIENT, name)
+                                .filter(client -> isSurvivor(toClient(client)))
+                                .isPresent(),
+                at -> devices().stream().anyMatch(device -> device.storage().equals(at)));
     }
 
     /**
@@ -434,12 +390,12 @@ public final class StateQueries {
 
     /** Where a local endpoint is served at a site; empty when nothing maps it. */
     public Optional<Endpoint> addressAt(Endpoint local, Site site) {
-        return endpoint(local, EndpointSiteMap.allAt(site));
+        return resolver().resolveEndpoint(local, EndpointSiteMap.allAt(site));
     }
 
     /** Where a local endpoint is served now; empty when nothing maps it. */
     public Optional<Endpoint> currentAddress(Endpoint local) {
-        return endpoint(local, placement);
+        return resolver().resolveEndpoint(local, placement);
     }
 
     public IdentifierView view(String logical) {
