@@ -47,18 +47,18 @@ public record LifetimeService(
 
     @Override
     public List<HoldView> holds() {
-        return collector.retentionService().holds();
+        return collector.holdService().holds();
     }
 
     @Override
     public Saved<HoldView> hold(Requests.Hold request) {
         UUID id = jobService.operationId(request.operation());
-        return router.save("the hold", () -> collector.retentionService().addHold(request, id));
+        return router.save("the hold", () -> collector.holdService().addHold(request, id));
     }
 
     @Override
     public Saved<HoldView> release(Requests.Release request) {
-        return router.save("the release", () -> collector.retentionService().releaseHold(request));
+        return router.save("the release", () -> collector.holdService().releaseHold(request));
     }
 
     @Override

@@ -64,6 +64,7 @@ public final class GcCoordinator {
     private final RaftClusterStateStore stateStore;
     private final PeerMonitor peerMonitor;
     private final RetentionService retention;
+    private final LegalHoldService holds;
     private final TombstoneWriter tombstones;
     private final StoreGcClients gcClients;
     private final Site site;
@@ -106,6 +107,7 @@ public final class GcCoordinator {
                         undeleteDelay,
                         grace.compareTo(undeleteDelay) < 0 ? grace : undeleteDelay,
                         clock);
+        this.holds = new LegalHoldService(stateStore, retention, undeleteDelay, clock);
         this.tombstones = new TombstoneWriter(stateStore, rpcClients);
         this.gcClients = new StoreGcClients(nodeId, stateStore, rpcClients, clock);
         this.site = site;
@@ -117,6 +119,10 @@ public final class GcCoordinator {
 
     public RetentionService retentionService() {
         return retention;
+    }
+
+    public LegalHoldService holdService() {
+        return holds;
     }
 
     // Rounds

@@ -7,7 +7,6 @@ import io.holdfast.chunk.gc.SiteRetentionPlan;
 import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.EndingView;
 import io.holdfast.node.api.ExpiryView;
-import io.holdfast.node.api.HoldView;
 import io.holdfast.node.api.Moment;
 import io.holdfast.node.api.Requests;
 import io.holdfast.node.api.RetentionView;
@@ -46,7 +45,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Applies retention, manual expiry and legal holds to data pieces; the {@link TombstoneWriter} follows. Runs on the active leader.
+ * Applies retention and manual expiry to data pieces; the {@link TombstoneWriter} follows. Runs on the active leader.
  * The sequence is: Expire in the log; once that is acknowledged by the other site, a tombstone in the active catalog, which is
  * replicated; then a mark at each site whose catalog has it. A piece that expires at one site, while the other keeps it (G5), gets
  * no tombstone: the catalogs go on listing it, and the store of that one site deletes it.
@@ -597,7 +596,7 @@ public final class RetentionService {
     }
 
     /** Finds a piece's row even if it has a tombstone, because its data may have reappeared. */
-    private CatalogRow findRow(StateQueries queries, UUID piece) {
+    CatalogRow findRow(StateQueries queries, UUID piece) {
         CatalogResponses<CatalogPiece> asked = CatalogResponses.piece(rpcClients, queries, piece);
         if (!asked.found().isEmpty()) {
             return asked.found().getFirst().row();
@@ -618,88 +617,7 @@ public final class RetentionService {
                         + " catalog has lost rows: holdfast catalog rebuild --help");
     }
 
-    private static String operatorOrDefault(@org.jspecify.annotations.Nullable String operator) {
+    static String operatorOrDefault(@org.jspecify.annotations.Nullable String operator) {
         return Optional.ofNullable(operator).orElse("operator");
-    }
-
-    // Holds
-
-    public List<HoldView> holds() {
-        StateQueries queries = StateQueries.of(stateStore.state());
-        return queries.state().holds().stream().map(h -> view(queries, h)).toList();
-    }
-
-    public HoldView addHold(Requests.Hold request, UUID id) {
-        if ((request.piece() == null) == (request.client() == null)) {
-            throw ApiException.usage(
-                    "A hold needs either a backup or a client", "See: holdfast hold add --help");
-        }
-        StateQueries queries = StateQueries.of(stateStore.state());
-        Optional<UUID> piece = Optional.ofNullable(request.piece());
-        piece.ifPresent(p -> {
-            var _ = findRow(queries, p);
-        });
-        Optional<UUID> client =
-                Optional.ofNullable(request.client())
-                        .map(queries::client)
-                        .map(StateQueries.Client::id);
-        stateStore.submit(
-                new StateCommand.HoldAdd(
-                        id,
-                        piece,
-                        client,
-                        operatorOrDefault(request.operator()),
-                        Optional.ofNullable(request.reason()).orElse("")));
-        StateQueries now = StateQueries.of(stateStore.state());
-        return now.state().holds().stream()
-                .filter(h -> h.id().equals(id))
-                .findFirst()
-                .map(h -> view(now, h))
-                .orElseThrow(() -> holdNotFound(id));
-    }
-
-    public HoldView releaseHold(Requests.Release request) {
-        String operator = operatorOrDefault(request.operator());
-        String reason = Optional.ofNullable(request.reason()).orElse("");
-        StateQueries before = StateQueries.of(stateStore.state());
-        stateStore.submit(
-                undeleteDelay.isZero()
-                        ? new StateCommand.HoldRelease(request.hold(), operator, reason)
-                        : new StateCommand.EndLater(
-                                List.of(),
-                                Optional.of(request.hold()),
-                                Micros.now(clock) + Micros.of(undeleteDelay),
-                                operator,
-                                reason));
-        return findHold(StateQueries.of(stateStore.state()), request.hold())
-                .or(() -> findHold(before, request.hold()))
-                .orElseThrow(() -> holdNotFound(request.hold()));
-    }
-
-    private static Optional<HoldView> findHold(StateQueries queries, UUID hold) {
-        return queries.state().holds().stream()
-                .filter(h -> h.id().equals(hold))
-                .findFirst()
-                .map(h -> view(queries, h));
-    }
-
-    private static ApiException holdNotFound(UUID id) {
-        return ApiException.notFound(
-                "There is no hold " + id, "See the holds with: holdfast hold list");
-    }
-
-    private static HoldView view(StateQueries queries, LegalHold hold) {
-        return new HoldView(
-                hold.id(),
-                hold.piece().orElse(null),
-                hold.client().orElse(null),
-                hold.client().flatMap(queries::client).map(c -> c.view().name()).orElse(null),
-                Moment.of(hold.timeMicros()),
-                queries.state()
-                        .pendingExpiry(hold.id())
-                        .map(e -> Moment.of(e.dueMicros()))
-                        .orElse(null),
-                hold.who(),
-                hold.reason());
     }
 }

@@ -231,7 +231,8 @@ class LeftoverPiecesTest {
         assertThat(log.state().expiries())
                 .extracting(ExpiredPiece::piece)
                 .containsExactly(ended.id());
-        assertThat(retention.holds()).extracting(HoldView::piece).containsExactly(takenBack.id());
+        var holds = new LegalHoldService(log, retention, Duration.ZERO, InstantSource.system());
+        assertThat(holds.holds()).extracting(HoldView::piece).containsExactly(takenBack.id());
         assertThat(retention.pendingExpiries()).isEmpty();
     }
 }
