@@ -78,11 +78,8 @@ public final class BackupFreshness {
                 long since = Math.max(goodMicros, addedMicros(client.id()));
                 if (Micros.of(now) - since > Micros.of(client.view().awayLimit())) {
                     facts.add(
-                            new Fact.Stated(
-                                    ClientHealthChecks.roamingTooLong(
-                                            client.view(),
-                                            goodMicros,
-                                            revoked.contains(client.id()))));
+                            ClientHealthChecks.roamingTooLong(
+                                    client.view(), goodMicros, revoked.contains(client.id())));
                 }
                 started = Optional.empty();
             }
@@ -99,7 +96,7 @@ public final class BackupFreshness {
                                 toRun(last)));
             } else if (last != null && unreadableCount(last) > 0) {
                 facts.add(
-                        new Fact.LeftOut(
+                        ClientHealthChecks.unreadableFiles(
                                 client.view().name(),
                                 unreadableCount(last),
                                 last.openedMicros(),
@@ -107,19 +104,23 @@ public final class BackupFreshness {
             } else if (last != null
                     && last.state() == JobState.COMPLETE_WITH_WARNINGS
                     && last.totals().files() == 0) {
-                facts.add(new Fact.Empty(client.view().name(), last.id().toString()));
+                facts.add(
+                        ClientHealthChecks.emptyBackup(client.view().name(), last.id().toString()));
             }
             if (last != null
                     && last.row()
                             .filter(r -> r.optional().containsKey(JobRecord.AFTER_FAILED_KEY))
                             .isPresent()) {
-                facts.add(new Fact.AfterFailed(client.view().name(), last.id().toString()));
+                facts.add(
+                        ClientHealthChecks.postHookFailed(
+                                client.view().name(), last.id().toString()));
             }
         }
         for (Client client : queries.clients()) {
             state.lastGoodBackupMicros(client.id())
                     .filter(at -> Moment.isToCome(at, Micros.of(now)))
-                    .ifPresent(at -> facts.add(new Fact.OfFuture(client.view().name(), at)));
+                    .ifPresent(at ->
+                            facts.add(ClientHealthChecks.futureBackup(client.view().name(), at)));
         }
         Map<UUID, RpoCompliance> rpoByClient = RpoCompliance.byClient(queries, Micros.of(now));
         for (Client client : queries.clients()) {
@@ -142,22 +143,23 @@ public final class BackupFreshness {
         }
         Map<UUID, RtoCompliance> rtoByClient = RtoCompliance.byClient(queries);
         for (Client client : queries.clients()) {
-            Optional.ofNullable(rtoByClient.get(client.id()))
-                    .filter(RtoCompliance::isMissed)
-                    .ifPresent(rto ->
-                            facts.add(
-                                    new Fact.Rto(
-                                            client.view().name(),
-                                            client.view().group(),
-                                            rto.target(),
-                                            rto.measured().orElseThrow().duration(),
-                                            rto.measured().orElseThrow().atMicros())));
+            RtoCompliance rto = rtoByClient.get(client.id());
+            if (rto != null && rto.isMissed()) {
+                RtoCompliance.Measured measured = rto.measured().orElseThrow();
+                facts.add(
+                        ClientHealthChecks.rtoMissed(
+                                client.view().name(),
+                                client.view().group(),
+                                rto.target(),
+                                measured.duration(),
+                                measured.atMicros()));
+            }
         }
         Map<UUID, Long> stranded = strandedMicrosByClient(state);
         for (Client client : queries.clients()) {
             Long began = stranded.get(client.id());
             if (began != null) {
-                facts.add(new Fact.Stranded(client.view().name(), began));
+                facts.add(ClientHealthChecks.strandedBackup(client.view().name(), began));
             }
         }
         return facts;

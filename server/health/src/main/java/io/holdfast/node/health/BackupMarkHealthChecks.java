@@ -1,45 +1,45 @@
 package io.holdfast.node.health;
 
 import io.holdfast.node.api.BackupMark;
-import io.holdfast.node.api.StatusView.Need;
+import io.holdfast.node.health.HealthChecks.Fact;
 import io.holdfast.node.state.BackupMarks;
 import io.holdfast.node.state.StateQueries;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 
 /** The {@link HealthChecks} for suspect and bad backups. Pure. */
 public final class BackupMarkHealthChecks {
     private BackupMarkHealthChecks() {}
 
     /** For each client, the oldest mark that waits for an operator. */
-    public static List<HealthChecks.Fact> facts(StateQueries queries) {
-        return BackupMarks.all(queries.state())
-                .<HealthChecks.Fact>flatMap(marks ->
-                        queries.client(marks.client()).stream()
-                                .map(StateQueries.Client::view)
-                                .flatMap(client ->
-                                        marks.unresolved().stream()
-                                                .limit(1)
-                                                .map(backup ->
-                                                        new HealthChecks.Fact.Marked(
-                                                                client.name(), backup))))
-                .toList();
+    public static List<Fact> facts(StateQueries queries) {
+        List<Fact> facts = new ArrayList<>();
+        for (BackupMarks marks : BackupMarks.all(queries.state()).toList()) {
+            Optional<StateQueries.Client> client = queries.client(marks.client());
+            if (client.isPresent() && !marks.unresolved().isEmpty()) {
+                facts.add(markedBackup(client.get().view().name(), marks.unresolved().getFirst()));
+            }
+        }
+        return facts;
     }
 
-    static Need markedBackup(HealthChecks.Fact.Marked fact) {
-        String subject = "client " + fact.client();
-        String time = HealthChecks.formatTime(fact.backup().timeMicros());
-        return fact.backup().mark() == BackupMark.SUSPECT
-                ? new Need(
+    /** A client's backup is suspect, or bad without a good one after it. */
+    private static Fact markedBackup(String client, BackupMarks.MarkedBackup backup) {
+        String subject = "client " + client;
+        String time = HealthChecks.formatTime(backup.timeMicros());
+        return backup.mark() == BackupMark.SUSPECT
+                ? Fact.stated(
                         "suspect-backup",
                         subject,
                         "Client %s may have been hit by ransomware: in its backup of %s, %s. Earlier backups are kept until that one is marked good or bad"
-                                .formatted(fact.client(), time, fact.backup().reason()),
-                        "holdfast mark " + fact.backup().piece())
-                : new Need(
+                                .formatted(client, time, backup.reason()),
+                        "holdfast mark " + backup.piece())
+                : Fact.stated(
                         "bad-backup",
                         subject,
                         "The backups of client %s count as bad since %s, and earlier ones do not expire. Restore its files, back it up, and mark that backup good. If it is retired, mark its newest backup good"
-                                .formatted(fact.client(), time),
-                        "holdfast backups --client " + fact.client());
+                                .formatted(client, time),
+                        "holdfast backups --client " + client);
     }
 }

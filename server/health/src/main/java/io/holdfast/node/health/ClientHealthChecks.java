@@ -69,32 +69,28 @@ final class ClientHealthChecks {
                         f.run().map(run -> run.reason().word()).orElse(null)));
     }
 
-    static Need roamingTooLong(ClientResource roaming, long goodMicros, boolean revoked) {
-        if (revoked) {
-            return new Need(
-                    "missed-backup",
-                    "client " + roaming.name(),
-                    noGoodBackupMessage(roaming.name(), goodMicros)
-                            + ": it is revoked. Enrol it again, or retire it",
-                    "holdfast client enrol " + roaming.name());
-        }
-        return new Need(
+    static Fact roamingTooLong(ClientResource roaming, long goodMicros, boolean revoked) {
+        String why =
+                revoked
+                        ? "it is revoked. Enrol it again, or retire it"
+                        : "it roams, and its limit of "
+                                + TimeSpan.of(roaming.awayLimit())
+                                + " has passed. Connect it to the network, or raise --away-limit";
+        return Fact.stated(
                 "missed-backup",
                 "client " + roaming.name(),
-                noGoodBackupMessage(roaming.name(), goodMicros)
-                        + ": it roams, and its limit of "
-                        + TimeSpan.of(roaming.awayLimit())
-                        + " has passed. Connect it to the network, or raise --away-limit",
-                "holdfast client show " + roaming.name());
+                noGoodBackupMessage(roaming.name(), goodMicros) + ": " + why,
+                (revoked ? "holdfast client enrol " : "holdfast client show ") + roaming.name());
     }
 
-    static Need futureBackup(Fact.OfFuture f) {
-        return new Need(
+    /** A client with backups dated in the future, and the time of the newest. */
+    static Fact futureBackup(String client, long beganMicros) {
+        return Fact.stated(
                 "future-backup",
-                "client " + f.client(),
+                "client " + client,
                 "Client %s has a backup dated %s, in the future: a clock was wrong. It does not count as recent; expire it once there is another"
-                        .formatted(f.client(), formatTime(f.beganMicros())),
-                "holdfast backups --client " + f.client());
+                        .formatted(client, formatTime(beganMicros)),
+                "holdfast backups --client " + client);
     }
 
     static Need suspended(Fact.Suspended f) {
@@ -121,16 +117,17 @@ final class ClientHealthChecks {
                 f.run().reason().word());
     }
 
-    static Need unreadableFiles(Fact.LeftOut f) {
-        return new Need(
+    /** A client whose newest backup is good, except for {@code count} files and folders that its agent could not read. */
+    static Fact unreadableFiles(String client, long count, long beganMicros, String job) {
+        return Fact.stated(
                 "incomplete-backup",
-                "client " + f.client(),
+                "client " + client,
                 "The backup of client %s of %s lacks %s that its agent could not read. Grant it access, or exclude them"
                         .formatted(
-                                f.client(),
-                                formatTime(f.beganMicros()),
-                                Counts.of(f.count(), "file or folder", "files or folders")),
-                "holdfast jobs " + f.job());
+                                client,
+                                formatTime(beganMicros),
+                                Counts.of(count, "file or folder", "files or folders")),
+                "holdfast jobs " + job);
     }
 
     static Need backupWithWarnings(String client, Run run) {
@@ -160,45 +157,54 @@ final class ClientHealthChecks {
                 "holdfast jobs --client " + f.client());
     }
 
-    static Need rtoMissed(Fact.Rto f) {
-        return new Need(
+    /**
+     * A client whose estimated restore time exceeds its RTO.
+     *
+     * @param atMicros when the restore began on which the estimate is based
+     */
+    static Fact rtoMissed(
+            String client, String group, Duration target, Duration restoreDuration, long atMicros) {
+        return Fact.stated(
                 "rto",
-                "client " + f.client(),
+                "client " + client,
                 "A restore of client %s would take %s, based on the restore of %s; the policy of group %s allows %s. Raise the RTO, or split the client"
                         .formatted(
-                                f.client(),
-                                formatDuration(Micros.of(f.restoreDuration())),
-                                formatTime(f.atMicros()),
-                                f.group(),
-                                TimeSpan.of(f.target())),
-                "holdfast client show " + f.client());
+                                client,
+                                formatDuration(Micros.of(restoreDuration)),
+                                formatTime(atMicros),
+                                group,
+                                TimeSpan.of(target)),
+                "holdfast client show " + client);
     }
 
-    static Need strandedBackup(Fact.Stranded f) {
-        return new Need(
+    /** A client whose newest good backup only a lost site is known to have. */
+    static Fact strandedBackup(String client, long beganMicros) {
+        return Fact.stated(
                 "stranded-backup",
-                "client " + f.client(),
+                "client " + client,
                 "The newest backup of client %s, of %s, was made at the lost site and is not known to be here"
-                        .formatted(f.client(), formatTime(f.beganMicros())),
+                        .formatted(client, formatTime(beganMicros)),
                 "holdfast loss-ledger");
     }
 
-    static Need emptyBackup(Fact.Empty f) {
-        return new Need(
+    /** A client whose newest backup has no file at all. */
+    static Fact emptyBackup(String client, String job) {
+        return Fact.stated(
                 "empty-backup",
-                "client " + f.client(),
+                "client " + client,
                 "The newest backup of client %s contains no files. Correct its sources or excludes, or retire it"
-                        .formatted(f.client()),
-                "holdfast jobs " + f.job());
+                        .formatted(client),
+                "holdfast jobs " + job);
     }
 
-    static Need postHookFailed(Fact.AfterFailed f) {
-        return new Need(
+    /** A client whose post-backup hook failed in its newest backup. */
+    static Fact postHookFailed(String client, String job) {
+        return Fact.stated(
                 "program-failed",
-                "client " + f.client(),
+                "client " + client,
                 "The post-backup hook of client %s failed: services stopped for the backup may still be down"
-                        .formatted(f.client()),
-                "holdfast jobs " + f.job());
+                        .formatted(client),
+                "holdfast jobs " + job);
     }
 
     private static String noGoodBackupMessage(String client, long goodMicros) {

@@ -2,8 +2,8 @@ package io.holdfast.node.health;
 
 import io.holdfast.node.api.GroupRestoreApi.GroupRestore;
 import io.holdfast.node.api.GroupRestoreApi.GroupState;
-import io.holdfast.node.api.StatusView.Need;
 import io.holdfast.node.grouprestore.GroupRestoreRecord;
+import io.holdfast.node.health.HealthChecks.Fact;
 import io.holdfast.replication.state.ClusterState;
 import io.holdfast.standard.Micros;
 import java.time.Duration;
@@ -20,7 +20,7 @@ public final class GroupRestoreHealthChecks {
     private GroupRestoreHealthChecks() {}
 
     /** Returns a fact for each group whose last finished restore is incomplete. Ignores dry runs and cancelled restores. */
-    public static List<HealthChecks.Fact> facts(ClusterState state, long nowMicros) {
+    public static List<Fact> facts(ClusterState state, long nowMicros) {
         Map<String, GroupRestoreRecord> last = new TreeMap<>();
         GroupRestoreRecord.all(state).reversed().stream()
                 .filter(job -> !job.terms().dryRun())
@@ -31,20 +31,17 @@ public final class GroupRestoreHealthChecks {
                 .filter(job -> job.state() == GroupState.INCOMPLETE)
                 .filter(job ->
                         nowMicros - job.progress().endedMicros() <= Micros.of(MAX_REPORTED_AGE))
-                .<HealthChecks.Fact>map(job ->
-                        new HealthChecks.Fact.GroupIncomplete(
-                                job.toView(state, false), job.progress().endedMicros()))
+                .map(job -> incomplete(job.toView(state, false), job.progress().endedMicros()))
                 .toList();
     }
 
-    static Need incomplete(HealthChecks.Fact.GroupIncomplete f) {
-        GroupRestore job = f.job();
-        return new Need(
+    /** The last restore of a group, after which some device lacks its settings. */
+    private static Fact incomplete(GroupRestore job, long endedMicros) {
+        return Fact.stated(
                 "group-incomplete",
                 "group " + job.to(),
                 "The restore of group '%s' has ended incomplete at %s: %s"
-                        .formatted(
-                                job.to(), HealthChecks.formatTime(f.endedMicros()), job.summary()),
+                        .formatted(job.to(), HealthChecks.formatTime(endedMicros), job.summary()),
                 "holdfast group restores " + job.id());
     }
 }

@@ -2,18 +2,14 @@ package io.holdfast.node.health;
 
 import io.holdfast.common.LogSanitizer;
 import io.holdfast.node.api.Counts;
-import io.holdfast.node.api.GroupRestoreApi.GroupRestore;
-import io.holdfast.node.api.MethodApi.Check;
 import io.holdfast.node.api.Sizes;
 import io.holdfast.node.api.StatusView.Need;
 import io.holdfast.node.config.NodeStartHint;
 import io.holdfast.node.init.ClusterPlan;
-import io.holdfast.node.state.BackupMarks;
 import io.holdfast.node.state.ClientNames;
 import io.holdfast.replication.site.HostHealthReport;
 import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.JobRecord;
-import io.holdfast.standard.AbsentMember;
 import io.holdfast.standard.DeviceResource;
 import io.holdfast.standard.EndReason;
 import io.holdfast.standard.Endpoint;
@@ -146,19 +142,6 @@ public final class HealthChecks {
                 implements Fact {}
 
         /**
-         * A client whose estimated restore time exceeds its RTO.
-         *
-         * @param atMicros when the restore began on which the estimate is based
-         */
-        record Rto(
-                String client,
-                String group,
-                Duration target,
-                Duration restoreDuration,
-                long atMicros)
-                implements Fact {}
-
-        /**
          * A storage or a catalog in use that does not answer the leader.
          *
          * @param type {@code storage} or {@code catalog}
@@ -195,21 +178,8 @@ public final class HealthChecks {
         /** A store whose newest mark or sweep has failed, and why. */
         record CollectionFailed(Endpoint storage, Site site, String why) implements Fact {}
 
-        /** A client whose newest good backup only a lost site is known to have. */
-        record Stranded(String client, long beganMicros) implements Fact {}
-
-        /** A client whose newest backup has no file at all. */
-        record Empty(String client, String job) implements Fact {}
-
-        /** A client whose post-backup hook failed in its newest backup. */
-        record AfterFailed(String client, String job) implements Fact {}
-
         /** A description of damage in a site's stores. */
         record Damage(Site site, String what) implements Fact {}
-
-        /** A pool member that is or was away, the device that names it, and whether its pool still has it. */
-        record MemberAbsent(AbsentMember member, DeviceResource device, boolean inPool)
-                implements Fact {}
 
         /** A description of a catalog row that could not be replicated. */
         record SetAside(String what) implements Fact {}
@@ -262,6 +232,11 @@ public final class HealthChecks {
         /** A problem that is already worded for display. */
         record Stated(Need need) implements Fact {}
 
+        /** Returns an observation that is always a problem, and so needs no rule. */
+        static Fact stated(String kind, String subject, String what, String next) {
+            return new Stated(new Need(kind, subject, what, next));
+        }
+
         /** An alert that a node cannot send. */
         record UnsentAlert(String node, HostHealthReport.UnsentAlert failure) implements Fact {}
 
@@ -284,9 +259,6 @@ public final class HealthChecks {
                 Optional<Long> openMicros)
                 implements Fact {}
 
-        /** A client with backups dated in the future, and the time of the newest. */
-        record OfFuture(String client, long beganMicros) implements Fact {}
-
         /**
          * A client that has missed a scheduled backup because the active site cannot reach it.
          *
@@ -302,9 +274,6 @@ public final class HealthChecks {
          */
         record NotGood(String client, long goodMicros, long beganMicros, Run run) implements Fact {}
 
-        /** A client whose newest backup is good, except for {@code count} files and folders that its agent could not read. */
-        record LeftOut(String client, long count, long beganMicros, String job) implements Fact {}
-
         /**
          * Expired data that a storage cannot delete, because older jobs are still running.
          *
@@ -319,15 +288,6 @@ public final class HealthChecks {
 
         /** A data-owner issue with the named client, owner or portal. */
         record OfOwners(OwnerHealthChecks.Topic topic, String name, long micros) implements Fact {}
-
-        /** The last restore of a group, after which some device lacks its settings. */
-        record GroupIncomplete(GroupRestore job, long endedMicros) implements Fact {}
-
-        /** A client's backup is suspect, or bad without a good one after it. */
-        record Marked(String client, BackupMarks.MarkedBackup backup) implements Fact {}
-
-        /** A method that cannot be pushed to some agents of a site, with the result for each. */
-        record NotPushed(List<Check> checks) implements Fact {}
 
         /** A security alarm. */
         record Alarm(
@@ -394,7 +354,6 @@ public final class HealthChecks {
                                         "store of site " + f.site().word(),
                                         "Store of site " + f.site().word() + ": " + f.what(),
                                         "holdfast verify"));
-                case Fact.MemberAbsent f -> needs.add(PoolHealthChecks.memberAbsent(f));
                 case Fact.SetAside f ->
                         needs.add(
                                 new Need(
@@ -402,15 +361,12 @@ public final class HealthChecks {
                                         "catalog",
                                         f.what(),
                                         "holdfast storage list"));
-                case Fact.RecordNotCopied f -> needs.add(StateOnDiskHealthChecks.stateNotCopied(f));
-                case Fact.AuditNotKept f -> needs.add(StateOnDiskHealthChecks.auditNotWritten(f));
+                case Fact.RecordNotCopied f -> needs.add(NodeHealthChecks.stateNotCopied(f));
+                case Fact.AuditNotKept f -> needs.add(NodeHealthChecks.auditNotWritten(f));
                 case Fact.UnreachableNode f -> nodeUnreachable(f, nowMicros).ifPresent(needs::add);
                 case Fact.Unanswered f -> serviceUnreachable(f, nowMicros).ifPresent(needs::add);
                 case Fact.NotShipped f -> notReplicated(f, nowMicros).ifPresent(needs::add);
                 case Fact.CollectionFailed f -> needs.add(collectionFailed(f));
-                case Fact.Stranded f -> needs.add(ClientHealthChecks.strandedBackup(f));
-                case Fact.Empty f -> needs.add(ClientHealthChecks.emptyBackup(f));
-                case Fact.AfterFailed f -> needs.add(ClientHealthChecks.postHookFailed(f));
                 case Fact.Disk f -> SpaceHealthChecks.checkDisk(f, nowMicros).ifPresent(needs::add);
                 case Fact.UnsentAlert f -> needs.add(alertUnsent(f));
                 case Fact.BucketState f -> needs.addAll(BucketHealthChecks.check(f, nowMicros));
@@ -426,18 +382,12 @@ public final class HealthChecks {
                         needs.add(certificateExpiring(f.certificate(), nowMicros));
                 case Fact.Backup f ->
                         ClientHealthChecks.scheduledBackupMissing(f).ifPresent(needs::add);
-                case Fact.OfFuture f -> needs.add(ClientHealthChecks.futureBackup(f));
                 case Fact.Suspended f -> needs.add(ClientHealthChecks.suspended(f));
                 case Fact.NotGood f -> needs.add(ClientHealthChecks.failedBackup(f));
-                case Fact.LeftOut f -> needs.add(ClientHealthChecks.unreadableFiles(f));
                 case Fact.Rpo f -> needs.add(ClientHealthChecks.rpoMissed(f));
-                case Fact.Rto f -> needs.add(ClientHealthChecks.rtoMissed(f));
-                case Fact.PendingApproval f -> needs.add(AccessHealthChecks.pendingApproval(f));
+                case Fact.PendingApproval f -> needs.add(pendingApproval(f));
                 case Fact.OfOwners f -> needs.add(OwnerHealthChecks.check(f, nowMicros));
                 case Fact.Undeletable f -> deletionBlocked(f, nowMicros).ifPresent(needs::add);
-                case Fact.Marked f -> needs.add(BackupMarkHealthChecks.markedBackup(f));
-                case Fact.GroupIncomplete f -> needs.add(GroupRestoreHealthChecks.incomplete(f));
-                case Fact.NotPushed f -> needs.add(MethodHealthChecks.notPushed(f));
                 case Fact.Alarm f -> AlarmHealthChecks.check(f, nowMicros).ifPresent(needs::add);
             }
         }
@@ -679,5 +629,13 @@ public final class HealthChecks {
         return d.toDays() > 1
                 ? d.toDays() + " days"
                 : d.toHours() > 1 ? d.toHours() + " hours" : d.toSeconds() + " seconds";
+    }
+
+    private static Need pendingApproval(Fact.PendingApproval f) {
+        return new Need(
+                "approval",
+                "request " + f.request(),
+                "A request waits for a second person: " + f.by() + " asks to " + f.what(),
+                "holdfast approval show " + f.request());
     }
 }

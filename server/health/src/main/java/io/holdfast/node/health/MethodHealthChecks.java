@@ -1,7 +1,7 @@
 package io.holdfast.node.health;
 
 import io.holdfast.node.api.MethodApi.Check;
-import io.holdfast.node.api.StatusView.Need;
+import io.holdfast.node.health.HealthChecks.Fact;
 import java.util.List;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
@@ -14,26 +14,27 @@ public final class MethodHealthChecks {
     private MethodHealthChecks() {}
 
     /** Returns one fact per method, however many agents lack it. */
-    public static Stream<HealthChecks.Fact> facts(List<Check> failures) {
+    public static Stream<Fact> facts(List<Check> failures) {
         return failures.stream()
                 .collect(Collectors.groupingBy(Check::method, TreeMap::new, Collectors.toList()))
                 .values()
                 .stream()
-                .map(HealthChecks.Fact.NotPushed::new);
+                .map(MethodHealthChecks::notPushed);
     }
 
-    static Need notPushed(HealthChecks.Fact.NotPushed f) {
-        Check first = f.checks().getFirst();
-        int more = f.checks().size() - MAX_NAMED_CLIENTS;
-        boolean alike = f.checks().stream().map(Check::problem).distinct().count() == 1;
-        return new Need(
+    /** A method that cannot be pushed to some agents of a site, with the result for each. */
+    private static Fact notPushed(List<Check> checks) {
+        Check first = checks.getFirst();
+        int more = checks.size() - MAX_NAMED_CLIENTS;
+        boolean alike = checks.stream().map(Check::problem).distinct().count() == 1;
+        return Fact.stated(
                 "not-pushed",
                 "method " + first.method() + " at site " + first.site(),
                 "Method %s cannot be delivered to %s %s%s at site %s%s: %s"
                         .formatted(
                                 first.method(),
-                                f.checks().size() > 1 ? "clients" : "client",
-                                f.checks().stream()
+                                checks.size() > 1 ? "clients" : "client",
+                                checks.stream()
                                         .limit(MAX_NAMED_CLIENTS)
                                         .map(Check::client)
                                         .collect(Collectors.joining(", ")),

@@ -85,4 +85,21 @@ final class NodeHealthChecks {
                         .formatted(f.node(), formatDuration(f.pauseMicros())),
                 "holdfast retention confirm-clock");
     }
+
+    static Need stateNotCopied(Fact.RecordNotCopied f) {
+
+        return new Need(
+                "record-not-copied",
+                f.node(),
+                "Node " + f.node() + " cannot copy the cluster state into its store: " + f.why(),
+                "holdfast node show " + f.node());
+    }
+
+    static Need auditNotWritten(Fact.AuditNotKept f) {
+        return new Need(
+                "audit-not-kept",
+                "node " + f.node(),
+                "Node " + f.node() + " cannot write the audit log: " + f.why(),
+                "holdfast audit verify");
+    }
 }

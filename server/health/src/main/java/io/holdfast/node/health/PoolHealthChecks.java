@@ -1,11 +1,11 @@
 package io.holdfast.node.health;
 
-import io.holdfast.node.api.StatusView.Need;
 import io.holdfast.node.config.NodeStartHint;
 import io.holdfast.node.health.HealthChecks.Fact;
 import io.holdfast.node.state.PoolQueries;
 import io.holdfast.node.state.StateQueries;
 import io.holdfast.standard.AbsentMember;
+import io.holdfast.standard.DeviceResource;
 import io.holdfast.standard.PoolResource;
 import java.util.ArrayList;
 import java.util.List;
@@ -22,23 +22,22 @@ public final class PoolHealthChecks {
                 boolean inPool = pool.member(member.node()).isPresent();
                 queries.devices().stream()
                         .filter(device -> device.storages().contains(member.node()))
-                        .forEach(
-                                device -> facts.add(new Fact.MemberAbsent(member, device, inPool)));
+                        .forEach(device -> facts.add(memberAbsent(member, device, inPool)));
             }
         }
         return facts;
     }
 
-    static Need memberAbsent(Fact.MemberAbsent f) {
-        AbsentMember member = f.member();
+    /** A pool member that is or was away, the device that names it, and whether its pool still has it. */
+    private static Fact memberAbsent(AbsentMember member, DeviceResource device, boolean inPool) {
         String node = member.node();
         String remove =
-                f.device().storages().stream()
+                device.storages().stream()
                         .filter(other -> !other.equals(node))
                         .collect(
                                 Collectors.joining(
                                         ",",
-                                        "holdfast device set " + f.device().name() + " --storages ",
+                                        "holdfast device set " + device.name() + " --storages ",
                                         ""));
         String away = "has been away or unable to write since " + member.since() + ". Its share ";
         String rejoin =
@@ -48,8 +47,7 @@ public final class PoolHealthChecks {
                     memberProblem(
                             node,
                             away
-                                    + f.device()
-                                            .rebuildAfter()
+                                    + device.rebuildAfter()
                                             .map(after ->
                                                     "will be rebuilt on the others from "
                                                             + member.since().plus(after))
@@ -65,7 +63,7 @@ public final class PoolHealthChecks {
                                     .formatted(away, member.obstacle()),
                             NodeStartHint.startCommand(node));
             case EVICTED ->
-                    f.inPool()
+                    inPool
                             ? memberProblem(
                                     node,
                                     away
@@ -85,8 +83,8 @@ public final class PoolHealthChecks {
         };
     }
 
-    private static Need memberProblem(String node, String description, String command) {
-        return new Need(
+    private static Fact memberProblem(String node, String description, String command) {
+        return Fact.stated(
                 "pool-member", "node " + node, "Pool member " + node + " " + description, command);
     }
 }
