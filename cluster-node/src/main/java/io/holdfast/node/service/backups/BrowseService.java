@@ -20,6 +20,7 @@ import io.holdfast.node.api.BrowseApi;
 import io.holdfast.node.api.Caller;
 import io.holdfast.node.client.SignedRequest;
 import io.holdfast.node.jobs.AgentReportTruncator;
+import io.holdfast.node.jobs.JobOrderFactory;
 import io.holdfast.node.jobs.JobPlanner;
 import io.holdfast.node.service.routing.LeaderRouter;
 import io.holdfast.node.state.NodeRpcClients;
@@ -249,7 +250,7 @@ public final class BrowseService implements BrowseApi {
                 .setInput(input.toString())
                 .setTicket(
                         rpcClients.signTicket(
-                                JobPlanner.readTicket(
+                                JobOrderFactory.readTicket(
                                         UUID.randomUUID(),
                                         client,
                                         queries.domainKey(client).domain(),

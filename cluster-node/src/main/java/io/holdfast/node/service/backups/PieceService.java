@@ -22,6 +22,7 @@ import io.holdfast.node.api.SealedPiece;
 import io.holdfast.node.jobs.AgentReportTruncator;
 import io.holdfast.node.jobs.DeviceSettingsJobRunner;
 import io.holdfast.node.jobs.DrProtectionRecorder;
+import io.holdfast.node.jobs.JobOrderFactory;
 import io.holdfast.node.jobs.JobPlanner;
 import io.holdfast.node.service.status.StatusService;
 import io.holdfast.node.state.MergedCatalogReader;
@@ -279,7 +280,7 @@ public final class PieceService implements PieceApi, CatalogApi {
                         .setInput(dialled.toString())
                         .setTicket(
                                 rpcClients.signTicket(
-                                        JobPlanner.listingTicket(
+                                        JobOrderFactory.listingTicket(
                                                 via,
                                                 JobPlanner.domainKeyOf(queries, row.record())
                                                         .domain(),

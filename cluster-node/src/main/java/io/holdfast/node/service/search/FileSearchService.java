@@ -17,6 +17,7 @@ import io.holdfast.node.api.FindApi;
 import io.holdfast.node.api.FoundView;
 import io.holdfast.node.api.FoundView.Cause;
 import io.holdfast.node.jobs.AgentReportTruncator;
+import io.holdfast.node.jobs.JobOrderFactory;
 import io.holdfast.node.jobs.JobPlanner;
 import io.holdfast.node.state.BackupFactsReader;
 import io.holdfast.node.state.CatalogResponses;
@@ -335,7 +336,8 @@ public final class FileSearchService implements FindApi {
         FindOrder.Builder order = FindOrder.newBuilder().setContext(rpcClients.context());
         stores.forEach((input, headers) -> {
             TicketBody.Builder ticket =
-                    JobPlanner.listingTicket(client, queries.domainKey(client).domain(), headers);
+                    JobOrderFactory.listingTicket(
+                            client, queries.domainKey(client).domain(), headers);
             order.addStoresBuilder()
                     .setInput(input.toString())
                     .setTicket(rpcClients.signTicket(ticket, input.endpoint()));

@@ -36,7 +36,7 @@ class ClientUploadQuotaTest {
 
     private long ticket() {
         var job = cluster.backup(TestCluster.CRIT, ++jobs);
-        return JobPlanner.backupTicket(cluster.lookup(), job).getMaxBytes();
+        return JobOrderFactory.backupTicket(cluster.lookup(), job).getMaxBytes();
     }
 
     @Test

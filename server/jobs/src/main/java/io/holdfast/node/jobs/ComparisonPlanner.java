@@ -34,7 +34,7 @@ record ComparisonPlanner(StateQueries queries, NodeRpcClients rpcClients, JobRec
         }
         List<String> unconfirmed = JobMachine.unconfirmedSources(queries, backup);
         List<JobRecord> known =
-                JobPlanner.baseJobs(queries.state(), backup)
+                JobOrderFactory.baseJobs(queries.state(), backup)
                         .filter(job -> job.row().isPresent())
                         .toList();
         List<JobRecord> ownSinceTakeover =

@@ -113,7 +113,7 @@ public final class DeviceSettingsJobRunner {
 
     private Outcome backUp(StateQueries queries, JobRecord job, DeviceConnection connection)
             throws RemoteException {
-        JobOrder order = JobPlanner.backupOrder(queries, job, rpcClients.context());
+        JobOrder order = JobOrderFactory.backupOrder(queries, job, rpcClients.context());
         CatalogRecord ordered =
                 WireCodec.record(
                         JobPlanner.pieceOf(job.job()).orElseThrow(), order.getBackup().getFields());
@@ -210,7 +210,7 @@ public final class DeviceSettingsJobRunner {
         try {
             CatalogRow row = rpcClients.catalogRow(queries, id);
             order =
-                    JobPlanner.restoreOrder(
+                    JobOrderFactory.restoreOrder(
                             queries, job, row.record(), row.header(), rpcClients.context());
             requireSupportedParams(Identifier.parse(order.getOutput()), row.record());
             piece = fetch(rpcClients, queries, row);

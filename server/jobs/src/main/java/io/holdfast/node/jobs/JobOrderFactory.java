@@ -1,50 +1,69 @@
 package io.holdfast.node.jobs;
 
+import io.holdfast.agent.proto.v1.BackupOrder;
 import io.holdfast.agent.proto.v1.JobOrder;
+import io.holdfast.agent.proto.v1.OpenSessionRequest.Purpose;
+import io.holdfast.agent.proto.v1.PieceFields;
+import io.holdfast.agent.proto.v1.RequestContext;
+import io.holdfast.agent.proto.v1.RestoreOrder;
 import io.holdfast.agent.proto.v1.TicketBody;
+import io.holdfast.agent.proto.v1.Told;
 import io.holdfast.catalog.CatalogRow;
+import io.holdfast.chunk.ChunkId;
 import io.holdfast.node.state.NodeRpcClients;
 import io.holdfast.node.state.StateQueries;
+import io.holdfast.node.state.StateQueries.Client;
+import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.JobRecord;
+import io.holdfast.standard.BackupRules;
+import io.holdfast.standard.CatalogRecord;
+import io.holdfast.standard.Chunking;
+import io.holdfast.standard.ClientResource;
 import io.holdfast.standard.Identifier;
+import io.holdfast.standard.Job;
+import io.holdfast.standard.Overwrite;
 import io.holdfast.standard.Source;
 import io.holdfast.transport.wire.RemoteException;
+import io.holdfast.transport.wire.WireCodec;
+import java.util.List;
+import java.util.Map;
 import java.util.UUID;
+import java.util.stream.Stream;
 
-/** Completes the orders that {@link JobPlanner} makes with catalog rows and signed tickets. */
-final class JobOrderFactory {
-    private final NodeRpcClients rpcClients;
+/** Builds the orders for agents, and the tickets for storages, from the jobs that {@link JobPlanner} makes. */
+public final class JobOrderFactory {
 
-    JobOrderFactory(NodeRpcClients rpcClients) {
-        this.rpcClients = rpcClients;
-    }
+    /** A backup's upload limit if its client has no quota and no earlier backup. */
+    private static final long MAX_JOB_BYTES = 16L << 40;
+
+    /** How many earlier pieces a backup builds on. Limited because the storage must walk each one. */
+    private static final int MAX_BASE_PIECES = 32;
+
+    private JobOrderFactory() {}
 
     /** Returns the agent's order for an open job, with its ticket. */
-    JobOrder create(StateQueries queries, JobRecord job) throws RemoteException {
+    static JobOrder create(NodeRpcClients rpcClients, StateQueries queries, JobRecord job)
+            throws RemoteException {
         if (job.isBackup()) {
-            JobOrder.Builder order =
-                    JobPlanner.backupOrder(queries, job, rpcClients.context()).toBuilder();
+            JobOrder.Builder order = backupOrder(queries, job, rpcClients.context()).toBuilder();
             TicketBody.Builder ticket =
                     BasePieceLookup.addBasePieces(
-                            JobPlanner.backupTicket(queries, job),
-                            queries,
-                            rpcClients,
-                            job.client());
+                            backupTicket(queries, job), queries, rpcClients, job.client());
             new ComparisonPlanner(queries, rpcClients, job).addTo(order.getBackupBuilder(), ticket);
-            return withTicket(order.build(), ticket, order.getOutput());
+            return withTicket(rpcClients, order.build(), ticket, order.getOutput());
         }
         UUID piece = JobPlanner.pieceOf(job.job()).orElseThrow();
         CatalogRow row = rpcClients.catalogRow(queries, piece);
         JobOrder order =
-                JobPlanner.restoreOrder(
-                        queries, job, row.record(), row.header(), rpcClients.context());
+                restoreOrder(queries, job, row.record(), row.header(), rpcClients.context());
         // A dry run of a database restore needs content: it reads the dump's metadata.
         boolean namesOnly =
                 order.getRestore().getDryRun()
                         && !Source.isNamed(Source.place(job.job().pairs().getFirst().output()));
         return withTicket(
+                rpcClients,
                 order,
-                JobPlanner.readTicket(
+                readTicket(
                                 job.id(),
                                 JobPlanner.clientOf(queries, job),
                                 JobPlanner.domainKeyOf(queries, row.record()).domain(),
@@ -53,9 +72,211 @@ final class JobOrderFactory {
                 order.getInput());
     }
 
-    private JobOrder withTicket(JobOrder order, TicketBody.Builder ticket, String storage) {
+    private static JobOrder withTicket(
+            NodeRpcClients rpcClients, JobOrder order, TicketBody.Builder ticket, String storage) {
         return order.toBuilder()
                 .setTicket(rpcClients.signTicket(ticket, Identifier.parse(storage).endpoint()))
+                .build();
+    }
+
+    /** Builds the order for the client's agent, with all addresses resolved. */
+    static JobOrder backupOrder(StateQueries queries, JobRecord job, RequestContext context) {
+        Job.Pair pair = job.job().pairs().getFirst();
+        Chunking chunking = queries.mbr().chunking();
+        CatalogRecord row = JobPlanner.catalogRow(queries, job, 0, Map.of());
+        StateQueries machine = JobMachine.addressResolver(queries, job);
+        ClientResource client = JobPlanner.clientOf(queries, job).view();
+        BackupRules rules = client.rules();
+        boolean runsHooks = job.jobKind().runsHooks();
+        BackupOrder.Builder backup =
+                BackupOrder.newBuilder()
+                        .setPiece(WireCodec.bytes(row.piece()))
+                        .setLevel(job.level())
+                        .setFields(toPieceFields(row))
+                        .setExcludeCaches(rules.excludeCaches())
+                        .setExcludeLarger(rules.excludeLarger().orElse(0L))
+                        .setShipWal(client.shipWal())
+                        .setRunBefore(runsHooks ? rules.runBefore().orElse("") : "")
+                        .setRunAfter(runsHooks ? rules.runAfter().orElse("") : "")
+                        .setRunSeconds((int) rules.runLimit().toSeconds())
+                        .setBytesPerSecond(rules.bandwidth().orElse(0L))
+                        .setBefore(NamedSourcePlanner.previousPieces(queries.state(), job, row))
+                        .addAllMounted(
+                                MissingSourceDetector.expectedMountPoints(queries.state(), job));
+        backup.getChunkingBuilder()
+                .setMin(chunking.minBytes())
+                .setAverage(chunking.averageBytes())
+                .setMax(chunking.maxBytes())
+                .setNormalization(chunking.normalization());
+        List<String> paths = NamedSourcePlanner.filePaths(pair.input());
+        for (String pattern : rules.exclude()) {
+            anchorExclude(pair.input().location(), paths, pattern).forEach(backup::addExclude);
+        }
+        return JobOrder.newBuilder()
+                .setContext(context)
+                .setJob(WireCodec.bytes(job.id()))
+                .setInput(machine.toPhysical(pair.input()).toString())
+                .setOutput(queries.toPhysical(pair.output()).toString())
+                .setBackup(
+                        backup.addAllNamed(
+                                NamedSourcePlanner.resolveNamedSources(machine, pair.input())))
+                .build();
+    }
+
+    /**
+     * Rewrites an exclude pattern for the agent, which anchors a leading slash at the input's location. Users mean it either
+     * relative to each source, or as an absolute path on the client.
+     */
+    static Stream<String> anchorExclude(String location, List<String> sources, String pattern) {
+        String negation = pattern.startsWith("!") ? "!" : "";
+        String path = pattern.substring(negation.length());
+        String root = location.equals("/") ? "" : location;
+        if (!path.startsWith("/")) {
+            return Stream.of(pattern);
+        }
+        if (!root.isEmpty() && path.startsWith(root + "/")) {
+            return Stream.of(negation + path.substring(root.length()));
+        }
+        if (sources.isEmpty()) {
+            return Stream.of(pattern);
+        }
+        Stream<String> fromEach =
+                sources.stream()
+                        .map(source ->
+                                negation + escapeGlob(source.substring(root.length())) + path);
+        return sources.stream().anyMatch(source -> path.startsWith(source + "/"))
+                ? Stream.of(pattern)
+                : fromEach;
+    }
+
+    private static String escapeGlob(String path) {
+        return path.replaceAll("[\\\\*?\\[\\]{}]", "\\\\$0");
+    }
+
+    /** Builds the order for the target's agent, which reads from a site that keeps the piece. */
+    static JobOrder restoreOrder(
+            StateQueries queries,
+            JobRecord job,
+            CatalogRecord row,
+            ChunkId header,
+            RequestContext context) {
+        Job.Pair pair = job.job().pairs().getFirst();
+        RestoreOrder.Builder restore =
+                RestoreOrder.newBuilder()
+                        .setPiece(WireCodec.bytes(row.piece()))
+                        .setPieceHeader(WireCodec.bytes(header))
+                        .setTarget(pair.output().location())
+                        .setTold(reportedSize(row))
+                        .addAllInclude(JobPlanner.includes(pair.output()))
+                        .setOverwrite(
+                                RestoreOrder.Overwrite.valueOf(Overwrite.of(pair.output()).name()))
+                        .setRevoked(
+                                queries.state()
+                                        .revokedSince()
+                                        .test(row.client(), row.backupTimeMicros()))
+                        .setElsewhere(
+                                NamedSourcePlanner.isCrossMachineRestore(
+                                        row, job, JobPlanner.clientOf(queries, job).view()))
+                        .addAllOwnSource(NamedSourcePlanner.ownDatabasesAtTarget(queries, row, job))
+                        .setDryRun(JobPlanner.isDryRun(job.job()));
+        restore.setTrusted(
+                pair.output().has("trusted")
+                        && (!restore.getRevoked() || pair.output().has(Source.THOUGH_REVOKED)));
+        pair.output().param(JobPlanner.FROM_PARAM).ifPresent(restore::setFrom);
+        pair.output()
+                .param(JobPlanner.GRANT_PARAM)
+                .ifPresent(grant -> restore.setGrant(JobPlanner.parseGrant(grant)));
+        return JobOrder.newBuilder()
+                .setContext(context)
+                .setJob(WireCodec.bytes(job.id()))
+                .setInput(queries.toPhysicalForRead(pair.input(), row.piece()).toString())
+                .setOutput(queries.toPhysical(JobPlanner.withoutGrant(pair.output())).toString())
+                .setRestore(restore)
+                .build();
+    }
+
+    /** The size that a piece's backup reported, which limits its restore. */
+    public static Told reportedSize(CatalogRecord row) {
+        return Told.newBuilder()
+                .setBytes(row.sizeBytes())
+                .setFiles(Long.parseLong(row.optional().getOrDefault("files", "0")))
+                .build();
+    }
+
+    /** Builds a backup's storage ticket. {@link NodeRpcClients} adds the storage and signs it. */
+    static TicketBody.Builder backupTicket(StateQueries queries, JobRecord job) {
+        Client client = JobPlanner.clientOf(queries, job);
+        CatalogRecord row = JobPlanner.catalogRow(queries, job, 0, Map.of());
+        List<JobRecord> before =
+                job.isLogShipping()
+                        ? NamedSourcePlanner.previousBackups(queries.state(), job, row)
+                        : baseJobs(queries.state(), job).toList();
+        // Skip failed backups, whose sizes are unverified.
+        long newest =
+                before.stream()
+                        .filter(j -> j.state().isComplete())
+                        .findFirst()
+                        .map(j -> j.totals().sourceBytes())
+                        .orElse(0L);
+        return ticket(
+                        job.id(),
+                        client,
+                        queries.domainKey(client).domain(),
+                        Purpose.BACKUP,
+                        before.stream().map(j -> j.pieceHeader().orElseThrow()).toList())
+                .setMaxBytes(
+                        ClientUploadQuota.of(queries, client, job.openedMicros())
+                                .map(quota -> quota.remainingBytes(client.view().name()))
+                                .orElse(MAX_JOB_BYTES + 4 * newest)) // cannot overflow: see
+                // AgentReportTruncator
+                .setPiece(WireCodec.bytes(row.piece()))
+                .setFields(toPieceFields(row));
+    }
+
+    /** The jobs whose pieces a backup builds on, newest first. */
+    static Stream<JobRecord> baseJobs(ClusterState state, JobRecord backup) {
+        return state.jobsOf(backup.client()).stream()
+                .filter(j -> j.pieceHeader().isPresent() && j.expiredMicros() == 0)
+                .filter(j -> backup.isLogShipping() || !j.isLogShipping())
+                .limit(backup.isLogShipping() ? Long.MAX_VALUE : MAX_BASE_PIECES);
+    }
+
+    /** Builds a ticket that lets an agent read one piece. */
+    public static TicketBody.Builder readTicket(
+            UUID job, Client reader, UUID domain, ChunkId header) {
+        return ticket(job, reader, domain, Purpose.RESTORE, List.of(header));
+    }
+
+    /** Builds a ticket that lets an agent list the file names of pieces, but not read their content. */
+    public static TicketBody.Builder listingTicket(
+            Client reader, UUID domain, List<ChunkId> headers) {
+        return ticket(UUID.randomUUID(), reader, domain, Purpose.RESTORE, headers)
+                .setNamesOnly(true);
+    }
+
+    private static TicketBody.Builder ticket(
+            UUID job, Client client, UUID domain, Purpose purpose, List<ChunkId> pieces) {
+        return TicketBody.newBuilder()
+                .setJob(WireCodec.bytes(job))
+                .setClient(WireCodec.bytes(client.id()))
+                .setAgent(client.id().toString())
+                .setPurpose(purpose)
+                .setDomain(WireCodec.bytes(domain))
+                .setPieces(WireCodec.bytes(pieces));
+    }
+
+    private static PieceFields toPieceFields(CatalogRecord row) {
+        return PieceFields.newBuilder()
+                .setClient(WireCodec.bytes(row.client()))
+                .setClientName(row.clientName())
+                .setDataPiece(row.dataPiece())
+                .setType(row.type())
+                .setOwner(row.owner())
+                .setLocation(row.location())
+                .setBackupTimeMicros(row.backupTimeMicros())
+                .setExpiryMicros(row.expiryMicros())
+                .setOriginCatalog(row.originCatalog())
+                .putAllOptional(row.optional())
                 .build();
     }
 }

@@ -1,26 +1,14 @@
 package io.holdfast.node.jobs;
 
 import com.google.protobuf.InvalidProtocolBufferException;
-import io.holdfast.agent.proto.v1.BackupOrder;
 import io.holdfast.agent.proto.v1.Grant;
-import io.holdfast.agent.proto.v1.JobOrder;
-import io.holdfast.agent.proto.v1.OpenSessionRequest.Purpose;
-import io.holdfast.agent.proto.v1.PieceFields;
-import io.holdfast.agent.proto.v1.RequestContext;
-import io.holdfast.agent.proto.v1.RestoreOrder;
-import io.holdfast.agent.proto.v1.TicketBody;
-import io.holdfast.agent.proto.v1.Told;
-import io.holdfast.chunk.ChunkId;
 import io.holdfast.node.api.ApiException;
 import io.holdfast.node.state.ClientOwnership;
-import io.holdfast.node.state.NodeRpcClients;
 import io.holdfast.node.state.StateQueries;
 import io.holdfast.node.state.StateQueries.Client;
 import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.JobRecord;
-import io.holdfast.standard.BackupRules;
 import io.holdfast.standard.CatalogRecord;
-import io.holdfast.standard.Chunking;
 import io.holdfast.standard.ClientResource;
 import io.holdfast.standard.DeviceResource;
 import io.holdfast.standard.DomainKeyResource;
@@ -35,7 +23,6 @@ import io.holdfast.standard.Retention;
 import io.holdfast.standard.Site;
 import io.holdfast.standard.Source;
 import io.holdfast.standard.Uuid7;
-import io.holdfast.transport.wire.WireCodec;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Base64;
@@ -47,7 +34,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Builds jobs' identifiers, and agent orders from them. Pure. The identifiers contain everything an order needs (piece, include and
+ * Builds jobs' identifiers and catalog rows. Pure. The identifiers contain everything an order needs (piece, include and
  * overwrite are params), so a new leader can rebuild the same order from the cluster state and attach to the running job.
  */
 public final class JobPlanner {
@@ -56,7 +43,7 @@ public final class JobPlanner {
     private static final String MISSING_SOURCE_PARAM = "without";
 
     /** A param of a restore's output: the folder in the backup that maps to the target. */
-    private static final String FROM_PARAM = "from";
+    static final String FROM_PARAM = "from";
 
     /** The method that reads a snapshot. A method's name is the first param. */
     private static final Positional SNAPSHOT_METHOD = new Positional("snap");
@@ -65,14 +52,8 @@ public final class JobPlanner {
     private static final Positional NUMERIC_OWNERS = new Positional("numeric-owners");
     private static final Positional UNPRIVILEGED = new Positional("unprivileged");
 
-    /** A backup's upload limit if its client has no quota and no earlier backup. */
-    private static final long MAX_JOB_BYTES = 16L << 40;
-
-    /** How many earlier pieces a backup builds on. Limited because the storage must walk each one. */
-    private static final int MAX_BASE_PIECES = 32;
-
     /** A param of a restore's output that lets the agent read another client's piece. Long, so hidden from users. */
-    private static final String GRANT_PARAM = "grant";
+    static final String GRANT_PARAM = "grant";
 
     private JobPlanner() {}
 
@@ -396,63 +377,6 @@ public final class JobPlanner {
                 .orElse("");
     }
 
-    /** Builds the order for the client's agent, with all addresses resolved. */
-    static JobOrder backupOrder(StateQueries queries, JobRecord job, RequestContext context) {
-        Job.Pair pair = job.job().pairs().getFirst();
-        Chunking chunking = queries.mbr().chunking();
-        CatalogRecord row = catalogRow(queries, job, 0, Map.of());
-        StateQueries machine = JobMachine.addressResolver(queries, job);
-        BackupRules rules = clientOf(queries, job).view().rules();
-        return JobOrder.newBuilder()
-                .setContext(context)
-                .setJob(WireCodec.bytes(job.id()))
-                .setInput(machine.toPhysical(pair.input()).toString())
-                .setOutput(queries.toPhysical(pair.output()).toString())
-                .setBackup(
-                        BackupOrder.newBuilder()
-                                .setPiece(WireCodec.bytes(row.piece()))
-                                .setLevel(job.level())
-                                .setChunking(
-                                        io.holdfast.agent.proto.v1.Chunking.newBuilder()
-                                                .setMin(chunking.minBytes())
-                                                .setAverage(chunking.averageBytes())
-                                                .setMax(chunking.maxBytes())
-                                                .setNormalization(chunking.normalization()))
-                                .setFields(toPieceFields(row))
-                                .addAllExclude(
-                                        rules.exclude().stream()
-                                                .flatMap(p ->
-                                                        anchorExclude(
-                                                                pair.input().location(),
-                                                                NamedSourcePlanner.filePaths(
-                                                                        pair.input()),
-                                                                p))
-                                                .toList())
-                                .setExcludeCaches(rules.excludeCaches())
-                                .setExcludeLarger(rules.excludeLarger().orElse(0L))
-                                .setShipWal(clientOf(queries, job).view().shipWal())
-                                .setRunBefore(
-                                        rules.runBefore()
-                                                .filter(_ -> job.jobKind().runsHooks())
-                                                .orElse(""))
-                                .setRunAfter(
-                                        rules.runAfter()
-                                                .filter(_ -> job.jobKind().runsHooks())
-                                                .orElse(""))
-                                .setRunSeconds((int) rules.runLimit().toSeconds())
-                                .setBytesPerSecond(rules.bandwidth().orElse(0L))
-                                .addAllNamed(
-                                        NamedSourcePlanner.resolveNamedSources(
-                                                machine, pair.input()))
-                                .setBefore(
-                                        NamedSourcePlanner.previousPieces(
-                                                queries.state(), job, row))
-                                .addAllMounted(
-                                        MissingSourceDetector.expectedMountPoints(
-                                                queries.state(), job)))
-                .build();
-    }
-
     /** Whether a backup of this input includes all current sources of its client. */
     public static boolean coversAllSources(Identifier input, ClientResource client) {
         if (input.params().isEmpty() && client.sources().equals(List.of(input.location()))) {
@@ -483,84 +407,6 @@ public final class JobPlanner {
                 .filter(p -> p instanceof KeyValue kv && kv.key().equals(key))
                 .map(Identifier.Param::value)
                 .toList();
-    }
-
-    /**
-     * Rewrites an exclude pattern for the agent, which anchors a leading slash at the input's location. Users mean it either
-     * relative to each source, or as an absolute path on the client.
-     */
-    static Stream<String> anchorExclude(String location, List<String> sources, String pattern) {
-        String negation = pattern.startsWith("!") ? "!" : "";
-        String path = pattern.substring(negation.length());
-        String root = location.equals("/") ? "" : location;
-        if (!path.startsWith("/")) {
-            return Stream.of(pattern);
-        }
-        if (!root.isEmpty() && path.startsWith(root + "/")) {
-            return Stream.of(negation + path.substring(root.length()));
-        }
-        if (sources.isEmpty()) {
-            return Stream.of(pattern);
-        }
-        Stream<String> fromEach =
-                sources.stream()
-                        .map(source ->
-                                negation + escapeGlob(source.substring(root.length())) + path);
-        return sources.stream().anyMatch(source -> path.startsWith(source + "/"))
-                ? Stream.of(pattern)
-                : fromEach;
-    }
-
-    private static String escapeGlob(String path) {
-        return path.replaceAll("[\\\\*?\\[\\]{}]", "\\\\$0");
-    }
-
-    /** Builds the order for the target's agent, which reads from a site that keeps the piece. */
-    static JobOrder restoreOrder(
-            StateQueries queries,
-            JobRecord job,
-            CatalogRecord row,
-            ChunkId header,
-            RequestContext context) {
-        Job.Pair pair = job.job().pairs().getFirst();
-        RestoreOrder.Builder restore =
-                RestoreOrder.newBuilder()
-                        .setPiece(WireCodec.bytes(row.piece()))
-                        .setPieceHeader(WireCodec.bytes(header))
-                        .setTarget(pair.output().location())
-                        .setTold(reportedSize(row))
-                        .addAllInclude(includes(pair.output()))
-                        .setOverwrite(
-                                RestoreOrder.Overwrite.valueOf(Overwrite.of(pair.output()).name()))
-                        .setRevoked(
-                                queries.state()
-                                        .revokedSince()
-                                        .test(row.client(), row.backupTimeMicros()))
-                        .setElsewhere(
-                                NamedSourcePlanner.isCrossMachineRestore(
-                                        row, job, clientOf(queries, job).view()))
-                        .addAllOwnSource(NamedSourcePlanner.ownDatabasesAtTarget(queries, row, job))
-                        .setDryRun(pair.output().params().contains(DRY_RUN));
-        restore.setTrusted(
-                pair.output().has("trusted")
-                        && (!restore.getRevoked() || pair.output().has(Source.THOUGH_REVOKED)));
-        pair.output().param(FROM_PARAM).ifPresent(restore::setFrom);
-        pair.output().param(GRANT_PARAM).ifPresent(grant -> restore.setGrant(parseGrant(grant)));
-        return JobOrder.newBuilder()
-                .setContext(context)
-                .setJob(WireCodec.bytes(job.id()))
-                .setInput(queries.toPhysicalForRead(pair.input(), row.piece()).toString())
-                .setOutput(queries.toPhysical(withoutGrant(pair.output())).toString())
-                .setRestore(restore)
-                .build();
-    }
-
-    /** The size that a piece's backup reported, which limits its restore. */
-    public static Told reportedSize(CatalogRecord row) {
-        return Told.newBuilder()
-                .setBytes(row.sizeBytes())
-                .setFiles(Long.parseLong(row.optional().getOrDefault("files", "0")))
-                .build();
     }
 
     /** Returns the resolved address of the agent that runs a job. */
@@ -604,82 +450,5 @@ public final class JobPlanner {
                                 "Client %s of backup %s is gone, and with it the name of its domain key"
                                         .formatted(row.clientName(), row.piece()),
                                 "Create the client again under the same id"));
-    }
-
-    /** Builds a backup's storage ticket. {@link NodeRpcClients} adds the storage and signs it. */
-    static TicketBody.Builder backupTicket(StateQueries queries, JobRecord job) {
-        Client client = clientOf(queries, job);
-        CatalogRecord row = catalogRow(queries, job, 0, Map.of());
-        List<JobRecord> before =
-                job.isLogShipping()
-                        ? NamedSourcePlanner.previousBackups(queries.state(), job, row)
-                        : baseJobs(queries.state(), job).toList();
-        // Skip failed backups, whose sizes are unverified.
-        long newest =
-                before.stream()
-                        .filter(j -> j.state().isComplete())
-                        .findFirst()
-                        .map(j -> j.totals().sourceBytes())
-                        .orElse(0L);
-        return ticket(
-                        job.id(),
-                        client,
-                        queries.domainKey(client).domain(),
-                        Purpose.BACKUP,
-                        before.stream().map(j -> j.pieceHeader().orElseThrow()).toList())
-                .setMaxBytes(
-                        ClientUploadQuota.of(queries, client, job.openedMicros())
-                                .map(quota -> quota.remainingBytes(client.view().name()))
-                                .orElse(MAX_JOB_BYTES + 4 * newest)) // cannot overflow: see
-                // AgentReportTruncator
-                .setPiece(WireCodec.bytes(row.piece()))
-                .setFields(toPieceFields(row));
-    }
-
-    /** The jobs whose pieces a backup builds on, newest first. */
-    static Stream<JobRecord> baseJobs(ClusterState state, JobRecord backup) {
-        return state.jobsOf(backup.client()).stream()
-                .filter(j -> j.pieceHeader().isPresent() && j.expiredMicros() == 0)
-                .filter(j -> backup.isLogShipping() || !j.isLogShipping())
-                .limit(backup.isLogShipping() ? Long.MAX_VALUE : MAX_BASE_PIECES);
-    }
-
-    /** Builds a ticket that lets an agent read one piece. */
-    public static TicketBody.Builder readTicket(
-            UUID job, Client reader, UUID domain, ChunkId header) {
-        return ticket(job, reader, domain, Purpose.RESTORE, List.of(header));
-    }
-
-    /** Builds a ticket that lets an agent list the file names of pieces, but not read their content. */
-    public static TicketBody.Builder listingTicket(
-            Client reader, UUID domain, List<ChunkId> headers) {
-        return ticket(UUID.randomUUID(), reader, domain, Purpose.RESTORE, headers)
-                .setNamesOnly(true);
-    }
-
-    private static TicketBody.Builder ticket(
-            UUID job, Client client, UUID domain, Purpose purpose, List<ChunkId> pieces) {
-        return TicketBody.newBuilder()
-                .setJob(WireCodec.bytes(job))
-                .setClient(WireCodec.bytes(client.id()))
-                .setAgent(client.id().toString())
-                .setPurpose(purpose)
-                .setDomain(WireCodec.bytes(domain))
-                .setPieces(WireCodec.bytes(pieces));
-    }
-
-    private static PieceFields toPieceFields(CatalogRecord row) {
-        return PieceFields.newBuilder()
-                .setClient(WireCodec.bytes(row.client()))
-                .setClientName(row.clientName())
-                .setDataPiece(row.dataPiece())
-                .setType(row.type())
-                .setOwner(row.owner())
-                .setLocation(row.location())
-                .setBackupTimeMicros(row.backupTimeMicros())
-                .setExpiryMicros(row.expiryMicros())
-                .setOriginCatalog(row.originCatalog())
-                .putAllOptional(row.optional())
-                .build();
     }
 }

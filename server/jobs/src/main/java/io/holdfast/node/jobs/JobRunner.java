@@ -696,7 +696,7 @@ public final class JobRunner implements AutoCloseable {
 
     /** The order of an open job, with its ticket. */
     public JobOrder orderOf(StateQueries queries, JobRecord job) throws RemoteException {
-        return new JobOrderFactory(rpcClients).create(queries, job);
+        return JobOrderFactory.create(rpcClients, queries, job);
     }
 
     public static JobView.State toViewState(JobState state) {

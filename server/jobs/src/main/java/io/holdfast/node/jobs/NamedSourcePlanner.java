@@ -293,7 +293,7 @@ public final class NamedSourcePlanner {
                                 ? Stream.of(source, WalSource.baseOf(source))
                                 : Stream.of(source))
                 .flatMap(source ->
-                        JobPlanner.baseJobs(state, backup)
+                        JobOrderFactory.baseJobs(state, backup)
                                 .filter(job -> !revoked.test(job.client(), job.openedMicros()))
                                 .filter(job ->
                                         job.row().filter(r -> isMadeAt(r, machine)).isPresent())

@@ -159,7 +159,10 @@ class ExpiryLockPlannerTest {
         cluster.put(untilExpiry("P35D, monthly 12"));
         JobRecord running = open(_ -> List.of());
         cluster.put(untilExpiry("P1D"));
-        assertThat(JobPlanner.backupTicket(cluster.reread(), running).getFields().getOptionalMap())
+        assertThat(
+                        JobOrderFactory.backupTicket(cluster.reread(), running)
+                                .getFields()
+                                .getOptionalMap())
                 .containsEntry("lock", "P353D");
         assertThat(cluster.complete(running).row().orElseThrow().optional())
                 .containsEntry("lock", "P353D");

@@ -176,7 +176,8 @@ class JobPlannerTest {
     void aBackupOrderDialsLocalAddressesWhileLocalIsActive() {
         TestCluster cluster = TestCluster.create();
         JobRecord job = cluster.backup(TestCluster.CRIT, 1);
-        JobOrder order = JobPlanner.backupOrder(cluster.lookup(), job, context(TestCluster.FIRST));
+        JobOrder order =
+                JobOrderFactory.backupOrder(cluster.lookup(), job, context(TestCluster.FIRST));
         assertThat(order.getContext()).isEqualTo(context(TestCluster.FIRST));
         assertThat(order.getJob()).isEqualTo(WireCodec.bytes(TestCluster.jobId(1)));
         assertThat(order.getInput()).isEqualTo("127.10.11.22:3456?READ?/data");
@@ -213,7 +214,7 @@ class JobPlannerTest {
                 .isEqualTo("127.10.11.22:3456?READ:snap,one-file-system?/data");
         assertThat(JobPlanner.fromSnapshot(job)).isEqualTo(job);
         JobOrder order =
-                JobPlanner.backupOrder(
+                JobOrderFactory.backupOrder(
                         cluster.lookup(),
                         cluster.backup(TestCluster.CRIT, 1),
                         context(TestCluster.FIRST));
@@ -225,14 +226,15 @@ class JobPlannerTest {
     @Test
     void aPatternCountsFromEachSource() {
         List<String> both = List.of("/srv/a[1]", "/srv/b");
-        assertThat(JobPlanner.anchorExclude("/srv", both, "!/tmp"))
+        assertThat(JobOrderFactory.anchorExclude("/srv", both, "!/tmp"))
                 .containsExactly("!/a\\[1\\]/tmp", "!/b/tmp");
-        assertThat(JobPlanner.anchorExclude("/srv", both, "/srv/b/tmp")).containsExactly("/b/tmp");
-        assertThat(JobPlanner.anchorExclude("/", List.of("/home", "/etc"), "/home/x"))
+        assertThat(JobOrderFactory.anchorExclude("/srv", both, "/srv/b/tmp"))
+                .containsExactly("/b/tmp");
+        assertThat(JobOrderFactory.anchorExclude("/", List.of("/home", "/etc"), "/home/x"))
                 .containsExactly("/home/x");
-        assertThat(JobPlanner.anchorExclude("/", List.of("/home", "/etc"), "/x"))
+        assertThat(JobOrderFactory.anchorExclude("/", List.of("/home", "/etc"), "/x"))
                 .containsExactly("/home/x", "/etc/x");
-        assertThat(JobPlanner.anchorExclude("/srv", both, "*.tmp")).containsExactly("*.tmp");
+        assertThat(JobOrderFactory.anchorExclude("/srv", both, "*.tmp")).containsExactly("*.tmp");
     }
 
     @Test
@@ -252,7 +254,8 @@ class JobPlannerTest {
         cluster.set(
                 TestCluster.CRIT,
                 Map.of("sourcePath", "/data/z")); // the job is what it was when it began
-        JobOrder order = JobPlanner.backupOrder(cluster.lookup(), job, context(TestCluster.FIRST));
+        JobOrder order =
+                JobOrderFactory.backupOrder(cluster.lookup(), job, context(TestCluster.FIRST));
         assertThat(order.getInput())
                 .isEqualTo("127.10.11.22:3456?READ:source:/data/a,source:/data/b/c?/data");
         assertThat(order.getBackup().getFields().getOptionalMap())
@@ -263,7 +266,7 @@ class JobPlannerTest {
     void aBackupOrderDialsDrAddressesWhileDrIsActiveAndIsCataloguedLogically() {
         TestCluster cluster = TestCluster.create().failover(DR);
         JobRecord job = cluster.backup(TestCluster.CRIT, 1);
-        JobOrder order = JobPlanner.backupOrder(cluster.lookup(), job, context(DR));
+        JobOrder order = JobOrderFactory.backupOrder(cluster.lookup(), job, context(DR));
         assertThat(order.getInput()).isEqualTo("127.50.4.22:3456?READ?/data");
         assertThat(order.getOutput())
                 .isEqualTo(
@@ -284,7 +287,7 @@ class JobPlannerTest {
         ApiException refusal =
                 catchThrowableOfType(
                         ApiException.class,
-                        () -> JobPlanner.backupOrder(cluster.lookup(), job, context(DR)));
+                        () -> JobOrderFactory.backupOrder(cluster.lookup(), job, context(DR)));
         assertThat(refusal.kind()).isEqualTo(ApiException.Kind.REFUSED);
         assertThat(refusal).hasMessageContaining("127.10.11.23:3456");
     }
@@ -307,7 +310,7 @@ class JobPlannerTest {
             TestCluster cluster = local.failover(DR);
             JobRecord job = restore(cluster, row, TestCluster.CRIT, include, overwrite);
             JobOrder order =
-                    JobPlanner.restoreOrder(
+                    JobOrderFactory.restoreOrder(
                             cluster.lookup(), job, row, TestCluster.chunkId(1), context(DR));
             assertThat(order.getRestore().getIncludeList()).isEqualTo(include);
             assertThat(order.getRestore().getOverwrite().name()).isEqualTo(overwrite.name());
@@ -315,7 +318,7 @@ class JobPlannerTest {
             StateQueries leader = cluster.reread();
             JobRecord reread = leader.state().job(job.id()).orElseThrow();
             assertThat(
-                            JobPlanner.restoreOrder(
+                            JobOrderFactory.restoreOrder(
                                     leader, reread, row, TestCluster.chunkId(1), context(DR)))
                     .isEqualTo(order);
         }
@@ -325,10 +328,11 @@ class JobPlannerTest {
     void aNewLeaderRebuildsTheSameBackupOrder() {
         TestCluster cluster = TestCluster.create();
         JobRecord job = cluster.backup(TestCluster.CRIT, 1);
-        JobOrder order = JobPlanner.backupOrder(cluster.lookup(), job, context(TestCluster.FIRST));
+        JobOrder order =
+                JobOrderFactory.backupOrder(cluster.lookup(), job, context(TestCluster.FIRST));
         StateQueries leader = cluster.reread();
         assertThat(
-                        JobPlanner.backupOrder(
+                        JobOrderFactory.backupOrder(
                                 leader,
                                 leader.state().job(job.id()).orElseThrow(),
                                 context(TestCluster.FIRST)))
@@ -342,7 +346,7 @@ class JobPlannerTest {
         TestCluster cluster = local.failover(DR);
         JobRecord job = restore(cluster, row, TestCluster.CRIT, List.of("etc"), Overwrite.ALWAYS);
         JobOrder order =
-                JobPlanner.restoreOrder(
+                JobOrderFactory.restoreOrder(
                         cluster.lookup(), job, row, TestCluster.chunkId(1), context(DR));
         assertThat(order.getInput())
                 .isEqualTo(
@@ -371,7 +375,7 @@ class JobPlannerTest {
         cluster.expireAt(Site.LOCAL, done);
         JobRecord job = restore(cluster, row, TestCluster.CRIT, List.of(), Overwrite.REFUSE);
         JobOrder order =
-                JobPlanner.restoreOrder(
+                JobOrderFactory.restoreOrder(
                         cluster.lookup(),
                         job,
                         row,
@@ -460,7 +464,7 @@ class JobPlannerTest {
         cluster.expire(cluster.job(expired.id()));
         JobRecord job = cluster.backup(TestCluster.CRIT, 5);
 
-        TicketBody ticket = JobPlanner.backupTicket(cluster.lookup(), job).build();
+        TicketBody ticket = JobOrderFactory.backupTicket(cluster.lookup(), job).build();
         assertThat(ticket.getAgent()).isEqualTo(TestCluster.CRIT.toString());
         assertThat(WireCodec.uuid(ticket.getPiece(), "piece")).isEqualTo(TestCluster.pieceId(5));
         assertThat(WireCodec.uuid(ticket.getJob(), "job")).isEqualTo(job.id());
@@ -471,7 +475,7 @@ class JobPlannerTest {
 
         ChunkId header = first.pieceHeader().orElseThrow();
         TicketBody reading =
-                JobPlanner.readTicket(
+                JobOrderFactory.readTicket(
                                 job.id(),
                                 cluster.lookup().client("noncrit"),
                                 TestCluster.DOMAIN,
@@ -500,7 +504,7 @@ class JobPlannerTest {
                         TestCluster.jobId(2));
         JobRecord job = cluster.open(planned, "restore", TestCluster.CRIT, "");
         JobOrder order =
-                JobPlanner.restoreOrder(
+                JobOrderFactory.restoreOrder(
                         cluster.lookup(), job, row, TestCluster.chunkId(1), context(DR));
         Identifier output = Identifier.parse(order.getOutput());
         assertThat(output.has("numeric-owners")).isTrue();

@@ -50,7 +50,7 @@ class NamedSourcePlannerTest {
     }
 
     private BackupOrder order(JobRecord job) {
-        return JobPlanner.backupOrder(
+        return JobOrderFactory.backupOrder(
                         cluster.lookup(),
                         job,
                         WireCodec.context(TestCluster.CLUSTER, job.epoch(), new UUID(5, 5)))
@@ -204,7 +204,7 @@ class NamedSourcePlannerTest {
     }
 
     private RestoreOrder order(CatalogRecord row, JobRecord job) {
-        return JobPlanner.restoreOrder(
+        return JobOrderFactory.restoreOrder(
                         cluster.lookup(),
                         job,
                         row,

@@ -24,6 +24,7 @@ import io.holdfast.node.api.RehearsalCoverage;
 import io.holdfast.node.api.RehearsalView;
 import io.holdfast.node.api.StepView;
 import io.holdfast.node.jobs.AgentReportTruncator;
+import io.holdfast.node.jobs.JobOrderFactory;
 import io.holdfast.node.jobs.JobPlanner;
 import io.holdfast.node.state.BackupFactsReader;
 import io.holdfast.node.state.StateQueries;
@@ -496,7 +497,7 @@ final class RehearsalRun {
                         .setSample(WireCodec.bytes(sample))
                         .setTicket(
                                 sandbox.ticket(
-                                        JobPlanner.readTicket(
+                                        JobOrderFactory.readTicket(
                                                 sample,
                                                 holder,
                                                 JobPlanner.domainKeyOf(queries, row.record())
@@ -512,7 +513,7 @@ final class RehearsalRun {
                                         .toString())
                         .setPiece(WireCodec.bytes(row.piece()))
                         .setPieceHeader(WireCodec.bytes(row.header()))
-                        .setTold(JobPlanner.reportedSize(row.record()))
+                        .setTold(JobOrderFactory.reportedSize(row.record()))
                         .build();
         long atOrder = millisSinceFailover();
         Duration share = sampleTimeout();
