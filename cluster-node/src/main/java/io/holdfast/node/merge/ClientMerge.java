@@ -1,6 +1,7 @@
 package io.holdfast.node.merge;
 
 import io.holdfast.node.state.ClientNames;
+import io.holdfast.node.state.StateQueries;
 import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.CommandReply;
 import io.holdfast.replication.state.ReferentialIntegrity;
@@ -10,7 +11,6 @@ import io.holdfast.standard.ClientResource;
 import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.GroupResource;
 import io.holdfast.standard.Resource;
-import java.nio.charset.StandardCharsets;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
@@ -141,20 +141,21 @@ record ClientMerge(MergePlan plan, ReturnedResources returned) {
 
     /** Adds the group, schedule, policy, device and catalog that a resource names, where this site has none of that name. */
     private void addReferences(Resource resource) {
-        ReferentialIntegrity.references(resource)
-                .forEach((type, name) ->
-                        returned.named(type, name)
-                                .filter(needed ->
-                                        type != Resource.Type.DOMAIN_KEY
-                                                && plan.resource(needed.id()).isEmpty()
-                                                && plan.state().resource(type, name).isEmpty())
-                                .ifPresent(needed -> {
-                                    addReferences(needed);
-                                    plan.add(
-                                            plan.putCommand(needed),
-                                            "Added %s %s, which %s needs."
-                                                    .formatted(type.word(), name, resource.name()));
-                                }));
+        for (var reference : ReferentialIntegrity.references(resource).entrySet()) {
+            Resource.Type type = reference.getKey();
+            String name = reference.getValue();
+            Optional<Resource> needed = returned.named(type, name);
+            if (needed.isPresent()
+                    && type != Resource.Type.DOMAIN_KEY
+                    && plan.resource(needed.get().id()).isEmpty()
+                    && plan.state().resource(type, name).isEmpty()) {
+                addReferences(needed.get());
+                plan.add(
+                        plan.putCommand(needed.get()),
+                        "Added %s %s, which %s needs."
+                                .formatted(type.word(), name, resource.name()));
+            }
+        }
     }
 
     /** Returns this site's name for the resource. Falls back to a resource with the same name, then to any of that type. */
@@ -183,9 +184,7 @@ record ClientMerge(MergePlan plan, ReturnedResources returned) {
                                         GroupResource.of(found.resource()).policy()))
                         .map(policy -> policy.resource().id());
         if (!there.equals(here)) {
-            UUID id =
-                    UUID.nameUUIDFromBytes(
-                            ("return/" + client.id()).getBytes(StandardCharsets.UTF_8));
+            UUID id = StateQueries.idOf("return/" + client.id());
             plan.add(
                     new StateCommand.HoldAdd(
                             id,

@@ -6,6 +6,7 @@ import io.holdfast.node.init.DomainKeyRules;
 import io.holdfast.node.init.KeyringSlots;
 import io.holdfast.node.init.RetiredDomainKeys;
 import io.holdfast.node.init.ReturnedDomainKeys;
+import io.holdfast.node.state.StateResources;
 import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.CommandReply;
 import io.holdfast.replication.state.VersionedResource;
@@ -37,9 +38,7 @@ record DomainKeyMerge(
     }
 
     private static List<Resource> keys(ClusterState state) {
-        return state.resources(Resource.Type.DOMAIN_KEY).stream()
-                .map(VersionedResource::resource)
-                .toList();
+        return StateResources.all(state, Resource.Type.DOMAIN_KEY).toList();
     }
 
     /** Returns this site's key of the same domain, preferably one that is not retired. */

@@ -40,6 +40,9 @@ import java.util.stream.Collectors;
  * number of backups and distinct folders, not on their size. Single use.
  */
 final class CatalogRebuild {
+    /** Accepts every backup whose job is not still open. */
+    static final Visitor SKIP_RUNNING = found -> found.kind() != CatalogRowBuilder.Kind.RUNNING;
+
     private static final int BATCH_SIZE = 500;
 
     private final StoreReader store;

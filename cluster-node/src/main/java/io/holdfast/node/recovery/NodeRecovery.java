@@ -23,8 +23,8 @@ import io.holdfast.node.init.ClusterFolderLayout;
 import io.holdfast.node.init.UnlockedDomainKeys;
 import io.holdfast.node.init.UnlockedMbr;
 import io.holdfast.node.site.PostRecoveryFailover;
+import io.holdfast.node.state.StateResources;
 import io.holdfast.node.stores.CatalogLocation;
-import io.holdfast.node.stores.CatalogRowBuilder;
 import io.holdfast.node.stores.StateBackupFile;
 import io.holdfast.replication.raft.PromotionEligibilityTracker;
 import io.holdfast.replication.raft.RaftStorageIncarnation;
@@ -300,14 +300,11 @@ final class NodeRecovery {
                 "No site is active. Site %s takes over first, and node %s joins it."
                         .formatted(candidate.site().word(), nodeId));
         report.progress("Site " + candidate.site().word() + " takes over");
+        var failover = new Requests.Failover(true, request.operator(), reason(), null);
         FailoverView done =
                 newIssuer(state)
                         .callAsOperator(
-                                survivors.address(candidate),
-                                api ->
-                                        api.failover(
-                                                new Requests.Failover(
-                                                        true, request.operator(), reason(), null)));
+                                survivors.address(candidate), api -> api.failover(failover));
         report.addResult(
                 "Site %s has taken over. What had not reached it: holdfast loss-ledger"
                         .formatted(candidate.site().word()),
@@ -365,12 +362,7 @@ final class NodeRecovery {
                         "The store is incomplete, so the cluster state in it is not merged: changes that only this site had are not reported.");
             }
         } else if (store.isPresent()) {
-            var _ =
-                    rebuildCatalog(
-                            config,
-                            state,
-                            VERIFY_TIMEOUT,
-                            found -> found.kind() != CatalogRowBuilder.Kind.RUNNING);
+            var _ = rebuildCatalog(config, state, VERIFY_TIMEOUT, CatalogRebuild.SKIP_RUNNING);
         }
         writeRoleAndPromise(config, "FENCED", standsIn, highestPromise());
         report.addResult(
@@ -398,29 +390,20 @@ final class NodeRecovery {
             RecoveryCertIssuer issuer, ClusterState state, NodeAddress leader) {
         RevocationResource revocation = issuer.revocation();
         try {
-            var _ =
-                    issuer.callAsOperator(
-                            leader,
-                            api ->
-                                    api.revoke(
-                                            new CertificateApi.Revoke(
-                                                    revocation.signed(),
-                                                    revocation.who(),
-                                                    revocation.reason())));
+            var revoke =
+                    new CertificateApi.Revoke(
+                            revocation.signed(), revocation.who(), revocation.reason());
+            var _ = issuer.callAsOperator(leader, api -> api.revoke(revoke));
         } catch (ApiException e) {
             report.addProblem(
                     "The lost machine's certificates may still be valid; never start it again. "
                             + e.getMessage());
         }
         try {
-            var _ =
-                    issuer.callAsOperator(
-                            leader,
-                            api ->
-                                    api.putResource(
-                                            ResourceView.of(
-                                                    issuer.operatorResource(state, newId()),
-                                                    StateCommand.ANY_VERSION)));
+            ResourceView operator =
+                    ResourceView.of(
+                            issuer.operatorResource(state, newId()), StateCommand.ANY_VERSION);
+            var _ = issuer.callAsOperator(leader, api -> api.putResource(operator));
         } catch (ApiException e) {
             report.addProblem(
                     "Operator %s can work, and may not be listed in the cluster state. %s"
@@ -524,12 +507,7 @@ final class NodeRecovery {
         }
         NodeConfig config = staging.write(keys, newIssuer(state).nodeIssuer(), state, settings());
         if (store.isPresent()) {
-            var _ =
-                    rebuildCatalog(
-                            config,
-                            state,
-                            VERIFY_TIMEOUT,
-                            found -> found.kind() != CatalogRowBuilder.Kind.RUNNING);
+            var _ = rebuildCatalog(config, state, VERIFY_TIMEOUT, CatalogRebuild.SKIP_RUNNING);
         }
         initStandby(config, tail, highestPromise());
         report.addResult(
@@ -599,8 +577,7 @@ final class NodeRecovery {
         });
         hostChange.ifPresent(to -> to.report(state));
         // Alert secrets were sealed for the node's lost key.
-        state.resources(Resource.Type.ALERT).stream()
-                .map(VersionedResource::resource)
+        StateResources.all(state, Resource.Type.ALERT)
                 .filter(alert -> AlertResource.of(alert).needsSecret())
                 .forEach(alert ->
                         report.addNextStep(

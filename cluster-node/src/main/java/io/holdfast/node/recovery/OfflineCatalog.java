@@ -14,7 +14,6 @@ import io.holdfast.node.config.NodeConfig;
 import io.holdfast.node.config.NodeYamlEditor;
 import io.holdfast.node.init.ClusterFolderLayout;
 import io.holdfast.node.stores.CatalogLocation;
-import io.holdfast.node.stores.CatalogRowBuilder;
 import io.holdfast.node.stores.StateBackupFile;
 import io.holdfast.replication.state.ClusterState;
 import io.holdfast.standard.TextFiles;
@@ -98,7 +97,7 @@ final class OfflineCatalog implements AutoCloseable {
                         .rebuildInto(
                                 database,
                                 CatalogRebuild.rowFilter(node, state),
-                                found -> found.kind() != CatalogRowBuilder.Kind.RUNNING);
+                                CatalogRebuild.SKIP_RUNNING);
             }
         }
         report.addNextStep("holdfast server --config " + node.file());

@@ -140,10 +140,6 @@ final class RecoveryCertIssuer {
         return credentials;
     }
 
-    TlsMaterial operator() {
-        return operator;
-    }
-
     NodeCredentialIssuer nodeIssuer() {
         return new NodeCredentialIssuer(keys.memberCa(), revocations, clock);
     }

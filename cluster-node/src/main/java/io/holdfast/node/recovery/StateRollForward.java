@@ -3,6 +3,7 @@ package io.holdfast.node.recovery;
 import io.holdfast.chunk.PieceHeader;
 import io.holdfast.node.jobs.JobPlanner;
 import io.holdfast.node.state.StateQueries;
+import io.holdfast.node.state.StateResources;
 import io.holdfast.node.stores.CatalogRowBuilder;
 import io.holdfast.node.stores.WalCheckpoints;
 import io.holdfast.replication.state.ClusterState;
@@ -111,8 +112,8 @@ final class StateRollForward {
     private void addClient(PieceHeader header) {
         CatalogRecord row = header.record();
         Optional<String> key =
-                state.resources(Resource.Type.DOMAIN_KEY).stream()
-                        .map(r -> DomainKeyResource.of(r.resource()))
+                StateResources.all(state, Resource.Type.DOMAIN_KEY)
+                        .map(DomainKeyResource::of)
                         .filter(k -> k.domain().equals(header.domain()))
                         .map(DomainKeyResource::name)
                         .findFirst();

@@ -21,7 +21,6 @@ import io.holdfast.standard.AbsentMember;
 import io.holdfast.standard.CatalogRecord;
 import io.holdfast.standard.DeviceResource;
 import io.holdfast.standard.Endpoint;
-import io.holdfast.standard.Identifier;
 import io.holdfast.standard.Micros;
 import io.holdfast.standard.PoolMap;
 import io.holdfast.standard.PoolResource;
@@ -232,8 +231,7 @@ final class AbsentMemberMonitor implements PoolReconciler.Absences {
                                 job.row()
                                         .filter(row -> !expired.contains(row.piece()))
                                         .filter(row -> state.pendingExpiry(row.piece()).isEmpty())
-                                        .map(row -> Identifier.parse(row.location()))
-                                        .flatMap(at -> NodeRpcClients.storageAt(queries, at, site))
+                                        .flatMap(row -> queries.storageAt(row, site))
                                         .equals(Optional.of(pool.storage())))
                         .sorted(Comparator.comparingLong(JobRecord::endedMicros).reversed())
                         .toList();

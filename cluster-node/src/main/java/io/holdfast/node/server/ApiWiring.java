@@ -119,7 +119,7 @@ final class ApiWiring {
         apis.add(services.fileSearch);
         apis.add(new BrowseService(router::queries, router, core.rpcClients, pieces));
         apis.add(new ImportService(router::queries, jobService, jobs.runner, certificates, clock));
-        apis.add(new GroupRestoreService(router, stateStore, core.rpcClients, clock));
+        apis.add(new GroupRestoreService(router, stateStore, pieces, clock));
         AccountService accounts =
                 new AccountService(router, stateStore, core.tls, config.identity(), clock);
         apis.add(accounts);

@@ -200,7 +200,7 @@ final class ChunkStoreServer {
                             || PoolQueries.all(stateStore.state()).isEmpty())) {
                 return store.get().holds(header);
             }
-            StateQueries queries = StateQueries.of(stateStore.state());
+            StateQueries queries = stateStore.queries();
             for (var device : queries.devices()) {
                 Optional<Endpoint> endpoint = queries.addressAt(device.storage(), site);
                 if (endpoint.isPresent()) {

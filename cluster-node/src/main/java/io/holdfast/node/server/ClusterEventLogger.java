@@ -83,7 +83,7 @@ public final class ClusterEventLogger implements RaftHostEventListener {
                 (job.isLogShipping() ? "WAL job" : capitalize(job.kind()))
                         + " of "
                         + queries.client(job.client())
-                                .map(c -> LogSanitizer.of(c.view().name()))
+                                .map(c -> LogSanitizer.of(c.name()))
                                 .orElse("client " + job.client());
         if (before.map(JobRecord::state).orElse(null) != job.state()) {
             return Optional.of(

@@ -19,7 +19,6 @@ import io.holdfast.node.site.TopologyManager;
 import io.holdfast.node.state.IdleBackoff;
 import io.holdfast.node.state.RaftClusterStateStore;
 import io.holdfast.node.state.SiteAckProgress;
-import io.holdfast.node.state.StateQueries;
 import io.holdfast.node.stores.CatalogReplicator;
 import io.holdfast.replication.raft.RaftHost;
 import io.holdfast.replication.raft.RaftHostEventListener;
@@ -197,7 +196,7 @@ public final class LeaderBackgroundTasks
         return new SiteAckTracker(lineage, epoch, peers, peers.size() / 2 + 1, own, ownQuorum - 1);
     }
 
-    private static Set<String> nodeIds(Mbr mbr, Site of) {
+    static Set<String> nodeIds(Mbr mbr, Site of) {
         return mbr.nodes(of).stream()
                 .map(NodeAddress::id)
                 .collect(Collectors.toCollection(TreeSet::new));
@@ -249,27 +248,26 @@ public final class LeaderBackgroundTasks
         }
         running = true;
         LOG.info("Node {} leads site {} and begins its work", nodeId, site.word());
-        threads.add(
-                Thread.ofVirtual()
-                        .name("leader-start")
-                        .start(() -> {
-                            try {
-                                ensureSeeded();
-                                ensureSuspended();
-                                ready = true;
-                                jobRunner.start();
-                            } catch (InterruptedException e) {
-                                LOG.debug("stopped while starting");
-                            } catch (IOException | RuntimeException e) {
-                                LOG.error("Cannot finish initializing the cluster state", e);
-                            }
-                        }));
+        threads.add(Thread.ofVirtual().name("leader-start").start(this::initialize));
         startLoop(LeaderTask.of("protector", FAST_INTERVAL, protectionRecorder::runOnce));
         startLoop(LeaderTask.of("catalog-pump", FAST_INTERVAL, this::syncCatalogs));
         startLoop(LeaderTask.of("adoption", SLOW_INTERVAL, this::syncMembership));
         startLoop(LeaderTask.of("storages", SLOW_INTERVAL, this::resolveDuplicateStorage));
         startLoop(LeaderTask.of("drain", Duration.ofSeconds(1), this::abortOrphanedDrain));
         tasks.get().forEach(this::startLoop);
+    }
+
+    private void initialize() {
+        try {
+            ensureSeeded();
+            ensureSuspended();
+            ready = true;
+            jobRunner.start();
+        } catch (InterruptedException e) {
+            LOG.debug("stopped while starting");
+        } catch (IOException | RuntimeException e) {
+            LOG.error("Cannot finish initializing the cluster state", e);
+        }
     }
 
     private void stopWork() {
@@ -286,27 +284,26 @@ public final class LeaderBackgroundTasks
 
     private void startLoop(LeaderTask task) {
         Runnable round = task.factory().get();
-        threads.add(
-                Thread.ofVirtual()
-                        .name(task.name())
-                        .start(() -> {
-                            while (!Thread.currentThread().isInterrupted()) {
-                                try {
-                                    if (stateStore.state().isSeeded() && authority.mayCommand()) {
-                                        round.run();
-                                    }
-                                    backoff.sleep(task.period(), task.idlePeriod());
-                                } catch (InterruptedException e) {
-                                    return;
-                                } catch (RuntimeException | OutOfMemoryError e) {
-                                    // Running out of direct memory does not end the process.
-                                    LOG.warn("{}: {}", task.name(), e.toString(), e);
-                                    if (!sleepQuietly(SLOW_INTERVAL)) {
-                                        return;
-                                    }
-                                }
-                            }
-                        }));
+        threads.add(Thread.ofVirtual().name(task.name()).start(() -> loop(task, round)));
+    }
+
+    private void loop(LeaderTask task, Runnable round) {
+        while (!Thread.currentThread().isInterrupted()) {
+            try {
+                if (stateStore.state().isSeeded() && authority.mayCommand()) {
+                    round.run();
+                }
+                backoff.sleep(task.period(), task.idlePeriod());
+            } catch (InterruptedException e) {
+                return;
+            } catch (RuntimeException | OutOfMemoryError e) {
+                // Running out of direct memory does not end the process.
+                LOG.warn("{}: {}", task.name(), e.toString(), e);
+                if (!sleepQuietly(SLOW_INTERVAL)) {
+                    return;
+                }
+            }
+        }
     }
 
     private static boolean sleepQuietly(Duration time) {
@@ -365,7 +362,7 @@ public final class LeaderBackgroundTasks
      * this.
      */
     private void ensureSuspended() throws InterruptedException {
-        StateCommand.SetSuspended now = StateQueries.of(stateStore.state()).suspensionCommand(site);
+        StateCommand.SetSuspended now = stateStore.queries().suspensionCommand(site);
         if (!stateStore.state().suspendedClients().equals(now.clients())) {
             stateStore.submitWhileLeading(now, UUID.randomUUID());
         }
@@ -437,7 +434,7 @@ public final class LeaderBackgroundTasks
 
     @Override
     public String agentOf(JobRecord job) {
-        return JobPlanner.agentOf(StateQueries.of(stateStore.state()), job).toString();
+        return JobPlanner.agentOf(stateStore.queries(), job).toString();
     }
 
     @Override

@@ -14,7 +14,6 @@ import io.holdfast.standard.FormatException;
 import io.holdfast.standard.Json;
 import io.holdfast.standard.JsonView;
 import io.holdfast.standard.Mbr;
-import io.holdfast.standard.NodeAddress;
 import io.holdfast.standard.Resource;
 import io.holdfast.standard.ResourceFormat;
 import io.holdfast.standard.Site;
@@ -31,9 +30,7 @@ import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.Set;
 import java.util.function.Supplier;
-import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /** Loads a node's configuration and the files that it references. */
@@ -116,8 +113,8 @@ final class NodeStartupFiles {
         return new SiteStateMachineConfig(
                 config.site(),
                 config.node(),
-                nodeIds(mbr, witness ? Site.LOCAL : config.site()),
-                nodeIds(mbr, witness ? Site.DR : config.site().peer()),
+                LeaderBackgroundTasks.nodeIds(mbr, witness ? Site.LOCAL : config.site()),
+                LeaderBackgroundTasks.nodeIds(mbr, witness ? Site.DR : config.site().peer()),
                 config.replication().degradeAfter().toMillis(),
                 Math.max(1, config.replication().stableFor().toMillis()),
                 SiteStateMachineConfig.DEFAULT_ATTEMPT_MILLIS,
@@ -127,10 +124,6 @@ final class NodeStartupFiles {
                         .orElseGet(FailoverProfile::twoSites),
                 mbr.revision(),
                 mbr.leaving());
-    }
-
-    private static Set<String> nodeIds(Mbr mbr, Site site) {
-        return mbr.nodes(site).stream().map(NodeAddress::id).collect(Collectors.toSet());
     }
 
     List<Resource> initialResources() throws IOException {

@@ -12,7 +12,6 @@ import io.holdfast.node.site.SiteStateMachineDriver;
 import io.holdfast.node.state.CatalogResponses;
 import io.holdfast.node.state.NodeKeyringFiles;
 import io.holdfast.node.state.RaftClusterStateStore;
-import io.holdfast.node.state.StateQueries;
 import io.holdfast.node.stores.DiskSpaceMonitor;
 import io.holdfast.node.stores.PoolMemberRunner;
 import io.holdfast.node.stores.StoreRepairService;
@@ -101,9 +100,7 @@ final class StorageWiring {
                                     shipping.otherSiteStore(),
                                     piece ->
                                             CatalogResponses.piece(
-                                                    core.rpcClients,
-                                                    StateQueries.of(stateStore.state()),
-                                                    piece),
+                                                    core.rpcClients, stateStore.queries(), piece),
                                     () -> core.authority.role() == SiteRole.BOOT,
                                     config.data().resolve("grid"),
                                     core.alarms,

@@ -14,9 +14,8 @@ import io.holdfast.node.signin.AccountStore;
 import io.holdfast.node.signin.UsedTokenMarks;
 import io.holdfast.node.state.ClusterStateStore;
 import io.holdfast.node.state.OwnerPortalData;
+import io.holdfast.node.state.StateResources;
 import io.holdfast.replication.state.ClusterState;
-import io.holdfast.replication.state.StateCommand;
-import io.holdfast.replication.state.VersionedResource;
 import io.holdfast.standard.FormatException;
 import io.holdfast.standard.Mbr;
 import io.holdfast.standard.Resource;
@@ -81,11 +80,7 @@ public final class AccountService implements PeopleApi, AccountStore {
 
     @Override
     public Optional<UserAccount> account(UUID id) {
-        return stateStore
-                .state()
-                .resource(id)
-                .map(VersionedResource::resource)
-                .filter(r -> r.type() == Resource.Type.ACCOUNT)
+        return StateResources.find(stateStore.state(), Resource.Type.ACCOUNT, id)
                 .map(UserAccount::of);
     }
 
@@ -99,8 +94,8 @@ public final class AccountService implements PeopleApi, AccountStore {
 
     @Override
     public List<UserAccount> allAccounts() {
-        return stateStore.state().resources(Resource.Type.ACCOUNT).stream()
-                .map(r -> UserAccount.of(r.resource()))
+        return StateResources.all(stateStore.state(), Resource.Type.ACCOUNT)
+                .map(UserAccount::of)
                 .toList();
     }
 
@@ -221,7 +216,7 @@ public final class AccountService implements PeopleApi, AccountStore {
 
     private synchronized AccountView delete(UUID id) {
         AccountView gone = view(requireAccount(id));
-        stateStore.submit(new StateCommand.DeleteResource(id, StateCommand.ANY_VERSION));
+        stateStore.delete(id);
         return gone;
     }
 
@@ -252,8 +247,7 @@ public final class AccountService implements PeopleApi, AccountStore {
 
     private UserAccount write(UserAccount account) {
         try {
-            stateStore.submit(
-                    new StateCommand.PutResource(account.toResource(), StateCommand.ANY_VERSION));
+            stateStore.put(account.toResource());
             return account;
         } catch (FormatException e) {
             throw invalid(account.name(), e);

@@ -95,8 +95,7 @@ public final class BrowseService implements BrowseApi {
                             .compare(order),
                     path);
         } catch (StatusRuntimeException e) {
-            throw failure(
-                    "The agent of " + client.view().name() + " did not compare the backups", e);
+            throw failure("The agent of " + client.name() + " did not compare the backups", e);
         } finally {
             call.detach(before);
             call.cancel(null);
@@ -167,7 +166,7 @@ public final class BrowseService implements BrowseApi {
         StateQueries queries = state.get();
         CatalogRow row = pieces.catalogRow(queries, request.piece());
         Client client = queries.client(row.record().client().toString());
-        String name = client.view().name();
+        String name = client.name();
         SignedStatement consent =
                 consent(queries, client.id())
                         .orElseThrow(() ->
@@ -235,27 +234,17 @@ public final class BrowseService implements BrowseApi {
 
     private static Endpoint agentEndpoint(StateQueries queries, Client client) {
         JobService.requireNotSuspended(queries, client);
-        return queries.toPhysical(new Identifier(client.view().address(), "READ", List.of(), ""))
-                .endpoint();
+        return queries.agentOf(client);
     }
 
     /** Returns the location and ticket with which the agent reads a backup. */
     private FindStore readAccess(StateQueries queries, Client client, CatalogRow row) {
-        Identifier input =
-                queries.toPhysicalForRead(
-                        JobPlanner.readIdentifier(
-                                Identifier.parse(row.record().location()), row.piece()),
-                        row.piece());
+        Identifier input = JobPlanner.physicalInput(queries, row);
+        UUID domain = queries.domainKey(client).domain();
+        var ticket = JobOrderFactory.readTicket(UUID.randomUUID(), client, domain, row.header());
         return FindStore.newBuilder()
                 .setInput(input.toString())
-                .setTicket(
-                        rpcClients.signTicket(
-                                JobOrderFactory.readTicket(
-                                        UUID.randomUUID(),
-                                        client,
-                                        queries.domainKey(client).domain(),
-                                        row.header()),
-                                input.endpoint()))
+                .setTicket(rpcClients.signTicket(ticket, input.endpoint()))
                 .build();
     }
 

@@ -41,7 +41,7 @@ public record ConfirmationService(ClusterStateStore store, InstantSource clock) 
                                         state, client.id(), machine.peer(), source, now));
         store.submit((always == null ? next : next.withReplicated(sources, always)).toCommand());
         return new Confirmation(
-                client.view().name(),
+                client.name(),
                 before.unconfirmedSources(confirmed, machine, now),
                 always,
                 request.reason());

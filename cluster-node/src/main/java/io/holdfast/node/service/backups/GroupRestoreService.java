@@ -7,12 +7,9 @@ import io.holdfast.node.api.Saved;
 import io.holdfast.node.grouprestore.GroupRestorePlanner;
 import io.holdfast.node.grouprestore.GroupRestoreRecord;
 import io.holdfast.node.service.routing.LeaderRouter;
-import io.holdfast.node.state.NodeRpcClients;
 import io.holdfast.node.state.RaftClusterStateStore;
 import io.holdfast.node.state.StateQueries;
 import io.holdfast.replication.state.ClusterState;
-import io.holdfast.standard.CatalogRecord;
-import io.holdfast.transport.wire.RemoteException;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Optional;
@@ -25,17 +22,17 @@ public final class GroupRestoreService implements GroupRestoreApi {
 
     private final LeaderRouter router;
     private final RaftClusterStateStore stateStore;
-    private final NodeRpcClients rpcClients;
+    private final PieceService pieces;
     private final InstantSource clock;
 
     public GroupRestoreService(
             LeaderRouter router,
             RaftClusterStateStore stateStore,
-            NodeRpcClients rpcClients,
+            PieceService pieces,
             InstantSource clock) {
         this.router = router;
         this.stateStore = stateStore;
-        this.rpcClients = rpcClients;
+        this.pieces = pieces;
         this.clock = clock;
     }
 
@@ -55,20 +52,16 @@ public final class GroupRestoreService implements GroupRestoreApi {
                                 job.hasAllPages(stateStore.state())
                                         || job.state() != GroupState.PREPARED)
                 .isEmpty()) {
-            StateQueries queries = StateQueries.of(stateStore.state());
+            StateQueries queries = stateStore.queries();
             GroupRestorePlanner.prepare(
-                            plan, queries, piece -> row(queries, piece), caller(), clock.instant())
+                            plan,
+                            queries,
+                            piece -> pieces.catalogRow(queries, piece).record(),
+                            caller(),
+                            clock.instant())
                     .forEach(stateStore::submit);
         }
         return job(plan.id()).toView(stateStore.state(), false);
-    }
-
-    private CatalogRecord row(StateQueries queries, UUID piece) {
-        try {
-            return rpcClients.catalogRow(queries, piece).record();
-        } catch (RemoteException e) {
-            throw PieceService.toApiException("The catalog did not answer for backup " + piece, e);
-        }
     }
 
     private static String caller() {

@@ -5,7 +5,6 @@ import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.Caller;
 import io.holdfast.node.api.JobView;
 import io.holdfast.node.api.Requests;
-import io.holdfast.node.health.BackupFreshness;
 import io.holdfast.node.jobs.DrProtectionRecorder;
 import io.holdfast.node.jobs.ExpiryLockPlanner;
 import io.holdfast.node.jobs.InPlaceRestores;
@@ -13,6 +12,8 @@ import io.holdfast.node.jobs.JobPlanner;
 import io.holdfast.node.jobs.JobProgressTracker;
 import io.holdfast.node.jobs.JobRunner;
 import io.holdfast.node.jobs.OwnerRestoreParams;
+import io.holdfast.node.schedule.BackupStartTimes;
+import io.holdfast.node.state.ApiErrors;
 import io.holdfast.node.state.RaftClusterStateStore;
 import io.holdfast.node.state.StateQueries;
 import io.holdfast.node.state.StateQueries.Client;
@@ -24,7 +25,6 @@ import io.holdfast.replication.state.JobState;
 import io.holdfast.replication.state.JobTotals;
 import io.holdfast.replication.state.StateCommand;
 import io.holdfast.standard.ClientResource;
-import io.holdfast.standard.FormatException;
 import io.holdfast.standard.Identifier;
 import io.holdfast.standard.Job;
 import io.holdfast.standard.Micros;
@@ -108,9 +108,9 @@ public final class JobService {
         Client client = queries.client(request.client());
         if (client.view().retired()) {
             throw ApiException.refused(
-                    "Refused: client " + client.view().name() + " is retired",
+                    "Refused: client " + client.name() + " is retired",
                     "To back it up again: holdfast client retire %s --undo"
-                            .formatted(client.view().name()));
+                            .formatted(client.name()));
         }
         requireNotSuspended(queries, client);
         String level = request.level();
@@ -153,7 +153,7 @@ public final class JobService {
         }
         open(opened);
         boolean justAdded =
-                BackupFreshness.addedMicros(client.id())
+                BackupStartTimes.addedMicros(client.id())
                         > Micros.of(clock.instant().minus(AGENT_SETUP_GRACE));
         if (!scheduled
                 && !justAdded
@@ -169,7 +169,7 @@ public final class JobService {
         if (green != PolicyResource.GreenAt.LOCAL) {
             ackWaiter.checkAckPolicy(
                     "the backup of %s, whose policy is green at %s"
-                            .formatted(client.view().name(), green.word()));
+                            .formatted(client.name(), green.word()));
         }
     }
 
@@ -185,16 +185,14 @@ public final class JobService {
     }
 
     static void requireNotSuspended(StateQueries queries, Client client) {
-        queries.suspensionReason(client, queries.state().epoch().site())
+        queries.suspensionReason(client, queries.activeSite())
                 .ifPresent(why -> {
-                    throw new ApiException(
-                            ApiException.Kind.REFUSED,
+                    throw ApiErrors.refusedIn(
+                            queries.state().epoch(),
+                            "DR",
                             "Refused: " + why,
                             "Wait for failback, or give it a stand-in: holdfast client enrol %s --dr-address HOST"
-                                    .formatted(client.view().name()),
-                            queries.state().epoch().toString(),
-                            "DR",
-                            null);
+                                    .formatted(client.name()));
                 });
     }
 
@@ -265,17 +263,15 @@ public final class JobService {
     }
 
     private static Overwrite parseOverwrite(@Nullable String word) {
-        try {
-            return switch (word) {
-                case null -> Overwrite.REFUSE;
-                case "false" -> Overwrite.REFUSE;
-                case "true" -> Overwrite.ALWAYS;
-                default -> Overwrite.ofWord(word);
-            };
-        } catch (FormatException e) {
-            throw ApiException.usage(
-                    String.valueOf(e.getMessage()), "Choose one; see: holdfast restore --help");
-        }
+        return switch (word) {
+            case null -> Overwrite.REFUSE;
+            case "false" -> Overwrite.REFUSE;
+            case "true" -> Overwrite.ALWAYS;
+            default ->
+                    ApiErrors.parse(
+                            () -> Overwrite.ofWord(word),
+                            "Choose one; see: holdfast restore --help");
+        };
     }
 
     /** Returns the matching jobs, newest first. */

@@ -30,7 +30,7 @@ public final class OutputIdentifierCheck {
                             logical.location());
             throw ApiException.refused(
                     "The backups of client %s go to %s, not to %s; nothing was started"
-                            .formatted(client.view().name(), meant, typed),
+                            .formatted(client.name(), meant, typed),
                     "Name that one, or give the client another catalog, or a group with another device");
         }
     }

@@ -136,9 +136,7 @@ public final class PieceService implements PieceApi, CatalogApi {
 
     private PieceView view(StateQueries queries, CatalogRow row) {
         ClusterState state = queries.state();
-        Optional<UUID> job =
-                Optional.ofNullable(row.record().optional().get("job"))
-                        .flatMap(StateQueries::parseUuid);
+        Optional<UUID> job = StateQueries.jobIdOf(row.record());
         return ApiViewFactory.piece(
                 queries,
                 row,
@@ -152,18 +150,12 @@ public final class PieceService implements PieceApi, CatalogApi {
         return view(queries, catalogRow(queries, id));
     }
 
-    private static Endpoint storageOf(StateQueries queries, CatalogRow row) {
-        Identifier input =
-                JobPlanner.readIdentifier(Identifier.parse(row.record().location()), row.piece());
-        return queries.toPhysicalForRead(input, row.piece()).endpoint();
-    }
-
     @Override
     public FrameList frames(FrameRequest request) {
         List<ChunkId> ids = FrameFetcher.parseIds(request.ids());
         StateQueries queries = clusterState.get();
         CatalogRow row = catalogRow(queries, request.piece());
-        Endpoint storage = storageOf(queries, row);
+        Endpoint storage = JobPlanner.physicalInput(queries, row).endpoint();
         try {
             return frameFetcher.fetch(storage, row.header(), ids);
         } catch (RemoteException e) {
@@ -177,7 +169,7 @@ public final class PieceService implements PieceApi, CatalogApi {
     public SealedPiece sealedPiece(UUID id) {
         StateQueries queries = clusterState.get();
         CatalogRow row = catalogRow(queries, id);
-        Endpoint storage = storageOf(queries, row);
+        Endpoint storage = JobPlanner.physicalInput(queries, row).endpoint();
         Base64.Encoder base64 = Base64.getEncoder();
         try {
             if (row.record().optional().containsKey(TagRule.FIELD)) {
@@ -242,14 +234,14 @@ public final class PieceService implements PieceApi, CatalogApi {
                 if (AgentReportTruncator.wrapError(e) instanceof RemoteException.Refused refused) {
                     throw toApiException(
                             "%s does not let %s read its backup"
-                                    .formatted(own.view().name(), reader.view().name()),
+                                    .formatted(own.name(), reader.name()),
                             refused);
                 }
             }
         }
         throw ApiException.refused(
                 "No agent of %s answers, and only these can let another system read its backups"
-                        .formatted(own.view().name()),
+                        .formatted(own.name()),
                 "Switch it on. If it is lost, ask the backup team: they can do it with the passphrase");
     }
 
@@ -261,31 +253,22 @@ public final class PieceService implements PieceApi, CatalogApi {
         Client via =
                 queries.client(
                         request.via() == null ? row.record().client().toString() : request.via());
-        queries.suspensionReason(via, queries.state().epoch().site())
+        queries.suspensionReason(via, queries.activeSite())
                 .ifPresent(why -> {
                     throw ApiException.refused(
                             "The agent that could open the backup is not reachable: " + why,
                             "Name another client with --via CLIENT");
                 });
         JobPlanner.requireReadable(row.record(), via, request.grant());
-        Endpoint agent =
-                queries.toPhysical(new Identifier(via.view().address(), "READ", List.of(), ""))
-                        .endpoint();
-        Identifier input =
-                JobPlanner.readIdentifier(Identifier.parse(row.record().location()), row.piece());
-        Identifier dialled = queries.toPhysicalForRead(input, row.piece());
+        Endpoint agent = queries.agentOf(via);
+        Identifier dialled = JobPlanner.physicalInput(queries, row);
+        UUID domain = JobPlanner.domainKeyOf(queries, row.record()).domain();
+        var ticket = JobOrderFactory.listingTicket(via, domain, List.of(row.header()));
         ListOrder.Builder order =
                 ListOrder.newBuilder()
                         .setContext(rpcClients.context())
                         .setInput(dialled.toString())
-                        .setTicket(
-                                rpcClients.signTicket(
-                                        JobOrderFactory.listingTicket(
-                                                via,
-                                                JobPlanner.domainKeyOf(queries, row.record())
-                                                        .domain(),
-                                                List.of(row.header())),
-                                        dialled.endpoint()))
+                        .setTicket(rpcClients.signTicket(ticket, dialled.endpoint()))
                         .setPieceHeader(WireCodec.bytes(row.header()))
                         .setPath(request.path())
                         .setRecursive(request.recursive());
@@ -338,7 +321,7 @@ public final class PieceService implements PieceApi, CatalogApi {
 
     /** Returns the matching rows from the active site's catalogs, or from their replicas. */
     List<CatalogRow> availableRows(StateQueries queries, CatalogFilter filter) {
-        return new MergedCatalogReader(rpcClients, queries, queries.state().epoch().site())
+        return new MergedCatalogReader(rpcClients, queries, queries.activeSite())
                 .newestAvailable(filter, Integer.MAX_VALUE)
                 .rows();
     }

@@ -12,11 +12,9 @@ import io.holdfast.node.state.StateQueries;
 import io.holdfast.node.stores.StoreGcClients;
 import io.holdfast.node.stores.StoreGcClients.Store;
 import io.holdfast.node.stores.StoreRepairService;
-import io.holdfast.node.view.ApiViewFactory;
 import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.JobRecord;
 import io.holdfast.standard.Endpoint;
-import io.holdfast.standard.Identifier;
 import io.holdfast.standard.Site;
 import io.holdfast.storage.service.GcService;
 import io.holdfast.storage.service.PoolTaskClient;
@@ -51,18 +49,16 @@ public final class StoreVerifyService {
 
     /** Verifies all stores in full. */
     VerificationView verify(Requests.Verify request) {
-        return verifyStores(
-                request, StoreGcClients.stores(StateQueries.of(stateStore.state())), List.of());
+        return verifyStores(request, StoreGcClients.stores(stateStore.queries()), List.of());
     }
 
     /** Verifies one backup in every store that should have it. */
     VerificationView verify(Requests.Verify request, CatalogRow row) {
-        StateQueries queries = StateQueries.of(stateStore.state());
+        StateQueries queries = stateStore.queries();
         Set<Endpoint> at = new HashSet<>();
         for (Site site : List.of(Site.LOCAL, Site.DR)) {
             if (shouldHave(queries.state(), row, site)) {
-                NodeRpcClients.storageAt(queries, Identifier.parse(row.record().location()), site)
-                        .ifPresent(at::add);
+                queries.storageAt(row.record(), site).ifPresent(at::add);
             }
         }
         List<Store> stores =
@@ -200,9 +196,7 @@ public final class StoreVerifyService {
     }
 
     private List<VerificationView.Piece> pieces(List<ChunkId> headers) {
-        return headers.isEmpty()
-                ? List.of()
-                : describeBackups(StateQueries.of(stateStore.state()), headers);
+        return headers.isEmpty() ? List.of() : describeBackups(stateStore.queries(), headers);
     }
 
     /**
@@ -225,7 +219,6 @@ public final class StoreVerifyService {
 
     private static VerificationView.Piece piece(StateQueries queries, JobRecord job) {
         UUID piece = job.row().map(r -> r.piece()).orElse(job.id());
-        return new VerificationView.Piece(
-                piece, ApiViewFactory.clientName(queries.state(), job.client()));
+        return new VerificationView.Piece(piece, queries.clientName(job.client()));
     }
 }

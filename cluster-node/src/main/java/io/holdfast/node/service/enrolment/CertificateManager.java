@@ -15,6 +15,7 @@ import io.holdfast.node.init.KeyringSlots;
 import io.holdfast.node.jobs.AgentReportTruncator;
 import io.holdfast.node.state.IdleBackoff;
 import io.holdfast.node.state.StateQueries;
+import io.holdfast.node.state.StateResources;
 import io.holdfast.replication.site.HostHealthReport;
 import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.StateCommand;
@@ -339,7 +340,7 @@ public final class CertificateManager implements AutoCloseable {
     private Site keySite(Resource client) {
         StateQueries queries = StateQueries.of(clusterState.get());
         return config.site() == Site.DR
-                        && queries.state().epoch().site() == Site.DR
+                        && queries.activeSite() == Site.DR
                         && queries.client(client.id())
                                 .filter(c -> c.view().isAtNeitherSite() || queries.isSurvivor(c))
                                 .isPresent()
@@ -368,11 +369,7 @@ public final class CertificateManager implements AutoCloseable {
     String certify(CertificateApi.AgentToCertify agent) {
         AgentCertIssuer own = issuer();
         Resource client =
-                clusterState
-                        .get()
-                        .resource(agent.client())
-                        .map(VersionedResource::resource)
-                        .filter(r -> r.type() == Resource.Type.CLIENT)
+                StateResources.find(clusterState.get(), Resource.Type.CLIENT, agent.client())
                         .orElseThrow(() ->
                                 ApiException.notFound(
                                         "There is no client " + agent.client(),

@@ -6,6 +6,7 @@ import io.holdfast.node.health.OwnerHealthChecks.Topic;
 import io.holdfast.node.state.ClientOwnership;
 import io.holdfast.node.state.OwnerPortalData;
 import io.holdfast.node.state.StateQueries;
+import io.holdfast.node.state.StateResources;
 import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.DerivedValueCache;
 import io.holdfast.replication.state.VersionedResource;
@@ -14,6 +15,7 @@ import io.holdfast.standard.Resource;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.format.DateTimeParseException;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.TreeMap;
@@ -85,24 +87,18 @@ public final class OwnerHealthCollector {
     /** Reports unanswered messages, unless the owner has since approved a restore test. */
     private static Stream<Fact> unansweredMessages(ClusterState state) {
         StateQueries queries = StateQueries.of(state);
-        return new TreeMap<>(OwnerPortalData.newestMessages(state))
-                .entrySet().stream()
-                        .filter(last -> last.getValue().ofOwner())
-                        .filter(last ->
-                                RestoreTestVerdicts.of(state, last.getKey()).stream()
-                                        .noneMatch(v ->
-                                                RestoreTestVerdicts.isSatisfied(v)
-                                                        && RestoreTestVerdicts.beganMicros(v)
-                                                                > last.getValue().at().micros()))
-                        .flatMap(last ->
-                                queries
-                                        .client(last.getKey())
-                                        .<Fact>map(client ->
-                                                new Fact.OfOwners(
-                                                        Topic.ASKS,
-                                                        client.view().name(),
-                                                        last.getValue().at().micros()))
-                                        .stream());
+        List<Fact> facts = new ArrayList<>();
+        for (var last : new TreeMap<>(OwnerPortalData.newestMessages(state)).entrySet()) {
+            long sent = last.getValue().at().micros();
+            if (last.getValue().ofOwner()
+                    && RestoreTestVerdicts.of(state, last.getKey()).stream()
+                            .filter(RestoreTestVerdicts::isSatisfied)
+                            .noneMatch(v -> RestoreTestVerdicts.beganMicros(v) > sent)) {
+                queries.client(last.getKey())
+                        .ifPresent(c -> facts.add(new Fact.OfOwners(Topic.ASKS, c.name(), sent)));
+            }
+        }
+        return facts.stream();
     }
 
     private static Stream<Fact> declinedHandovers(ClusterState state) {
@@ -112,7 +108,7 @@ public final class OwnerHealthCollector {
                                         state, state.resource(client.id()).orElseThrow().resource())
                                 .map(OwnerApi.Handover::declinedBy)
                                 .isPresent())
-                .map(client -> new Fact.OfOwners(Topic.DECLINED, client.view().name(), 0));
+                .map(client -> new Fact.OfOwners(Topic.DECLINED, client.name(), 0));
     }
 
     private static Stream<Fact> ownersWithoutUsers(ClusterState state) {
@@ -130,8 +126,7 @@ public final class OwnerHealthCollector {
     }
 
     private static Stream<Fact> expiringPortals(ClusterState state, Instant now) {
-        return state.resources(Resource.Type.PORTAL).stream()
-                .map(VersionedResource::resource)
+        return StateResources.all(state, Resource.Type.PORTAL)
                 .flatMap(portal ->
                         certificateExpiry(portal)
                                 .filter(end -> end.isBefore(now.plus(EXPIRY_WARNING_PERIOD)))

@@ -75,23 +75,22 @@ final class OwnerNotifications {
 
     private Stream<Item> events(long afterMicros) {
         ClusterState state = queries.state();
-        return queries.clients().stream()
-                .flatMap(client ->
-                        Stream.concat(
-                                state.jobsOf(client.id()).stream()
-                                        .filter(job -> job.endedMicros() > afterMicros)
-                                        .flatMap(job -> forJob(job).stream()),
-                                OwnerPortalData.messages(state, client.id()).stream()
-                                        .filter(message -> !message.ofOwner())
-                                        .map(message ->
-                                                new Item(
-                                                        message.at().micros(),
-                                                        "answer",
-                                                        message.by()
-                                                                + " of the backup team has written about "
-                                                                + client.view().name()
-                                                                + ".",
-                                                        "/systems/" + client.id() + "/messages"))));
+        List<Item> items = new ArrayList<>();
+        for (StateQueries.Client client : queries.clients()) {
+            state.jobsOf(client.id()).stream()
+                    .filter(job -> job.endedMicros() > afterMicros)
+                    .forEach(job -> forJob(job).ifPresent(items::add));
+            String page = "/systems/" + client.id() + "/messages";
+            for (OwnerApi.Message message : OwnerPortalData.messages(state, client.id())) {
+                if (!message.ofOwner()) {
+                    String text =
+                            "%s of the backup team has written about %s."
+                                    .formatted(message.by(), client.name());
+                    items.add(new Item(message.at().micros(), "answer", text, page));
+                }
+            }
+        }
+        return items.stream();
     }
 
     private Optional<Item> forJob(JobRecord job) {
@@ -119,23 +118,11 @@ final class OwnerNotifications {
                     case "warned" -> "has warnings";
                     default -> "is done";
                 };
-        return Optional.of(
-                        new Item(
-                                job.endedMicros(),
-                                kind,
-                                "The "
-                                        + (test ? "restore test" : job.kind())
-                                        + " of "
-                                        + source.get().view().name()
-                                        + " of "
-                                        + preferences
-                                                .settings()
-                                                .dates()
-                                                .time(Moment.of(job.openedMicros()), ZoneOffset.UTC)
-                                        + " UTC "
-                                        + how
-                                        + ".",
-                                "/jobs/" + job.id()))
+        String time =
+                preferences.settings().dates().time(Moment.of(job.openedMicros()), ZoneOffset.UTC);
+        String what = test ? "restore test" : job.kind();
+        String text = "The %s of %s of %s UTC %s.".formatted(what, source.get().name(), time, how);
+        return Optional.of(new Item(job.endedMicros(), kind, text, "/jobs/" + job.id()))
                 .filter(_ ->
                         !kind.equals("done")
                                 || preferences.settings().tell() == OwnerApi.Tell.ALWAYS);
@@ -165,7 +152,7 @@ final class OwnerNotifications {
         ClusterState state = queries.state();
         List<Item> items = new ArrayList<>();
         for (StateQueries.Client client : queries.clients()) {
-            String name = client.view().name();
+            String name = client.name();
             if (OwnerPortalData.pendingHandover(
                             state, state.resource(client.id()).orElseThrow().resource())
                     .filter(h -> h.declinedBy() == null)

@@ -10,13 +10,11 @@ import io.holdfast.node.state.ClusterStateStore;
 import io.holdfast.node.state.OwnerPortalData;
 import io.holdfast.node.state.StateQueries;
 import io.holdfast.replication.state.ClusterState;
-import io.holdfast.replication.state.StateCommand;
 import io.holdfast.replication.state.VersionedResource;
 import io.holdfast.standard.AlertResource;
 import io.holdfast.standard.Micros;
 import io.holdfast.standard.Resource;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
@@ -78,10 +76,7 @@ public final class OwnerNotifier {
         Instant now = clock.instant();
         if (Duration.between(lastCleanup, now).abs().compareTo(CLEANUP_INTERVAL) >= 0) {
             lastCleanup = now;
-            OwnerPortalData.orphanedNotes(state)
-                    .forEach(id ->
-                            stateStore.submit(
-                                    new StateCommand.DeleteResource(id, StateCommand.ANY_VERSION)));
+            OwnerPortalData.orphanedNotes(state).forEach(stateStore::delete);
         }
         Optional<Duration> gather =
                 OwnerSubmissionService.ownerChannels(state)
@@ -159,8 +154,7 @@ public final class OwnerNotifier {
         String to = OwnerSubmissionService.address(sealingKey, account.id(), preferences);
         OwnerMessage message =
                 new OwnerMessage(
-                        UUID.nameUUIDFromBytes(
-                                (account.id() + " " + until).getBytes(StandardCharsets.UTF_8)),
+                        StateQueries.idOf(account.id() + " " + until),
                         queries.mbr().name(),
                         account.name(),
                         portal,
@@ -202,10 +196,7 @@ public final class OwnerNotifier {
         }
         try {
             if (!notified.equals(due.before())) {
-                stateStore.submit(
-                        new StateCommand.PutResource(
-                                OwnerPortalData.toNote(due.account(), notified),
-                                StateCommand.ANY_VERSION));
+                stateStore.put(OwnerPortalData.toNote(due.account(), notified));
             }
         } catch (ApiException e) {
             LOG.info(

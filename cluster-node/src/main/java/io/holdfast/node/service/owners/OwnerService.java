@@ -31,7 +31,6 @@ import io.holdfast.node.view.ApiViewFactory;
 import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.JobRecord;
 import io.holdfast.replication.state.JobState;
-import io.holdfast.replication.state.StateCommand;
 import io.holdfast.replication.state.VersionedResource;
 import io.holdfast.standard.ClientResource;
 import io.holdfast.standard.Micros;
@@ -99,7 +98,7 @@ public final class OwnerService implements OwnerApi {
                         .filter(job -> !JobPlanner.isDryRun(job.job()) && !job.isLogShipping())
                         .collect(Collectors.groupingBy(ClientOwnership::sourceClientOf));
         return queries.restrictedTo(visible).clients().stream()
-                .sorted(Comparator.comparing(client -> client.view().name()))
+                .sorted(Comparator.comparing(client -> client.name()))
                 .map(client ->
                         ownedView(
                                 state,
@@ -205,7 +204,7 @@ public final class OwnerService implements OwnerApi {
 
     @Override
     public RestoreTest restoreTest(UUID id) {
-        JobRecord job = JobService.requireJob(StateQueries.of(stateStore.state()), id);
+        JobRecord job = JobService.requireJob(stateStore.queries(), id);
         if (!OwnerRestoreParams.isRestoreTest(job) || !hasResult(job)) {
             throw refused(
                     "job " + id + " is not a completed restore test",
@@ -289,12 +288,8 @@ public final class OwnerService implements OwnerApi {
                                     "To say something else, test again"));
         }
         Resource verdict = RestoreTestVerdicts.toResource(judgement, signed);
-        stateStore.submit(new StateCommand.PutResource(verdict, StateCommand.ANY_VERSION));
-        RestoreTestVerdicts.surplus(stateStore.state())
-                .forEach(old ->
-                        stateStore.submit(
-                                new StateCommand.DeleteResource(
-                                        old.id(), StateCommand.ANY_VERSION)));
+        stateStore.put(verdict);
+        RestoreTestVerdicts.surplus(stateStore.state()).forEach(old -> stateStore.delete(old.id()));
         return verdicts.read(verdict);
     }
 

@@ -10,10 +10,8 @@ import io.holdfast.node.init.SealingKey;
 import io.holdfast.node.state.ClientOwnership;
 import io.holdfast.node.state.ClusterStateStore;
 import io.holdfast.node.state.OwnerPortalData;
-import io.holdfast.node.state.StateQueries;
+import io.holdfast.node.state.StateResources;
 import io.holdfast.replication.state.ClusterState;
-import io.holdfast.replication.state.StateCommand;
-import io.holdfast.replication.state.VersionedResource;
 import io.holdfast.standard.AlertResource;
 import io.holdfast.standard.Micros;
 import io.holdfast.standard.Resource;
@@ -46,19 +44,15 @@ final class OwnerSubmissionService {
         return Caller.current().orElseThrow();
     }
 
-    private void save(Resource note) {
-        stateStore.submit(new StateCommand.PutResource(note, StateCommand.ANY_VERSION));
-    }
-
     synchronized Message writeMessage(OwnerApi.Writing writing) {
         String text = OwnerApi.Writing.plain(writing.text());
         if (text.isEmpty() || text.length() > OwnerApi.Writing.MOST_CHARS) {
-            throw usageError(
+            throw ApiException.usage(
                     "A message has 1 to " + OwnerApi.Writing.MOST_CHARS + " characters",
                     "Correct it, and send it again");
         }
         Caller caller = caller();
-        UUID client = StateQueries.of(stateStore.state()).client(writing.client()).id();
+        UUID client = stateStore.queries().client(writing.client()).id();
         List<Message> before = OwnerPortalData.messages(stateStore.state(), client);
         if (!before.isEmpty()
                 && before.getLast().by().equals(caller.id())
@@ -83,11 +77,8 @@ final class OwnerSubmissionService {
                                         ? now
                                         : Math.max(now, before.getLast().at().micros() + 1)),
                         text);
-        save(OwnerPortalData.toNote(client, message));
-        OwnerPortalData.excessMessages(stateStore.state(), client)
-                .forEach(old ->
-                        stateStore.submit(
-                                new StateCommand.DeleteResource(old, StateCommand.ANY_VERSION)));
+        stateStore.put(OwnerPortalData.toNote(client, message));
+        OwnerPortalData.excessMessages(stateStore.state(), client).forEach(stateStore::delete);
         return message;
     }
 
@@ -111,7 +102,7 @@ final class OwnerSubmissionService {
             if (state.resource(note.id())
                     .filter(stored -> stored.resource().equals(note))
                     .isEmpty()) {
-                save(note);
+                stateStore.put(note);
             }
         }
         return answer.ids();
@@ -151,7 +142,7 @@ final class OwnerSubmissionService {
                 || requested.remindDays() > Settings.MOST_REMIND_DAYS
                 || requested.keepYears() < 1
                 || requested.keepYears() > Settings.MOST_YEARS) {
-            throw usageError(
+            throw ApiException.usage(
                     "Reminders come every 1 to %s days or never, and statistics stay for 1 to %s years"
                             .formatted(Settings.MOST_REMIND_DAYS, Settings.MOST_YEARS),
                     "Choose again");
@@ -165,7 +156,7 @@ final class OwnerSubmissionService {
                         : channelFor(state, to)
                                 .flatMap(alert -> AlertResource.of(alert).allowing(to))
                                 .orElseThrow(() ->
-                                        usageError(
+                                        ApiException.usage(
                                                 "Messages cannot go to that address",
                                                 allowedDestinations(state).isEmpty()
                                                         ? "The backup team has not set up messages to owners; leave it empty"
@@ -179,7 +170,7 @@ final class OwnerSubmissionService {
         // its unsent notifications.
         long saved =
                 to.equals(before) && old.savedMicros() != 0 ? old.savedMicros() : Micros.now(clock);
-        save(
+        stateStore.put(
                 OwnerPortalData.toNote(
                         account.id(),
                         new OwnerPortalData.Preferences(
@@ -207,8 +198,7 @@ final class OwnerSubmissionService {
 
     /** Returns the alert channels that data owners may use. */
     static Stream<Resource> ownerChannels(ClusterState state) {
-        return state.resources(Resource.Type.ALERT).stream()
-                .map(VersionedResource::resource)
+        return StateResources.all(state, Resource.Type.ALERT)
                 .filter(alert -> alert.info().containsKey("ownersAt"));
     }
 
@@ -217,9 +207,5 @@ final class OwnerSubmissionService {
                 .flatMap(alert -> AlertResource.of(alert).ownersAt().stream())
                 .distinct()
                 .toList();
-    }
-
-    private static ApiException usageError(String message, String hint) {
-        return ApiException.usage(message, hint);
     }
 }

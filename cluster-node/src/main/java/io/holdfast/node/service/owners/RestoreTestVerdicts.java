@@ -10,6 +10,7 @@ import io.holdfast.node.client.SignedRequest;
 import io.holdfast.node.health.HealthChecks;
 import io.holdfast.node.health.OwnerHealthChecks;
 import io.holdfast.node.state.StateQueries;
+import io.holdfast.node.state.StateResources;
 import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.VersionedResource;
 import io.holdfast.standard.ClientResource;
@@ -79,15 +80,7 @@ public final class RestoreTestVerdicts {
         Map<String, String> info = new HashMap<>(signed.headers());
         info.put(STATEMENT_KEY, new String(signed.body(), StandardCharsets.UTF_8));
         info.put(SATISFIED_KEY, Boolean.toString(judgement.satisfied()));
-        return new Resource(
-                test.job(),
-                "",
-                "",
-                name(test),
-                Resource.Type.VERDICT,
-                info,
-                Optional.empty(),
-                Map.of());
+        return StateResources.plain(test.job(), name(test), Resource.Type.VERDICT, info);
     }
 
     private static String name(OwnerApi.RestoreTest test) {
@@ -101,8 +94,7 @@ public final class RestoreTestVerdicts {
 
     /** Returns all verdicts by client id, oldest first. */
     static Map<String, List<Resource>> byClient(ClusterState state) {
-        return state.resources(Resource.Type.VERDICT).stream()
-                .map(VersionedResource::resource)
+        return StateResources.all(state, Resource.Type.VERDICT)
                 .collect(Collectors.groupingBy(RestoreTestVerdicts::client));
     }
 
@@ -145,9 +137,7 @@ public final class RestoreTestVerdicts {
      * before it.
      */
     public static boolean isEvidence(ClusterState state, UUID id) {
-        return state.resource(id)
-                .map(VersionedResource::resource)
-                .filter(resource -> resource.type() == Resource.Type.VERDICT)
+        return StateResources.find(state, Resource.Type.VERDICT, id)
                 .flatMap(verdict -> StateQueries.parseUuid(client(verdict)))
                 .flatMap(state::resource)
                 .isPresent();

@@ -7,6 +7,7 @@ import io.holdfast.node.api.RetentionView;
 import io.holdfast.node.health.BackupFreshness;
 import io.holdfast.node.jobs.ClientUploadQuota;
 import io.holdfast.node.state.StateQueries;
+import io.holdfast.node.state.StateResources;
 import io.holdfast.node.view.ApiViewFactory;
 import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.CommandEntry;
@@ -110,16 +111,15 @@ final class ChangeImpactAnalyzer {
     static List<String> droppedSources(StateQueries before, StateQueries after) {
         List<String> dropped = new ArrayList<>();
         for (StateQueries.Client client : before.clients()) {
-            after.client(client.id())
-                    .map(StateQueries.Client::view)
-                    .filter(now -> !now.retired())
-                    .ifPresent(now ->
-                            client.view().sources().stream()
-                                    .filter(was ->
-                                            now.sources().stream()
-                                                    .noneMatch(s -> ClientResource.isIn(was, s)))
-                                    .map(was -> was + " of client " + now.name())
-                                    .forEach(dropped::add));
+            ClientResource now =
+                    after.client(client.id()).map(StateQueries.Client::view).orElse(null);
+            if (now != null && !now.retired()) {
+                for (String was : client.view().sources()) {
+                    if (now.sources().stream().noneMatch(s -> ClientResource.isIn(was, s))) {
+                        dropped.add(was + " of client " + now.name());
+                    }
+                }
+            }
         }
         return dropped;
     }
@@ -143,7 +143,7 @@ final class ChangeImpactAnalyzer {
                                 before.client(now.id())
                                         .filter(was -> isLockedWithoutQuota(before, was))
                                         .isEmpty())
-                        .map(client -> client.view().name())
+                        .map(client -> client.name())
                         .sorted()
                         .toList();
         return names.isEmpty()
@@ -163,8 +163,8 @@ final class ChangeImpactAnalyzer {
 
     /** Describes the policies whose retention lock becomes longer. */
     static List<String> extendedLocks(StateQueries before, StateQueries after) {
-        return after.state().resources(Resource.Type.POLICY).stream()
-                .map(r -> PolicyResource.of(r.resource()))
+        return StateResources.all(after.state(), Resource.Type.POLICY)
+                .map(PolicyResource::of)
                 .filter(PolicyResource::locks)
                 .filter(p ->
                         before.state()

@@ -10,6 +10,7 @@ import io.holdfast.node.init.EscrowedClientSecrets;
 import io.holdfast.node.jobs.ClientUploadQuota;
 import io.holdfast.node.state.StateQueries;
 import io.holdfast.node.state.StateQueries.Client;
+import io.holdfast.node.state.StateResources;
 import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.StateCommand;
 import io.holdfast.replication.state.VersionedResource;
@@ -188,7 +189,7 @@ public final class DestructiveChanges {
                 .flatMap(was ->
                         after.client(was.id()).stream()
                                 .flatMap(now -> harmsTo(was, now).stream())
-                                .map(what -> Map.entry(what, was.view().name())));
+                                .map(what -> Map.entry(what, was.name())));
     }
 
     private List<String> harmsTo(Client was, Client now) {
@@ -315,8 +316,7 @@ public final class DestructiveChanges {
     }
 
     private List<String> changedNames(Resource.Type type) {
-        return before.state().resources(type).stream()
-                .map(VersionedResource::resource)
+        return StateResources.all(before.state(), type)
                 .filter(was ->
                         after.state()
                                 .resource(was.id())

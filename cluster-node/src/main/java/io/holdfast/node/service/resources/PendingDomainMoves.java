@@ -7,6 +7,7 @@ import io.holdfast.node.health.HealthChecks.Fact;
 import io.holdfast.node.init.DedupDomainMoveFields;
 import io.holdfast.node.jobs.DedupDomainMoveSender;
 import io.holdfast.node.state.ClusterStateStore;
+import io.holdfast.node.state.StateResources;
 import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.ReplicationStatus;
 import io.holdfast.replication.state.StateCommand;
@@ -83,8 +84,7 @@ public final class PendingDomainMoves {
     }
 
     private static List<String> waitingClients(ClusterState state) {
-        return state.resources(Resource.Type.CLIENT).stream()
-                .map(VersionedResource::resource)
+        return StateResources.all(state, Resource.Type.CLIENT)
                 .filter(client -> DedupDomainMoveSender.waitsForDr(state, client))
                 .map(Resource::name)
                 .toList();

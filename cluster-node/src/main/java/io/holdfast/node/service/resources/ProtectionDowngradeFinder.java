@@ -43,8 +43,7 @@ public final class ProtectionDowngradeFinder {
                                     .filter(method -> !lacked.contains(method))
                                     .map(ProtectionDowngradeFinder::missingMethodWarning))
                     .forEach(what ->
-                            clients.computeIfAbsent(what, _ -> new ArrayList<>())
-                                    .add(now.view().name()));
+                            clients.computeIfAbsent(what, _ -> new ArrayList<>()).add(now.name()));
         }
         List<String> lines = new ArrayList<>();
         clients.forEach((what, names) ->
@@ -99,7 +98,7 @@ public final class ProtectionDowngradeFinder {
             if (state.resource(Resource.Type.OWNER, client.view().owner()).isEmpty()) {
                 lines.add(
                         "Client %s: there is no owner %s, so nobody sees it in the portal."
-                                .formatted(client.view().name(), client.view().owner()));
+                                .formatted(client.name(), client.view().owner()));
             }
         }
         return lines;

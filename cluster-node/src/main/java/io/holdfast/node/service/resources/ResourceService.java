@@ -20,11 +20,14 @@ import io.holdfast.node.init.SsoConfig;
 import io.holdfast.node.methods.MethodPushService;
 import io.holdfast.node.resourcefile.EditableResourceType;
 import io.holdfast.node.retention.GcCoordinator;
+import io.holdfast.node.schedule.BackupStartTimes;
 import io.holdfast.node.service.owners.RestoreTestVerdicts;
 import io.holdfast.node.service.routing.LeaderRouter;
+import io.holdfast.node.state.ApiErrors;
 import io.holdfast.node.state.PoolQueries;
 import io.holdfast.node.state.RaftClusterStateStore;
 import io.holdfast.node.state.StateQueries;
+import io.holdfast.node.state.StateResources;
 import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.CommandReply;
 import io.holdfast.replication.state.DerivedValueCache;
@@ -93,15 +96,13 @@ public final class ResourceService implements ResourceApi {
     @Override
     public List<ResourceView> resources(@Nullable String type) {
         ClusterState state = stateStore.state();
-        try {
-            if (type == null) {
-                return views(state.resources());
-            }
-            var ofType = state.resources(ResourceView.typeOf(type));
-            return ofType.derived().get(VIEWS_CACHE_KEY, () -> views(ofType));
-        } catch (FormatException e) {
-            throw ApiException.usage(String.valueOf(e.getMessage()), "");
-        }
+        return ApiErrors.parse(
+                () -> type == null ? views(state.resources()) : views(state, type), "");
+    }
+
+    private static List<ResourceView> views(ClusterState state, String type) {
+        var ofType = state.resources(ResourceView.typeOf(type));
+        return ofType.derived().get(VIEWS_CACHE_KEY, () -> views(ofType));
     }
 
     private static List<ResourceView> views(List<VersionedResource> resources) {
@@ -115,8 +116,7 @@ public final class ResourceService implements ResourceApi {
 
     @Override
     public List<ClientView> clients() {
-        return BackupFreshness.clients(StateQueries.of(stateStore.state()), clock.instant())
-                .stream()
+        return BackupFreshness.clients(stateStore.queries(), clock.instant()).stream()
                 .map(withLiveStatus)
                 .toList();
     }
@@ -145,8 +145,7 @@ public final class ResourceService implements ResourceApi {
         requireValidClientSyntax(stateStore.state(), resource);
         requireKeyRules(stateStore.state(), resource);
         if (resource.type() == Resource.Type.DEVICE) {
-            PoolQueries.requireValid(
-                    StateQueries.of(stateStore.state()), DeviceResource.of(resource));
+            PoolQueries.requireValid(stateStore.queries(), DeviceResource.of(resource));
         }
         if (resource.type() == Resource.Type.CLIENT) {
             ClusterState now = stateStore.state();
@@ -190,8 +189,7 @@ public final class ResourceService implements ResourceApi {
             AddressChainCheck.check(stateStore.state(), put.resource());
         } else if (command instanceof StateCommand.DeleteResource delete) {
             requireNoPieces(delete.id());
-            findResource(stateStore.state(), delete.id())
-                    .filter(r -> r.type() == Resource.Type.DOMAIN_KEY)
+            StateResources.find(stateStore.state(), Resource.Type.DOMAIN_KEY, delete.id())
                     .ifPresent(this::requireDeletableKey);
         }
     }
@@ -208,8 +206,7 @@ public final class ResourceService implements ResourceApi {
                                     .filter(old -> old.type() == resource.type())
                                     .map(DomainKeyResource::of),
                             DomainKeyResource.of(resource),
-                            state.resources(Resource.Type.DOMAIN_KEY).stream()
-                                    .map(VersionedResource::resource)
+                            StateResources.all(state, Resource.Type.DOMAIN_KEY)
                                     .filter(other -> !other.id().equals(resource.id()))
                                     .map(DomainKeyResource::of)
                                     .toList(),
@@ -237,7 +234,7 @@ public final class ResourceService implements ResourceApi {
 
     private UUID delete(UUID id) {
         requireDeletable(id);
-        stateStore.submit(new StateCommand.DeleteResource(id, StateCommand.ANY_VERSION));
+        stateStore.delete(id);
         return id;
     }
 
@@ -331,8 +328,7 @@ public final class ResourceService implements ResourceApi {
 
     private void requireDeletable(UUID id) {
         requireNoPieces(id);
-        findResource(stateStore.state(), id)
-                .filter(r -> r.type() == Resource.Type.DOMAIN_KEY)
+        StateResources.find(stateStore.state(), Resource.Type.DOMAIN_KEY, id)
                 .ifPresent(this::requireDeletableKey);
         findResource(stateStore.state(), id).ifPresent(ResourceService::requireNotLeaderManaged);
         if (RestoreTestVerdicts.isEvidence(stateStore.state(), id)) {
@@ -365,7 +361,8 @@ public final class ResourceService implements ResourceApi {
      * moves the client.
      */
     private boolean mayAwaitRotation(Resource client, Resource retired) {
-        return BackupFreshness.addedMicros(client.id()) <= BackupFreshness.addedMicros(retired.id())
+        return BackupStartTimes.addedMicros(client.id())
+                        <= BackupStartTimes.addedMicros(retired.id())
                 && RetiredDomainKeys.successor(retired)
                         .flatMap(id -> findResource(stateStore.state(), id))
                         .map(DomainKeyResource::of)
@@ -377,25 +374,24 @@ public final class ResourceService implements ResourceApi {
 
     /** Checks the catalogs, because the cluster state does not keep old jobs. */
     private void requireNoPieces(UUID id) {
-        StateQueries queries = StateQueries.of(stateStore.state());
-        queries.client(id)
-                .filter(_ -> findResource(queries.state(), id).filter(hasPieces).isPresent())
-                .ifPresent(client -> {
-                    String name = client.view().name();
-                    throw ApiException.refused(
-                            "Refused: client '%s' cannot be removed: its backups need it until they have expired"
-                                    .formatted(name),
-                            "Retire it: holdfast client retire " + name);
-                });
-        findResource(queries.state(), id)
-                .filter(r -> r.type() == Resource.Type.CATALOG && hasPieces.test(r))
-                .ifPresent(catalog -> {
-                    throw ApiException.refused(
-                            "Refused: catalog '"
-                                    + catalog.name()
-                                    + "' cannot be removed: it lists backups that have not expired or whose space is not free yet, or a running backup will be added to it",
-                            "Move its clients (holdfast client set NAME --catalog OTHER). Their old backups stay in it until they expire, or you expire them: holdfast expire --help");
-                });
+        Resource resource = findResource(stateStore.state(), id).orElse(null);
+        if (resource == null) {
+            return;
+        }
+        String name = resource.name();
+        if (resource.type() == Resource.Type.CLIENT && hasPieces.test(resource)) {
+            throw ApiException.refused(
+                    "Refused: client '%s' cannot be removed: its backups need it until they have expired"
+                            .formatted(name),
+                    "Retire it: holdfast client retire " + name);
+        }
+        if (resource.type() == Resource.Type.CATALOG && hasPieces.test(resource)) {
+            throw ApiException.refused(
+                    "Refused: catalog '"
+                            + name
+                            + "' cannot be removed: it lists backups that have not expired or whose space is not free yet, or a running backup will be added to it",
+                    "Move its clients (holdfast client set NAME --catalog OTHER). Their old backups stay in it until they expire, or you expire them: holdfast expire --help");
+        }
     }
 
     // Batch changes

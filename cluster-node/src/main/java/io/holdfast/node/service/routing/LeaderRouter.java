@@ -6,6 +6,7 @@ import io.holdfast.node.api.Glance;
 import io.holdfast.node.api.NodeApi;
 import io.holdfast.node.api.Saved;
 import io.holdfast.node.site.SiteStateMachineDriver;
+import io.holdfast.node.state.ApiErrors;
 import io.holdfast.node.state.RaftClusterStateStore;
 import io.holdfast.node.state.StateQueries;
 import io.holdfast.node.state.WriteAckWaiter;
@@ -171,8 +172,7 @@ public final class LeaderRouter {
             try {
                 return remote.apply(leader.get());
             } catch (ApiException e) {
-                if (e.kind() != ApiException.Kind.UNAVAILABLE
-                        && e.kind() != ApiException.Kind.UNKNOWN) {
+                if (!ApiErrors.isRetryable(e)) {
                     throw e;
                 }
             }
@@ -184,7 +184,7 @@ public final class LeaderRouter {
     /** @throws ApiException UNAVAILABLE while this node has not received the cluster state */
     public StateQueries queries() {
         requireState();
-        return StateQueries.of(stateStore.state());
+        return stateStore.queries();
     }
 
     /** Without the state, every list would seem empty. */

@@ -84,11 +84,8 @@ public final class FileSearchService implements FindApi {
     @Override
     public FoundView find(Search search) {
         SearchResultMerger results = new SearchResultMerger(search);
-        return searchAll(search, results);
-    }
 
-    private FoundView searchAll(Search search, SearchResultMerger results) {
-        StateQueries queries = StateQueries.of(stateStore.state());
+        StateQueries queries = stateStore.queries();
         Rights rights =
                 search.scope() == null ? Rights.ADMINISTRATOR : Rights.parse(search.scope());
         List<Client> clients =
@@ -119,7 +116,7 @@ public final class FileSearchService implements FindApi {
                             () -> searchOrRecordGap(queries, client, search, timeout, results));
                 } else {
                     results.addGap(
-                            client.view().name(),
+                            client.name(),
                             Cause.LEFT_OUT,
                             "Not asked: too many clients for one search. Search it alone");
                 }
@@ -137,7 +134,7 @@ public final class FileSearchService implements FindApi {
             Search search,
             Duration timeout,
             SearchResultMerger results) {
-        String name = client.view().name();
+        String name = client.name();
         // Cancel the call at the end, or the agent would keep streaming into this node's memory.
         try (Context.CancellableContext call = Context.current().withCancellation()) {
             call.run(() -> searchClient(queries, client, search, timeout, results));
@@ -168,7 +165,7 @@ public final class FileSearchService implements FindApi {
             Search search,
             Duration timeout,
             SearchResultMerger results) {
-        String name = client.view().name();
+        String name = client.name();
         Set<String> leftOut = new TreeSet<>();
         List<CatalogRow> newest = restorableBackups(queries, client, Long.MAX_VALUE, leftOut::add);
         List<CatalogRow> selected =
@@ -187,7 +184,7 @@ public final class FileSearchService implements FindApi {
         if (selected.isEmpty()) {
             return;
         }
-        if (queries.suspensionReason(client, queries.state().epoch().site()).isPresent()) {
+        if (queries.suspensionReason(client, queries.activeSite()).isPresent()) {
             results.addGap(
                     name,
                     Cause.SILENT,
@@ -203,8 +200,8 @@ public final class FileSearchService implements FindApi {
                         .setLimit(search.limit())
                         .setWaitMillis(INDEX_WAIT_MILLIS)
                         .build();
-        Site active = queries.state().epoch().site();
-        Endpoint own = agentEndpoint(queries, client);
+        Site active = queries.activeSite();
+        Endpoint own = queries.agentOf(client);
         Optional<Endpoint> other = active == Site.DR ? Optional.empty() : client.view().drAddress();
         Optional<Iterator<FindReply>> replies =
                 startSearch(own, client, order, timeout)
@@ -252,7 +249,7 @@ public final class FileSearchService implements FindApi {
      * @throws RuntimeException if the agent or a catalog does not respond
      */
     public void updateIndex(Client client) {
-        StateQueries queries = StateQueries.of(stateStore.state());
+        StateQueries queries = stateStore.queries();
         List<CatalogRow> all =
                 restorableBackups(
                         queries,
@@ -266,15 +263,10 @@ public final class FileSearchService implements FindApi {
         try (Context.CancellableContext call = Context.current().withCancellation()) {
             call.run(() ->
                     rpcClients
-                            .agent(agentEndpoint(queries, client), client.id(), AGENT_TIMEOUT)
+                            .agent(queries.agentOf(client), client.id(), AGENT_TIMEOUT)
                             .find(order)
                             .next());
         }
-    }
-
-    private static Endpoint agentEndpoint(StateQueries queries, Client client) {
-        return queries.toPhysical(new Identifier(client.view().address(), "READ", List.of(), ""))
-                .endpoint();
     }
 
     /** Given backups newest first, returns those up to and including the first that covers all of the client's sources. */
@@ -294,7 +286,7 @@ public final class FileSearchService implements FindApi {
                 untilMicros == Long.MAX_VALUE ? own : own.between(Long.MIN_VALUE, untilMicros + 1);
         CatalogResponses<CatalogPiece> asked =
                 CatalogResponses.queryAll(
-                        NodeRpcClients.catalogsAt(queries, queries.state().epoch().site()),
+                        NodeRpcClients.catalogsAt(queries, queries.activeSite()),
                         server ->
                                 rpcClients
                                         .catalog(server)
@@ -323,11 +315,7 @@ public final class FileSearchService implements FindApi {
         Map<Endpoint, Identifier> inputs = new HashMap<>();
         Map<Identifier, List<ChunkId>> stores = new LinkedHashMap<>();
         for (CatalogRow row : pieces.distinct().limit(JobTickets.MAX_PIECES).toList()) {
-            Identifier input =
-                    queries.toPhysicalForRead(
-                            JobPlanner.readIdentifier(
-                                    Identifier.parse(row.record().location()), row.piece()),
-                            row.piece());
+            Identifier input = JobPlanner.physicalInput(queries, row);
             stores.computeIfAbsent(
                             inputs.computeIfAbsent(input.endpoint(), _ -> input),
                             _ -> new ArrayList<>())

@@ -12,6 +12,7 @@ import io.holdfast.node.api.FoundView;
 import io.holdfast.node.api.FoundView.Cause;
 import io.holdfast.node.api.Moment;
 import io.holdfast.node.jobs.AgentReportTruncator;
+import io.holdfast.node.state.ApiErrors;
 import io.holdfast.node.state.BackupFactsReader;
 import io.holdfast.replication.state.ClusterState;
 import io.holdfast.standard.CatalogRecord;
@@ -64,21 +65,19 @@ final class SearchResultMerger {
     /** @throws ApiException USAGE if the pattern or the limit is invalid */
     SearchResultMerger(FindApi.Search search) {
         this.limit = search.limit();
-        try {
-            if (limit < 1 || limit > FileNameSearchPattern.MAX_PATHS) {
-                throw new FormatException(
-                        "limit",
-                        Integer.toString(limit),
-                        0,
-                        "1 to " + FileNameSearchPattern.MAX_PATHS);
-            }
-            if (search.exact() && !search.pattern().startsWith("/")) {
-                throw new FormatException("path", search.pattern(), 0, "an absolute one");
-            }
-            this.matcher = FileNameSearchPattern.matcher(search.pattern(), search.exact());
-        } catch (FormatException e) {
-            throw ApiException.usage(String.valueOf(e.getMessage()), "See: holdfast find --help");
+        this.matcher = ApiErrors.parse(() -> matcherOf(search), "See: holdfast find --help");
+    }
+
+    private static Function<byte[], FileNameSearchPattern.Fit> matcherOf(FindApi.Search search) {
+        int limit = search.limit();
+        if (limit < 1 || limit > FileNameSearchPattern.MAX_PATHS) {
+            throw new FormatException(
+                    "limit", Integer.toString(limit), 0, "1 to " + FileNameSearchPattern.MAX_PATHS);
         }
+        if (search.exact() && !search.pattern().startsWith("/")) {
+            throw new FormatException("path", search.pattern(), 0, "an absolute one");
+        }
+        return FileNameSearchPattern.matcher(search.pattern(), search.exact());
     }
 
     /**

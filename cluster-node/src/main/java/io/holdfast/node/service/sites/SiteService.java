@@ -26,11 +26,11 @@ import io.holdfast.node.service.status.StatusService;
 import io.holdfast.node.site.SiteStateMachineDriver;
 import io.holdfast.node.site.SurvivorMonitor;
 import io.holdfast.node.site.TopologyManager;
+import io.holdfast.node.state.ApiErrors;
 import io.holdfast.node.state.RaftClusterStateStore;
 import io.holdfast.node.view.ApiViewFactory;
 import io.holdfast.replication.state.DivergenceReport;
 import io.holdfast.replication.state.StateCommand;
-import io.holdfast.standard.FormatException;
 import io.holdfast.standard.Mbr;
 import io.holdfast.standard.NodeAddress;
 import io.holdfast.standard.Site;
@@ -96,12 +96,9 @@ public record SiteService(
     }
 
     private static Optional<FailoverProfile.Requires> parseRequirement(@Nullable String word) {
-        try {
-            return Optional.ofNullable(word).map(FailoverProfile.Requires::ofWord);
-        } catch (FormatException e) {
-            throw ApiException.usage(
-                    String.valueOf(e.getMessage()), "See: holdfast auto-failover --help");
-        }
+        return ApiErrors.parse(
+                () -> Optional.ofNullable(word).map(FailoverProfile.Requires::ofWord),
+                "See: holdfast auto-failover --help");
     }
 
     /** Writes a command, bypassing the ack policy, and returns the status once it is acknowledged. */
@@ -111,12 +108,7 @@ public record SiteService(
 
     @Override
     public Saved<StatusView> ackPolicy(Requests.ChooseAckPolicy request) {
-        AckPolicy policy;
-        try {
-            policy = AckPolicy.ofWord(request.policy());
-        } catch (FormatException e) {
-            throw ApiException.usage(String.valueOf(e.getMessage()), "");
-        }
+        AckPolicy policy = ApiErrors.parse(() -> AckPolicy.ofWord(request.policy()), "");
         return applySetting(
                 new StateCommand.SetAckPolicy(policy, request.operator(), request.reason()));
     }
@@ -187,16 +179,14 @@ public record SiteService(
                         .filter(n -> n.roles().containsAll(SANDBOX_ROLES))
                         .findFirst()
                         .orElseThrow(() ->
-                                new ApiException(
-                                        ApiException.Kind.REFUSED,
+                                ApiErrors.refusedIn(
+                                        siteDriver.epoch(),
+                                        siteDriver.role(),
                                         "Refused a rehearsal: no node of the passive site %s with the roles %s answers"
                                                 .formatted(passive.word(), SANDBOX_ROLES),
                                         mbr.has(passive)
                                                 ? "Start it there; see: holdfast status"
-                                                : "First: holdfast site add dr --host HOST",
-                                        siteDriver.epoch().toString(),
-                                        siteDriver.role(),
-                                        null));
+                                                : "First: holdfast site add dr --host HOST"));
         return router.apiOf(node).rehearse(request);
     }
 

@@ -6,10 +6,10 @@ import io.holdfast.node.api.OutlookView;
 import io.holdfast.node.api.StandingView;
 import io.holdfast.node.client.RehearsalReports;
 import io.holdfast.node.state.StateQueries;
+import io.holdfast.node.state.StateResources;
 import io.holdfast.node.view.ApiViewFactory;
 import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.EpochRecord;
-import io.holdfast.replication.state.VersionedResource;
 import io.holdfast.standard.ClientResource;
 import io.holdfast.standard.ContactResource;
 import io.holdfast.standard.Resource;
@@ -81,6 +81,6 @@ public final class SiteSwitchViews {
     }
 
     private static Stream<Resource> all(ClusterState state, Resource.Type type) {
-        return state.resources(type).stream().map(VersionedResource::resource);
+        return StateResources.all(state, type);
     }
 }

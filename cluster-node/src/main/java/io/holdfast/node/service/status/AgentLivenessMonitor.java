@@ -1,8 +1,8 @@
 package io.holdfast.node.service.status;
 
 import io.holdfast.common.OwnedThreads;
-import io.holdfast.node.health.BackupFreshness;
 import io.holdfast.node.health.HealthChecks.Fact;
+import io.holdfast.node.schedule.BackupStartTimes;
 import io.holdfast.node.schedule.JobScheduler;
 import io.holdfast.node.state.NodeRpcClients;
 import io.holdfast.node.state.StateQueries;
@@ -138,7 +138,7 @@ public final class AgentLivenessMonitor implements AutoCloseable {
                     state.resources(Resource.Type.CLIENT).stream()
                             .map(client -> client.resource().id())
                             .filter(id ->
-                                    BackupFreshness.addedMicros(id) > since
+                                    BackupStartTimes.addedMicros(id) > since
                                             && isNeverReached(state, id))
                             .limit(PROBE_BATCH_SIZE)
                             .collect(Collectors.toSet()),
@@ -220,7 +220,7 @@ public final class AgentLivenessMonitor implements AutoCloseable {
                 .flatMap(_ -> queries.client(id))
                 .map(client ->
                         new Fact.AgentSilent(
-                                client.view().name(),
+                                client.name(),
                                 silence.address(),
                                 silence.sinceMicros(),
                                 isNeverReached(queries.state(), id)));

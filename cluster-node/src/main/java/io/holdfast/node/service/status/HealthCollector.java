@@ -153,7 +153,7 @@ public final class HealthCollector {
     private static Set<String> deviceSubjects(StateQueries queries) {
         return queries.clients().stream()
                 .filter(client -> client.view().isDevice())
-                .map(client -> "client " + client.view().name())
+                .map(client -> "client " + client.name())
                 .collect(Collectors.toSet());
     }
 

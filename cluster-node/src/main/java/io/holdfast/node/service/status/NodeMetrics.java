@@ -196,11 +196,9 @@ public final class NodeMetrics {
         samples.gauge(
                 "holdfast_raft_leader",
                 "1 if this node is the leader.",
-                Map.of(),
                 stateStore.isLeader() ? 1 : 0);
         long applied = stateStore.appliedIndex();
-        samples.gauge(
-                "holdfast_raft_applied_index", "Newest log entry applied here.", Map.of(), applied);
+        samples.gauge("holdfast_raft_applied_index", "Newest log entry applied here.", applied);
         if (isLeader) {
             SiteAckProgress known = stateStore.ackProgress();
             String name = "holdfast_acknowledged_index";
@@ -210,7 +208,6 @@ public final class NodeMetrics {
             samples.gauge(
                     "holdfast_protected_index",
                     "Newest log entry that a quorum of both sites has; -1 for none.",
-                    Map.of(),
                     known.protectedIndex());
         }
     }
@@ -225,12 +222,10 @@ public final class NodeMetrics {
         samples.gauge(
                 "holdfast_rpo_at_risk_changes",
                 "Log entries that the other site is not known to have.",
-                Map.of(),
                 risk.changes());
         samples.gauge(
                 "holdfast_rpo_at_risk_bytes",
                 "Stored bytes of the backups that are not DR_PROTECTED.",
-                Map.of(),
                 risk.bytes());
     }
 
@@ -238,7 +233,6 @@ public final class NodeMetrics {
         samples.gauge(
                 "holdfast_unprotected_pieces",
                 "Backups that are not DR_PROTECTED.",
-                Map.of(),
                 state.unprotectedPieces().size());
     }
 
@@ -280,17 +274,14 @@ public final class NodeMetrics {
         samples.gauge(
                 "holdfast_shipping_backlog_bytes",
                 "Bytes of frames in this node's store that the other site's store may lack.",
-                Map.of(),
                 s.lagBytes());
         samples.gauge(
                 "holdfast_shipping_backlog_chunks",
                 "Frames in this node's store that the other site's store may lack.",
-                Map.of(),
                 s.lagFrames());
         samples.counter(
                 "holdfast_shipped_bytes",
                 "Bytes of frames moved to the other site's store.",
-                Map.of(),
                 s.bytesMoved());
         samples.gauge(
                 "holdfast_shipping",
@@ -304,30 +295,24 @@ public final class NodeMetrics {
         samples.gauge(
                 "holdfast_store_bytes",
                 "Bytes of frames in this node's store.",
-                Map.of(),
                 usage.frameBytes());
-        samples.gauge(
-                "holdfast_store_chunks", "Frames in this node's store.", Map.of(), usage.frames());
+        samples.gauge("holdfast_store_chunks", "Frames in this node's store.", usage.frames());
         samples.gauge(
                 "holdfast_store_free_bytes",
                 "Free bytes of the file system below this node's store.",
-                Map.of(),
                 usage.freeBytes());
         var collected = store.gcStatus();
         samples.gauge(
                 "holdfast_store_damaged_chunks",
                 "Frames in this node's store that are known to be damaged, and not repaired yet.",
-                Map.of(),
                 collected.damagedFrames());
         samples.gauge(
                 "holdfast_gc_fossil_bytes",
                 "Bytes of this node's store marked as unused.",
-                Map.of(),
                 collected.fossils().values().stream().mapToLong(c -> c.bytes()).sum());
         samples.counter(
                 "holdfast_gc_deleted_bytes",
                 "Bytes deleted from this node's store since the process began.",
-                Map.of(),
                 collected.deletedBytes());
     }
 
@@ -345,37 +330,30 @@ public final class NodeMetrics {
         samples.gauge(
                 "holdfast_bucket_up",
                 "0 while uploads to this node's bucket fail or lag.",
-                Map.of(),
                 report.trouble().isEmpty() ? 1 : 0);
         samples.gauge(
                 "holdfast_bucket_waiting_bytes",
                 "Bytes of this node's store that its bucket does not have yet.",
-                Map.of(),
                 report.waitingBytes());
         samples.gauge(
                 "holdfast_bucket_bytes",
                 "Bytes of the objects that hold this node's store.",
-                Map.of(),
                 report.storedBytes());
         samples.counter(
                 "holdfast_bucket_requests",
                 "Requests to the bucket, each try counted.",
-                Map.of(),
                 report.traffic().requests());
         samples.counter(
                 "holdfast_bucket_failures",
                 "Failed requests to the bucket.",
-                Map.of(),
                 report.traffic().failures());
         samples.counter(
                 "holdfast_bucket_written_bytes",
                 "Bytes sent to the bucket.",
-                Map.of(),
                 report.traffic().bytesWritten());
         samples.counter(
                 "holdfast_bucket_read_bytes",
                 "Bytes read from the bucket.",
-                Map.of(),
                 report.traffic().bytesRead());
     }
 
@@ -410,12 +388,20 @@ public final class NodeMetrics {
 
         private record Rows(String help, Kind kind, List<MetricsView.Sample> samples) {}
 
+        void gauge(String name, String help, long value) {
+            gauge(name, help, Map.of(), value);
+        }
+
         void gauge(String name, String help, Map<String, String> labels, long value) {
             add(name, help, Kind.GAUGE, labels, (double) value);
         }
 
         void gauge(String name, String help, Map<String, String> labels, double value) {
             add(name, help, Kind.GAUGE, labels, value);
+        }
+
+        void counter(String name, String help, long value) {
+            counter(name, help, Map.of(), value);
         }
 
         void counter(String name, String help, Map<String, String> labels, long value) {

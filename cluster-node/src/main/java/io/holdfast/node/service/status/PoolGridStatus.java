@@ -33,7 +33,7 @@ record PoolGridStatus(
     /** Queries all members in parallel without blocking. */
     static PoolGridStatus query(
             ClusterState state, NodeRpcClients rpcClients, Duration timeout, Executor executor) {
-        List<PoolResource> pools = withGrid(PoolQueries.all(state));
+        List<PoolResource> pools = PoolQueries.withGrid(PoolQueries.all(state));
         Map<Endpoint, CompletableFuture<Optional<StandingReply>>> reports = new HashMap<>();
         pools.stream()
                 .flatMap(pool -> pool.members().stream())
@@ -44,10 +44,6 @@ record PoolGridStatus(
                                 CompletableFuture.supplyAsync(
                                         () -> report(rpcClients, at, timeout), executor)));
         return new PoolGridStatus(pools, reports);
-    }
-
-    private static List<PoolResource> withGrid(List<PoolResource> pools) {
-        return pools.stream().filter(pool -> pool.members().size() > 1).toList();
     }
 
     private static Optional<StandingReply> report(

@@ -111,14 +111,13 @@ public final class StatusService {
 
     /** Returns the site whose catalogs this node reads when it serves a query itself. */
     public Site siteToRead(StateQueries queries) {
-        SiteStateMachineDriver c = controller;
-        return c.state().mayCommand() ? queries.state().epoch().site() : site;
+        return controller.state().mayCommand() ? queries.activeSite() : site;
     }
 
     // ---------------------------------------------------------------- status
 
     public StatusView status() {
-        StateQueries before = StateQueries.of(stateStore.state());
+        StateQueries before = stateStore.queries();
         var stores = CompletableFuture.supplyAsync(() -> stores(before), executor);
         var catalogs = CompletableFuture.supplyAsync(() -> catalogs(before), executor);
         peerMonitor.pollAll();
@@ -126,16 +125,15 @@ public final class StatusService {
         CompletableFuture.allOf(stores, catalogs).join();
         ClusterState state = stateStore.state();
         StateQueries queries = StateQueries.of(state);
-        SiteStateMachineDriver c = controller;
         // Read the role first, so that a new role is never shown with the previous epoch.
-        String role = c.role();
-        Epoch epoch = c.epoch();
+        String role = controller.role();
+        Epoch epoch = controller.epoch();
         Site active = epoch.site();
         Mbr currentMbr = mbr.get();
         List<JobRecord> unprotected = state.unprotectedPieces().stream().toList();
         Optional<NodeAddress> leader = leader(currentMbr);
         ReplicationStatus repl = state.replicationStatus();
-        RpoAtRisk atRisk = c.isServing() ? ackWaiter.atRiskAfterSettling() : null;
+        RpoAtRisk atRisk = controller.isServing() ? ackWaiter.atRiskAfterSettling() : null;
         return new StatusView(
                 healthCollector.needs(),
                 currentMbr.cluster(),
@@ -174,7 +172,7 @@ public final class StatusService {
                 notes(state, stores.join()),
                 healthCollector.alarms().stream().map(StatusService::alarm).toList(),
                 shipping.linkView(active, peerMonitor).orElse(null),
-                c.isServing() ? WaitReason.count(waitReasons.get()) : null);
+                controller.isServing() ? WaitReason.count(waitReasons.get()) : null);
     }
 
     private static StatusView.Alarm alarm(SecurityAlarmLog.Alarm alarm) {
@@ -226,7 +224,6 @@ public final class StatusService {
 
     private List<StatusView.Member> members(Mbr currentMbr, Optional<NodeAddress> leader) {
         List<StatusView.Member> members = new ArrayList<>();
-        SiteStateMachineDriver c = controller;
         currentMbr
                 .node(nodeId)
                 .ifPresent(n ->
@@ -235,11 +232,11 @@ public final class StatusService {
                                         n,
                                         site,
                                         true,
-                                        c.role(),
+                                        controller.role(),
                                         leader.filter(l -> l.id().equals(nodeId)).isPresent(),
-                                        c.epoch().toString(),
+                                        controller.epoch().toString(),
                                         stateStore.appliedIndex(),
-                                        nowMoment(),
+                                        Moment.at(clock.instant()),
                                         Release.CURRENT.toString())));
         for (PeerMonitor.PeerStatus peer : peerMonitor.all()) {
             Optional<NodeDescription> d = peer.description();
@@ -258,10 +255,6 @@ public final class StatusService {
                             d.map(NodeDescription::version).orElse(null)));
         }
         return members;
-    }
-
-    private Moment nowMoment() {
-        return Moment.at(clock.instant());
     }
 
     private static StatusView.Member member(
@@ -312,7 +305,7 @@ public final class StatusService {
 
     /** Returns a warning for each unreachable storage or catalog that this site would use if it were active. */
     public List<String> unreachableServices() {
-        StateQueries queries = StateQueries.of(stateStore.state());
+        StateQueries queries = stateStore.queries();
         Map<String, BooleanSupplier> answers = new TreeMap<>();
         for (Endpoint at :
                 NodeRpcClients.resolveAll(
@@ -340,9 +333,9 @@ public final class StatusService {
                 .toList();
     }
 
-    /** Queries each store of both sites. A store that does not respond within two seconds is reported as unreachable. */
+    /** Queries the sizes of each store of both sites, without grids and buckets. A store that does not respond within two seconds is reported as unreachable. */
     public List<StatusView.Store> stores() {
-        return stores(StateQueries.of(stateStore.state()));
+        return storeSizes(stateStore.queries());
     }
 
     private static StatusView.Store unreachable(Site where, Endpoint at) {
@@ -350,6 +343,15 @@ public final class StatusService {
     }
 
     private List<StatusView.Store> stores(StateQueries queries) {
+        Duration timeout = Duration.ofMillis(QUERY_TIMEOUT_MILLIS);
+        PoolGridStatus grids = PoolGridStatus.query(queries.state(), rpcClients, timeout, executor);
+        return storeSizes(queries).stream()
+                .map(grids::withGridStatus)
+                .map(this::withBucket)
+                .toList();
+    }
+
+    private List<StatusView.Store> storeSizes(StateQueries queries) {
         List<Map.Entry<StatusView.Store, Callable<StatusView.Store>>> calls = new ArrayList<>();
         List<Endpoint> storages = queries.devices().stream().map(DeviceResource::storage).toList();
         for (Site where : List.of(Site.LOCAL, Site.DR)) {
@@ -359,13 +361,7 @@ public final class StatusService {
                 }
             }
         }
-        PoolGridStatus grids =
-                PoolGridStatus.query(
-                        queries.state(),
-                        rpcClients,
-                        Duration.ofMillis(QUERY_TIMEOUT_MILLIS),
-                        executor);
-        return callAll(calls).stream().map(grids::withGridStatus).map(this::withBucket).toList();
+        return callAll(calls);
     }
 
     private StatusView.Store withBucket(StatusView.Store store) {
@@ -430,7 +426,7 @@ public final class StatusService {
             clients.add(
                     new StatusView.ClientState(
                             client.id(),
-                            client.view().name(),
+                            client.name(),
                             client.view().critical() ? "critical" : "non-critical",
                             client.view().retired()
                                     ? "RETIRED"
@@ -474,20 +470,19 @@ public final class StatusService {
     // ---------------------------------------------------------------- health
 
     HealthView health() {
-        SiteStateMachineDriver c = controller;
         Map<String, String> checks = new TreeMap<>();
         checks.put(
                 "raft",
                 stateStore.state().isSeeded() ? "ok" : "the cluster state is not loaded yet");
-        checks.put("site", c.problem().isEmpty() ? "ok" : c.problem());
+        checks.put("site", controller.problem().isEmpty() ? "ok" : controller.problem());
         checks.put("shipping", shipping.healthText());
-        boolean writable = c.isServing() && stateStore.state().isSeeded();
+        boolean writable = controller.isServing() && stateStore.state().isSeeded();
         return new HealthView(
                 "UP",
                 nodeId,
                 site.word(),
-                c.role(),
-                c.epoch().toString(),
+                controller.role(),
+                controller.epoch().toString(),
                 writable,
                 checks,
                 mbr.get().revision() > 1 ? SitesView.of(mbr.get()) : null,
@@ -515,12 +510,7 @@ public final class StatusService {
         if (state.epoch().site() == returned) {
             return "DONE";
         }
-        List<String> roles =
-                peerMonitor.membersAt(returned).stream()
-                        .filter(PeerMonitor.PeerStatus::reachable)
-                        .flatMap(s -> s.description().stream())
-                        .map(NodeDescription::state)
-                        .toList();
+        List<String> roles = peerMonitor.answersAt(returned).map(NodeDescription::state).toList();
         if (roles.isEmpty()) {
             return "WAITING";
         }

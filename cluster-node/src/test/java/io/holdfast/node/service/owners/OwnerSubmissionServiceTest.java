@@ -21,6 +21,7 @@ import io.holdfast.replication.state.StateCommand;
 import io.holdfast.standard.Resource;
 import io.holdfast.standard.Rights;
 import java.io.IOException;
+import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.Proxy;
 import java.nio.charset.StandardCharsets;
 import java.security.SecureRandom;
@@ -52,7 +53,10 @@ class OwnerSubmissionServiceTest {
                     Proxy.newProxyInstance(
                             getClass().getClassLoader(),
                             new Class<?>[] {ClusterStateStore.class},
-                            (_, method, args) -> {
+                            (proxy, method, args) -> {
+                                if (method.isDefault()) {
+                                    return InvocationHandler.invokeDefault(proxy, method, args);
+                                }
                                 synchronized (cluster) {
                                     if (method.getName().equals("state")) {
                                         return cluster.state();

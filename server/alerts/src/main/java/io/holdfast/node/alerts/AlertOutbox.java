@@ -2,6 +2,7 @@ package io.holdfast.node.alerts;
 
 import io.holdfast.node.api.AdminReport;
 import io.holdfast.node.api.AdminReportReader;
+import io.holdfast.node.state.StateQueries;
 import io.holdfast.replication.site.HostHealthReport;
 import io.holdfast.replication.state.SentAlerts;
 import io.holdfast.replication.state.StateCommand;
@@ -10,7 +11,6 @@ import io.holdfast.standard.AlertTimes;
 import io.holdfast.standard.Epoch;
 import io.holdfast.standard.Resource;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -180,8 +180,7 @@ final class AlertOutbox {
         AlertTimes.Report every = times.report().orElseThrow();
         ReportMessage message =
                 new ReportMessage(
-                        UUID.nameUUIDFromBytes(
-                                (alertId + key.get()).getBytes(StandardCharsets.UTF_8)),
+                        StateQueries.idOf(alertId + key.get()),
                         pending.cluster(),
                         pending.nodeId,
                         alert.name(),
@@ -269,7 +268,7 @@ final class AlertOutbox {
                                 : "",
                         keys(newProblems, _ -> true),
                         keys(resolved, _ -> true));
-        return UUID.nameUUIDFromBytes(parts.toString().getBytes(StandardCharsets.UTF_8));
+        return StateQueries.idOf(parts.toString());
     }
 
     /**

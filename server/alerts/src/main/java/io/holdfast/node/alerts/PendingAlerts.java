@@ -70,7 +70,7 @@ final class PendingAlerts {
         StateQueries queries = StateQueries.of(state);
         for (StateQueries.Client client : queries.clients()) {
             clientsBySubject.put(
-                    AlertLine.sanitize(AlertLine.CLIENT_PREFIX + client.view().name()), client);
+                    AlertLine.sanitize(AlertLine.CLIENT_PREFIX + client.name()), client);
             clientsBySubject.put("agent/" + client.id(), client);
         }
         snapshot.needs().forEach(this::add);

@@ -1,5 +1,6 @@
 package io.holdfast.node.retention;
 
+import com.google.common.collect.Lists;
 import io.holdfast.agent.proto.v1.CollectorStatusReply;
 import io.holdfast.agent.proto.v1.FossilRun;
 import io.holdfast.catalog.CatalogRow;
@@ -11,6 +12,7 @@ import io.holdfast.node.api.Requests;
 import io.holdfast.node.api.RetentionView;
 import io.holdfast.node.health.HealthChecks.Fact;
 import io.holdfast.node.site.PeerMonitor;
+import io.holdfast.node.state.ApiErrors;
 import io.holdfast.node.state.NodeRpcClients;
 import io.holdfast.node.state.RaftClusterStateStore;
 import io.holdfast.node.state.StateQueries;
@@ -24,8 +26,6 @@ import io.holdfast.replication.state.JobRecord;
 import io.holdfast.replication.state.StateCommand;
 import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.Epoch;
-import io.holdfast.standard.FormatException;
-import io.holdfast.standard.Identifier;
 import io.holdfast.standard.Micros;
 import io.holdfast.standard.Resource;
 import io.holdfast.standard.Site;
@@ -33,6 +33,7 @@ import io.holdfast.storage.service.GcService;
 import io.holdfast.transport.wire.WireCodec;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.BitSet;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -197,7 +198,7 @@ public final class GcCoordinator {
                 .flatMap(id -> queries.state().job(id).stream())
                 .filter(job -> job.openedMicros() < beforeMicros)
                 .flatMap(job -> queries.client(job.client()).stream())
-                .map(client -> client.view().name())
+                .map(client -> client.name())
                 .distinct()
                 .sorted()
                 .limit(MAX_NAMED_CLIENTS)
@@ -210,10 +211,8 @@ public final class GcCoordinator {
             return view(runCycle(true));
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
-            throw new ApiException(
-                    ApiException.Kind.UNKNOWN,
-                    "Interrupted during garbage collection",
-                    "See: holdfast gc status");
+            throw ApiErrors.unknown(
+                    "Interrupted during garbage collection", "See: holdfast gc status");
         }
     }
 
@@ -226,7 +225,7 @@ public final class GcCoordinator {
                 .forEach(s -> silent.put(s.store().endpoint(), s.store().site()));
         outages.update(silent, gcClients.nowMicros());
         expireDue(force, responses);
-        StateQueries queries = StateQueries.of(stateStore.state());
+        StateQueries queries = stateStore.queries();
         List<ExpiredPiece> expiries = queries.state().expiries();
         if (!areExpiriesIrreversible(queries.state())) {
             LOG.debug("Expiries wait for the other site");
@@ -260,8 +259,7 @@ public final class GcCoordinator {
     }
 
     private List<Response> queryStores(List<ChunkId> headers) throws InterruptedException {
-        return gcClients.queryStatus(
-                StoreGcClients.stores(StateQueries.of(stateStore.state())), headers);
+        return gcClients.queryStatus(StoreGcClients.stores(stateStore.queries()), headers);
     }
 
     private static List<ChunkId> headers(List<ExpiredPiece> expiries) {
@@ -283,14 +281,9 @@ public final class GcCoordinator {
         if (queries.state().isAbandoned(at)) {
             return held;
         }
-        for (int from = 0; from < rows.size(); from += GcService.MAX_IDS) {
-            List<CatalogRow> some =
-                    rows.subList(from, Math.min(rows.size(), from + GcService.MAX_IDS));
+        for (List<CatalogRow> some : Lists.partition(rows, GcService.MAX_IDS)) {
             List<Optional<Endpoint>> stores =
-                    some.stream()
-                            .map(r -> Identifier.parse(r.record().location()))
-                            .map(location -> NodeRpcClients.storageAt(queries, location, at))
-                            .toList();
+                    some.stream().map(row -> queries.storageAt(row.record(), at)).toList();
             List<Response> responses = queryStores(some.stream().map(CatalogRow::header).toList());
             for (Endpoint name : stores.stream().flatMap(Optional::stream).distinct().toList()) {
                 StoreGcClients.completeAtAll(responses, name).stream()
@@ -378,7 +371,7 @@ public final class GcCoordinator {
 
             @Override
             public Optional<StoreGcDriver.Known> gatherInputs() throws InterruptedException {
-                StateQueries now = StateQueries.of(stateStore.state());
+                StateQueries now = stateStore.queries();
                 return SurvivingCopyProof.isNeededAt(now.state(), store.site())
                         ? inputsWithProof(now, store)
                         : Optional.of(
@@ -481,7 +474,7 @@ public final class GcCoordinator {
                                 .orElse(0)
                         * 1_000;
         List<UUID> gone = new ArrayList<>();
-        List<java.util.BitSet> held = responses.stream().map(Response::heldPieces).toList();
+        List<BitSet> held = responses.stream().map(Response::heldPieces).toList();
         for (int i = 0; i < expiries.size(); i++) {
             UUID piece = expiries.get(i).piece();
             int at = i;
@@ -520,7 +513,7 @@ public final class GcCoordinator {
     private GcView view(List<Response> responses) throws InterruptedException {
         return reporter.view(
                 responses,
-                querySurvivingCopies(StateQueries.of(stateStore.state())),
+                querySurvivingCopies(stateStore.queries()),
                 !clockJumpDetector.remainingPause().isZero());
     }
 
@@ -549,22 +542,15 @@ public final class GcCoordinator {
     }
 
     public GcView abandonSite(Requests.Abandon request) {
-        Site lost;
-        try {
-            lost = Site.ofWord(request.site());
-        } catch (FormatException e) {
-            throw ApiException.usage(String.valueOf(e.getMessage()), "");
-        }
+        Site lost = ApiErrors.parse(() -> Site.ofWord(request.site()), "");
         boolean answers =
                 peerMonitor.membersAt(lost).stream().anyMatch(PeerMonitor.PeerStatus::reachable);
         if (answers && lost != site) {
-            throw new ApiException(
-                    ApiException.Kind.REFUSED,
-                    "Refused to abandon site " + lost.word() + ": a node of it answers",
-                    "Only a site that is permanently lost is abandoned; see: holdfast status",
-                    stateStore.state().epoch().toString(),
+            throw ApiErrors.refusedIn(
+                    stateStore.state().epoch(),
                     null,
-                    null);
+                    "Refused to abandon site " + lost.word() + ": a node of it answers",
+                    "Only a site that is permanently lost is abandoned; see: holdfast status");
         }
         stateStore.submit(
                 new StateCommand.AbandonSite(
@@ -580,7 +566,7 @@ public final class GcCoordinator {
     public GcPlanView plan() {
         try {
             List<Response> responses = queryStores(List.of());
-            StateQueries queries = StateQueries.of(stateStore.state());
+            StateQueries queries = stateStore.queries();
             SurvivingCopyProof proof = querySurvivingCopies(queries);
             boolean irreversible = areExpiriesIrreversible(queries.state());
             if (irreversible) {

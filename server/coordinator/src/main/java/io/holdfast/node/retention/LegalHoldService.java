@@ -26,7 +26,7 @@ public record LegalHoldService(
         Duration undeleteDelay,
         InstantSource clock) {
     public List<HoldView> holds() {
-        StateQueries queries = StateQueries.of(stateStore.state());
+        StateQueries queries = stateStore.queries();
         return queries.state().holds().stream().map(h -> view(queries, h)).toList();
     }
 
@@ -35,7 +35,7 @@ public record LegalHoldService(
             throw ApiException.usage(
                     "A hold needs either a backup or a client", "See: holdfast hold add --help");
         }
-        StateQueries queries = StateQueries.of(stateStore.state());
+        StateQueries queries = stateStore.queries();
         Optional<UUID> piece = Optional.ofNullable(request.piece());
         piece.ifPresent(p -> retention.findRow(queries, p));
         Optional<UUID> client =
@@ -49,14 +49,13 @@ public record LegalHoldService(
                         client,
                         RetentionService.operatorOrDefault(request.operator()),
                         Optional.ofNullable(request.reason()).orElse("")));
-        return findHold(StateQueries.of(stateStore.state()), id)
-                .orElseThrow(() -> holdNotFound(id));
+        return findHold(stateStore.queries(), id).orElseThrow(() -> holdNotFound(id));
     }
 
     public HoldView releaseHold(Requests.Release request) {
         String operator = RetentionService.operatorOrDefault(request.operator());
         String reason = Optional.ofNullable(request.reason()).orElse("");
-        StateQueries before = StateQueries.of(stateStore.state());
+        StateQueries before = stateStore.queries();
         stateStore.submit(
                 undeleteDelay.isZero()
                         ? new StateCommand.HoldRelease(request.hold(), operator, reason)
@@ -66,7 +65,7 @@ public record LegalHoldService(
                                 Micros.now(clock) + Micros.of(undeleteDelay),
                                 operator,
                                 reason));
-        return findHold(StateQueries.of(stateStore.state()), request.hold())
+        return findHold(stateStore.queries(), request.hold())
                 .or(() -> findHold(before, request.hold()))
                 .orElseThrow(() -> holdNotFound(request.hold()));
     }
@@ -88,7 +87,7 @@ public record LegalHoldService(
                 hold.id(),
                 hold.piece().orElse(null),
                 hold.client().orElse(null),
-                hold.client().flatMap(queries::client).map(c -> c.view().name()).orElse(null),
+                hold.client().flatMap(queries::client).map(c -> c.name()).orElse(null),
                 Moment.of(hold.timeMicros()),
                 queries.state()
                         .pendingExpiry(hold.id())

@@ -38,7 +38,7 @@ final class OrphanCatalogRowAdopter {
      * eventually count as protected. Skipped until a lost site has been reconciled.
      */
     static void adoptFromPassiveSite(RaftClusterStateStore stateStore, NodeRpcClients rpcClients) {
-        StateQueries queries = StateQueries.of(stateStore.state());
+        StateQueries queries = stateStore.queries();
         if (queries.state().forcedFailoverMicros() != 0) {
             return;
         }
@@ -52,9 +52,7 @@ final class OrphanCatalogRowAdopter {
                     stateStore,
                     rpcClients,
                     asked.found(),
-                    row ->
-                            NodeRpcClients.storageAt(
-                                    queries, row, queries.state().epoch().site().peer()));
+                    row -> queries.addressAt(row.endpoint(), queries.activeSite().peer()));
             if (!asked.failures().isEmpty()) {
                 return;
             }
@@ -66,7 +64,7 @@ final class OrphanCatalogRowAdopter {
             RaftClusterStateStore stateStore,
             NodeRpcClients rpcClients,
             List<CatalogPiece> listed) {
-        StateQueries queries = StateQueries.of(stateStore.state());
+        StateQueries queries = stateStore.queries();
         adopt(
                 stateStore,
                 rpcClients,
@@ -111,7 +109,7 @@ final class OrphanCatalogRowAdopter {
                 .map(CatalogPiece::row)
                 .filter(row -> state.expiry(row.piece()).isEmpty())
                 .filter(row ->
-                        RetentionService.jobOf(row.record())
+                        StateQueries.jobIdOf(row.record())
                                 .filter(id ->
                                         state.job(id)
                                                 .map(job ->

@@ -57,7 +57,7 @@ final class OrphanPieceFinder {
                 .forEach(row -> passiveOnly.put(row.header(), row));
         List<PieceHeader> found = new ArrayList<>();
         for (StoreGcClients.Store store : StoreGcClients.stores(queries)) {
-            boolean active = store.site() == queries.state().epoch().site();
+            boolean active = store.site() == queries.activeSite();
             try {
                 PoolMemberClient storage = rpcClients.poolMember(store.endpoint());
                 for (ChunkId id : storage.pieces()) {
@@ -100,7 +100,7 @@ final class OrphanPieceFinder {
         ReplicationWaitRules awaited = new ReplicationWaitRules(state);
         return passiveOnly.stream()
                 .filter(row ->
-                        RetentionService.jobOf(row.record())
+                        StateQueries.jobIdOf(row.record())
                                 .flatMap(state::job)
                                 .filter(job -> job.isUnprotectedPiece() && !awaited.isAwaited(job))
                                 .isPresent())
@@ -128,7 +128,7 @@ final class OrphanPieceFinder {
         List<StateCommand.Expiring> frames = unlisted.getOrDefault(true, List.of());
         List<StateCommand.Expiring> ending =
                 new ArrayList<>(unlisted.getOrDefault(false, List.of()));
-        StateQueries queries = StateQueries.of(stateStore.state());
+        StateQueries queries = stateStore.queries();
         try {
             Set<ChunkId> known = new HashSet<>();
             for (UUID client :

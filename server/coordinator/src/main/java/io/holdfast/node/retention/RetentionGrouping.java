@@ -43,7 +43,9 @@ final class RetentionGrouping {
             if (isRegular(backup)) {
                 seriesSourcesByClient
                         .computeIfAbsent(backup.client(), _ -> new HashMap<>())
-                        .computeIfAbsent(RetentionService.seriesKey(backup), _ -> sources(backup));
+                        .computeIfAbsent(
+                                RetentionService.seriesKey(backup),
+                                _ -> BackupFacts.of(backup).sources());
             }
         }
     }
@@ -100,7 +102,7 @@ final class RetentionGrouping {
                 && isClean(backup)
                 && isConfirmed(backup)) {
             BackupRules rules = client.get().view().rules();
-            List<String> own = sources(backup);
+            List<String> own = BackupFacts.of(backup).sources();
             others.forEach((series, sources) -> {
                 if (sources.stream().allMatch(source -> covers(own, source, rules))) {
                     coveredSeries.add(series);
@@ -152,13 +154,6 @@ final class RetentionGrouping {
                 && !backup.optional().containsKey(CatalogRecord.IMPORTED)
                 && !backup.optional().containsKey(JobRecord.LEFT_OUT_KEY)
                 && !backup.optional().containsKey(JobRecord.PARTIAL_KEY);
-    }
-
-    private static List<String> sources(CatalogRecord backup) {
-        return backup.optional()
-                .getOrDefault(CatalogRecord.SOURCES, backup.dataPiece())
-                .lines()
-                .toList();
     }
 
     private Optional<ZoneId> zone(StateQueries.Client client) {

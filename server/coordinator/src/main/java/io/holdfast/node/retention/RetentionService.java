@@ -1,5 +1,6 @@
 package io.holdfast.node.retention;
 
+import com.google.common.collect.Lists;
 import io.holdfast.catalog.CatalogPiece;
 import io.holdfast.catalog.CatalogRow;
 import io.holdfast.chunk.ChunkId;
@@ -15,6 +16,7 @@ import io.holdfast.node.state.ClientNames;
 import io.holdfast.node.state.NodeRpcClients;
 import io.holdfast.node.state.RaftClusterStateStore;
 import io.holdfast.node.state.StateQueries;
+import io.holdfast.node.state.StateResources;
 import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.ExpiredPiece;
 import io.holdfast.replication.state.JobRecord;
@@ -35,10 +37,12 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.UUID;
+import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
@@ -173,47 +177,41 @@ public final class RetentionService {
                             keeping.dr(),
                             keeping.drMayExpireFirst(),
                             queries.state().holdOn(record.piece(), record.client()).isPresent(),
-                            jobOf(record).filter(lost::contains).isEmpty(),
-                            jobOf(record).filter(id -> isProtected(queries, id)).isPresent(),
+                            StateQueries.jobIdOf(record).filter(lost::contains).isEmpty(),
+                            StateQueries.jobIdOf(record)
+                                    .filter(id -> isProtected(queries, id))
+                                    .isPresent(),
                             expiredAt(queries.state().expiry(record.piece())),
                             grouping.countingOf(record)));
         }
+        Function<UUID, CatalogRow> rowOf = id -> Objects.requireNonNull(rows.get(id));
+        Proofs proofs =
+                (site, ids) ->
+                        stores.piecesStoredAt(queries, site, ids.stream().map(rowOf).toList());
         SiteRetentionPlan plan =
-                plan(
-                        pieces,
-                        nowMicros,
-                        clockTrusted,
-                        queries.state().epoch().site(),
-                        (site, alone) ->
-                                stores.piecesStoredAt(
-                                        queries,
-                                        site,
-                                        alone.stream()
-                                                .map(id ->
-                                                        java.util.Objects.requireNonNull(
-                                                                rows.get(id)))
-                                                .toList()));
+                plan(pieces, nowMicros, clockTrusted, queries.activeSite(), proofs);
         Map<UUID, Long> changed = new HashMap<>();
-        return plan.verdicts().stream()
-                .map(v -> {
-                    CatalogRow row = java.util.Objects.requireNonNull(rows.get(v.piece().id()));
-                    long since =
-                            changed.computeIfAbsent(
-                                    row.record().client(), queries::retentionChangedMicros);
-                    return new Decisions(
-                            row,
-                            PostRecoveryExpiryPause.postpone(
-                                            queries.state(), undeleteDelay, nowMicros, v)
-                                    .orElseGet(() ->
-                                            ExpiryPostponement.apply(
-                                                    row.record(),
-                                                    grouping.marksOf(row.record()),
-                                                    v,
-                                                    since,
-                                                    undeleteDelay,
-                                                    nowMicros)));
-                })
-                .toList();
+        List<Decisions> decisions = new ArrayList<>();
+        for (SiteRetentionPlan.Verdict verdict : plan.verdicts()) {
+            CatalogRow row = rowOf.apply(verdict.piece().id());
+            CatalogRecord record = row.record();
+            long since = changed.computeIfAbsent(record.client(), queries::retentionChangedMicros);
+            var paused =
+                    PostRecoveryExpiryPause.postpone(
+                            queries.state(), undeleteDelay, nowMicros, verdict);
+            var postponed =
+                    paused.isPresent()
+                            ? paused.get()
+                            : ExpiryPostponement.apply(
+                                    record,
+                                    grouping.marksOf(record),
+                                    verdict,
+                                    since,
+                                    undeleteDelay,
+                                    nowMicros);
+            decisions.add(new Decisions(row, postponed));
+        }
+        return decisions;
     }
 
     /** Returns when a backup's lock ends by the leader's clock; 0 without a lock. Each store also enforces the lock itself. */
@@ -275,10 +273,6 @@ public final class RetentionService {
                 .orElseGet(Set::of);
     }
 
-    static Optional<UUID> jobOf(CatalogRecord record) {
-        return Optional.ofNullable(record.optional().get("job")).flatMap(StateQueries::parseUuid);
-    }
-
     /** Executes the pending expiries and releases that are due. A piece that has since been put on hold keeps waiting. */
     void executePendingExpiries(long nowMicros) {
         ClusterState state = stateStore.state();
@@ -317,9 +311,7 @@ public final class RetentionService {
         int count = 0;
         // Skipping an unreachable catalog is safe: unseen pieces displace none, so retention keeps
         // more.
-        var parts =
-                CatalogResponses.piecesInBatches(
-                        rpcClients, StateQueries.of(stateStore.state()), 20_000);
+        var parts = CatalogResponses.piecesInBatches(rpcClients, stateStore.queries(), 20_000);
         while (parts.hasNext()) {
             count += expireDue(parts.next(), nowMicros, clockTrusted, stores);
         }
@@ -329,7 +321,7 @@ public final class RetentionService {
     private int expireDue(
             List<CatalogPiece> pieces, long nowMicros, boolean clockTrusted, Stores stores)
             throws InterruptedException {
-        StateQueries queries = StateQueries.of(stateStore.state());
+        StateQueries queries = stateStore.queries();
         Map<Optional<Site>, List<StateCommand.Expiring>> due = new HashMap<>();
         OrphanCatalogRowAdopter.adopt(stateStore, rpcClients, pieces);
         List<UUID> kept = new ArrayList<>();
@@ -378,10 +370,7 @@ public final class RetentionService {
 
     private void submitExpiries(
             List<StateCommand.Expiring> due, String operator, Optional<Site> onlyAt) {
-        for (int from = 0; from < due.size(); from += StateCommand.MAX_EXPIRING_PIECES) {
-            List<StateCommand.Expiring> some =
-                    due.subList(
-                            from, Math.min(due.size(), from + StateCommand.MAX_EXPIRING_PIECES));
+        for (var some : Lists.partition(due, StateCommand.MAX_EXPIRING_PIECES)) {
             stateStore.submit(new StateCommand.Expire(some, operator, onlyAt));
         }
     }
@@ -399,7 +388,11 @@ public final class RetentionService {
 
     private static StateCommand.Expiring toExpiring(CatalogRow row, String reason) {
         return new StateCommand.Expiring(
-                row.piece(), row.header(), row.record().client(), jobOf(row.record()), reason);
+                row.piece(),
+                row.header(),
+                row.record().client(),
+                StateQueries.jobIdOf(row.record()),
+                reason);
     }
 
     RetentionView view(StateQueries queries, long nowMicros, boolean clockTrusted, Stores stores)
@@ -413,8 +406,8 @@ public final class RetentionService {
             }
         }
         return new RetentionView(
-                queries.state().resources(Resource.Type.POLICY).stream()
-                        .map(r -> PolicyResource.of(r.resource()))
+                StateResources.all(queries.state(), Resource.Type.POLICY)
+                        .map(PolicyResource::of)
                         .map(p ->
                                 new RetentionView.Policy(
                                         p.name(),
@@ -465,7 +458,7 @@ public final class RetentionService {
     // Manual expiry
 
     public List<ExpiryView> expire(Requests.Expire request) {
-        StateQueries queries = StateQueries.of(stateStore.state());
+        StateQueries queries = stateStore.queries();
         String reason = Optional.ofNullable(request.reason()).orElse("");
         List<StateCommand.Expiring> pieces = new ArrayList<>();
         String why = "expired manually" + (reason.isEmpty() ? "" : ": " + reason);
@@ -537,7 +530,7 @@ public final class RetentionService {
     // Pending expiries
 
     public List<EndingView> pendingExpiries() {
-        StateQueries queries = StateQueries.of(stateStore.state());
+        StateQueries queries = stateStore.queries();
         return queries.state().pendingExpiries().stream()
                 .sorted(Comparator.comparingLong(PendingExpiry::dueMicros))
                 .map(e -> view(queries, e))
@@ -545,7 +538,7 @@ public final class RetentionService {
     }
 
     public List<EndingView> undelete(Requests.TakeBack request) {
-        StateQueries before = StateQueries.of(stateStore.state());
+        StateQueries before = stateStore.queries();
         if (request.ids().stream().allMatch(id -> before.state().pendingExpiry(id).isPresent())) {
             undeletePeriod.holdUndeleted(request.ids(), operatorOrDefault(request.operator()));
         }
@@ -567,10 +560,10 @@ public final class RetentionService {
                         .findFirst();
         String what =
                 pending.piece()
-                        .map(p -> "backup of " + clientName(queries, p.client()))
+                        .map(p -> "backup of " + queries.clientName(p.client()))
                         .or(() ->
                                 hold.flatMap(LegalHold::client)
-                                        .map(c -> "hold on client " + clientName(queries, c)))
+                                        .map(c -> "hold on client " + queries.clientName(c)))
                         .or(() -> hold.flatMap(LegalHold::piece).map(p -> "hold on backup " + p))
                         .orElse("hold");
         return new EndingView(
@@ -580,10 +573,6 @@ public final class RetentionService {
                 Moment.of(pending.dueMicros()),
                 pending.who(),
                 pending.reason());
-    }
-
-    private static String clientName(StateQueries queries, UUID client) {
-        return queries.client(client).map(c -> c.view().name()).orElseGet(client::toString);
     }
 
     private static ExpiryView view(ExpiredPiece expiry) {

@@ -9,6 +9,7 @@ import io.holdfast.replication.state.ExpiredPiece;
 import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.Site;
 import io.holdfast.storage.service.GcService;
+import java.util.BitSet;
 import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
@@ -145,7 +146,7 @@ record SurvivingCopyProof(
         if (!known) {
             return 0;
         }
-        java.util.BitSet held = new java.util.BitSet();
+        BitSet held = new BitSet();
         responses.stream().filter(Response::reachable).forEach(s -> held.or(s.heldPieces()));
         return queriedPieces.size() - held.cardinality();
     }

@@ -11,6 +11,7 @@ import io.holdfast.transport.wire.RemoteException;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
@@ -51,9 +52,9 @@ final class TombstoneWriter {
     }
 
     private void syncSites(StateQueries queries, List<ExpiredPiece> expiries, boolean write) {
-        Site active = queries.state().epoch().site();
+        Site active = queries.activeSite();
         for (Site site : List.of(active, active.peer())) {
-            Set<UUID> tombstoned = java.util.Objects.requireNonNull(tombstonesBySite.get(site));
+            Set<UUID> tombstoned = Objects.requireNonNull(tombstonesBySite.get(site));
             expiries.stream()
                     .filter(ExpiredPiece::isUnlisted)
                     .forEach(e -> tombstoned.add(e.piece()));
@@ -103,7 +104,7 @@ final class TombstoneWriter {
 
     /** Whether the catalog of a site was seen to have a piece's tombstone. */
     boolean hasTombstone(Site site, UUID piece) {
-        return java.util.Objects.requireNonNull(tombstonesBySite.get(site)).contains(piece);
+        return Objects.requireNonNull(tombstonesBySite.get(site)).contains(piece);
     }
 
     /** Stops tracking pieces whose deletion is complete. */

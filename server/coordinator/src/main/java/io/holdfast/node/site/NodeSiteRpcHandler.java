@@ -182,7 +182,7 @@ public final class NodeSiteRpcHandler extends RaftSiteRpcHandler {
     @Override
     public JobMergeResult mergeJobs(Epoch epoch, UUID fromLineage, List<JobRecord> jobs)
             throws IOException {
-        StateQueries queries = StateQueries.of(stateStore.state());
+        StateQueries queries = stateStore.queries();
         ReplicationWaitRules awaited = new ReplicationWaitRules(queries.state());
         List<CatalogRecord> lacking = new ArrayList<>();
         for (JobRecord job : jobs) {

@@ -2,6 +2,7 @@ package io.holdfast.node.site;
 
 import io.holdfast.modeswitch.EpochChangeKind;
 import io.holdfast.modeswitch.ReplicationState;
+import io.holdfast.replication.site.NodeDescription;
 import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.JobRecord;
 import io.holdfast.standard.Epoch;
@@ -15,6 +16,7 @@ import java.util.Set;
 import java.util.UUID;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -32,6 +34,13 @@ public final class SiteDependencies {
         List<PeerMonitor.PeerStatus> all();
 
         List<PeerMonitor.PeerStatus> membersAt(Site site);
+
+        /** Returns what the reachable members of a site have said of themselves. */
+        default Stream<NodeDescription> answersAt(Site site) {
+            return membersAt(site).stream()
+                    .filter(PeerMonitor.PeerStatus::reachable)
+                    .flatMap(peer -> peer.description().stream());
+        }
 
         Optional<Long> lastContactMicros();
     }

@@ -226,9 +226,8 @@ public final class SiteStateMachineDriver implements AutoCloseable {
     /** The leader of the active site, as far as this node knows. */
     public Optional<String> activeLeader() {
         Epoch newest = epochGuard.max();
-        return peerReports.membersAt(newest.site()).stream()
-                .filter(PeerMonitor.PeerStatus::reachable)
-                .flatMap(s -> s.description().stream())
+        return peerReports
+                .answersAt(newest.site())
                 .filter(d -> d.leader() && d.promise().equals(Optional.of(newest)))
                 .filter(d -> d.state().equals("ACTIVE") || d.state().equals("DRAINING"))
                 .map(NodeDescription::node)

@@ -13,6 +13,7 @@ import io.holdfast.node.api.Requests;
 import io.holdfast.node.api.StepView;
 import io.holdfast.node.api.SwitchoverView;
 import io.holdfast.node.jobs.SwitchoverTimeouts;
+import io.holdfast.node.state.ApiErrors;
 import io.holdfast.node.state.ClusterStateStore;
 import io.holdfast.node.state.StateQueries;
 import io.holdfast.node.view.ApiViewFactory;
@@ -25,7 +26,6 @@ import io.holdfast.standard.Epoch;
 import io.holdfast.standard.Mbr;
 import io.holdfast.standard.Site;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -124,9 +124,8 @@ public final class SiteSwitchService {
                 fail(command, refusal(String.join("; ", before.refusals())));
             } else {
                 List<SiteEvent.Sight> sights =
-                        peerReports.membersAt(site.peer()).stream()
-                                .filter(PeerMonitor.PeerStatus::reachable)
-                                .flatMap(p -> p.description().stream())
+                        peerReports
+                                .answersAt(site.peer())
                                 .map(d ->
                                         new SiteEvent.Sight(
                                                 d.node(),
@@ -196,13 +195,11 @@ public final class SiteSwitchService {
 
     private ApiException refusal(String message) {
         SiteStateMachineDriver c = driver.get();
-        return new ApiException(
-                ApiException.Kind.REFUSED,
-                "Refused at node " + nodeId + ": " + message,
-                "See: holdfast status",
-                c.epoch().toString(),
+        return ApiErrors.refusedIn(
+                c.epoch(),
                 c.role(),
-                null);
+                "Refused at node " + nodeId + ": " + message,
+                "See: holdfast status");
     }
 
     /** @param rollsBack whether this command aborts a switchover that is only waiting for the other site */
@@ -222,29 +219,19 @@ public final class SiteSwitchService {
             if (command.operation.equals(operation)) {
                 return command;
             }
-            if (rollsBack) {
-                fail(command, refusal("it was rolled back by a forced failover"));
-                return newCommand(operation, reason, operator, timeouts);
+            if (!rollsBack) {
+                throw refusal(
+                        "another change of the active site is in progress ("
+                                + command.reason
+                                + ")");
             }
-            throw refusal(
-                    "another change of the active site is in progress (" + command.reason + ")");
+            fail(command, refusal("it was rolled back by a forced failover"));
         }
-        return newCommand(operation, reason, operator, timeouts);
-    }
-
-    private synchronized RunningSiteSwitch newCommand(
-            UUID operation, String reason, String operator, SwitchoverTimeouts timeouts) {
-        SiteStateMachineDriver c = driver.get();
-        RunningSiteSwitch next =
+        Epoch from = driver.get().state().epoch();
+        runningCommand =
                 new RunningSiteSwitch(
-                        operation,
-                        reason,
-                        operator,
-                        c.state().epoch(),
-                        stateStore.lineage(),
-                        timeouts);
-        runningCommand = next;
-        return next;
+                        operation, reason, operator, from, stateStore.lineage(), timeouts);
+        return runningCommand;
     }
 
     private static void fail(RunningSiteSwitch command, RuntimeException cause) {
@@ -256,10 +243,7 @@ public final class SiteSwitchService {
         RunningSiteSwitch command = currentCommand();
         if (command != null) {
             command.result.completeExceptionally(
-                    new ApiException(
-                            ApiException.Kind.UNKNOWN,
-                            "Node " + nodeId + " is stopping",
-                            "See: holdfast status"));
+                    ApiErrors.unknown("Node " + nodeId + " is stopping", "See: holdfast status"));
         }
     }
 
@@ -274,16 +258,12 @@ public final class SiteSwitchService {
                     "The " + name + " failed: " + e.getMessage(),
                     "See: holdfast status, and the log of node " + nodeId);
         } catch (TimeoutException e) {
-            throw new ApiException(
-                    ApiException.Kind.UNKNOWN,
+            throw ApiErrors.unknown(
                     "The " + name + " did not end within " + timeout.toSeconds() + " s",
                     "See: holdfast status; repeat with the same operation id " + command.operation);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
-            throw new ApiException(
-                    ApiException.Kind.UNKNOWN,
-                    "Interrupted during the " + name,
-                    "See: holdfast status");
+            throw ApiErrors.unknown("Interrupted during the " + name, "See: holdfast status");
         }
     }
 
@@ -296,21 +276,15 @@ public final class SiteSwitchService {
     }
 
     private synchronized Optional<RunningSiteSwitch> findCommand(UUID operation) {
-        return Stream.of(
-                        Optional.ofNullable(runningCommand),
-                        Optional.ofNullable(lastFinishedCommand))
-                .flatMap(Optional::stream)
+        return Stream.concat(
+                        Stream.ofNullable(runningCommand), Stream.ofNullable(lastFinishedCommand))
                 .filter(c -> c.operation.equals(operation))
                 .findFirst();
     }
 
     private static String currentActivity(RunningSiteSwitch command, SiteState state) {
         return switch (command.result.state()) {
-            case RUNNING ->
-                    state.attempt()
-                            .map(SiteState.Attempt::stage)
-                            .map(s -> describeStage(s))
-                            .orElse("");
+            case RUNNING -> state.attempt().map(a -> describeStage(a.stage())).orElse("");
             case SUCCESS -> "waits until the new active site is ready";
             case FAILED, CANCELLED -> "";
         };
@@ -378,8 +352,7 @@ public final class SiteSwitchService {
                 && event instanceof SiteEvent.Tick) {
             fail(
                     command,
-                    new ApiException(
-                            ApiException.Kind.UNKNOWN,
+                    ApiErrors.unknown(
                             "The switchover stalled: the cluster state decides which site becomes active",
                             "See: holdfast status"));
             return;
@@ -435,9 +408,7 @@ public final class SiteSwitchService {
     }
 
     private static String formatPromises(SiteState state) {
-        return state.attempt()
-                .map(a -> a.promises().stream().collect(Collectors.joining(", ")))
-                .orElse("");
+        return state.attempt().map(a -> String.join(", ", a.promises())).orElse("");
     }
 
     private synchronized void finish(RunningSiteSwitch command, Epoch epoch) {
@@ -461,7 +432,7 @@ public final class SiteSwitchService {
         recordStep("epoch change", "committed in lineage " + lineage);
         stateStore.submitAfterElection(
                 StateQueries.of(state).suspensionCommand(site),
-                operationIdFor("suspended/" + epoch));
+                StateQueries.idOf("suspended/" + epoch));
         recordStep(
                 "rewrite map",
                 site == Site.DR ? "addresses lead to DR" : "addresses lead to local");
@@ -514,10 +485,6 @@ public final class SiteSwitchService {
         return peerReports.lastContactMicros().orElse(0L);
     }
 
-    private static UUID operationIdFor(String name) {
-        return UUID.nameUUIDFromBytes(name.getBytes(StandardCharsets.UTF_8));
-    }
-
     // Switchover
 
     private boolean isStandby(NodeDescription peer) {
@@ -528,17 +495,12 @@ public final class SiteSwitchService {
     }
 
     SwitchoverView switchover(Requests.Switchover request) {
-        Site target;
-        try {
-            target = Site.ofWord(request.to());
-        } catch (io.holdfast.standard.FormatException e) {
-            throw ApiException.usage(String.valueOf(e.getMessage()), "");
-        }
+        Site target = ApiErrors.parse(() -> Site.ofWord(request.to()), "");
         if (target == site) {
             throw refusal("site " + site.word() + " is active already");
         }
         ReturnedSiteViews.requireReportsSigned(stateStore.state(), driver.get().role());
-        StateQueries before = StateQueries.of(stateStore.state());
+        StateQueries before = stateStore.queries();
         List<String> suspendedBefore =
                 ApiViewFactory.suspendedClients(before, site).stream().map(s -> s.name()).toList();
         RunningSiteSwitch command =
@@ -570,7 +532,7 @@ public final class SiteSwitchService {
         }
         Epoch opened = await(command, "switchover", command.timeouts.total());
         awaitTarget(command, target, opened);
-        StateQueries queries = StateQueries.of(stateStore.state());
+        StateQueries queries = stateStore.queries();
         return new SwitchoverView(
                 command.operation,
                 command.steps(),
@@ -605,8 +567,7 @@ public final class SiteSwitchService {
                 break;
             }
         }
-        throw new ApiException(
-                ApiException.Kind.UNKNOWN,
+        throw ApiErrors.unknown(
                 "Epoch %s is committed, but site %s was not seen active"
                         .formatted(opened, target.word()),
                 "See: holdfast status; if it stays so, run failover at site " + target.word());
@@ -614,9 +575,8 @@ public final class SiteSwitchService {
 
     /** Whether a site was seen active, with a leader, in an epoch. */
     private boolean isServing(Site target, Epoch epoch) {
-        return peerReports.membersAt(target).stream()
-                .filter(PeerMonitor.PeerStatus::reachable)
-                .flatMap(p -> p.description().stream())
+        return peerReports
+                .answersAt(target)
                 .anyMatch(d ->
                         d.state().equals("ACTIVE")
                                 && d.leader()
@@ -664,19 +624,13 @@ public final class SiteSwitchService {
         RunningSiteSwitch command = currentCommand();
         CommittedWrite written =
                 stateStore.submit(
-                        new StateCommand.EpochChange(
+                        changeToNewLineage(
                                 epoch,
-                                driver.get().lineageOf(epoch),
-                                Optional.of(stateStore.lineage()),
-                                0,
-                                stateStore.appliedIndex(),
-                                ByteString.EMPTY,
                                 kind,
                                 coordinator,
                                 command == null ? defaultReason(kind) : command.reason,
-                                command == null ? "node " + nodeId : command.operator,
-                                0),
-                        operationIdFor("handover/" + epoch));
+                                command == null ? "node " + nodeId : command.operator),
+                        StateQueries.idOf("handover/" + epoch));
         while (!stateStore.awaitProtected(written.index(), Duration.ofMillis(500))) {
             if (isServing(epoch.site(), epoch)) {
                 break; // the other site applied the entry and took over before its acknowledgement
@@ -693,19 +647,29 @@ public final class SiteSwitchService {
     /** Ends the drained lineage with this site active. Refused if it was already handed over to the other site. */
     void rollBackSwitchover(Epoch epoch, Epoch parent, String coordinator) {
         stateStore.changeEpoch(
-                new StateCommand.EpochChange(
+                changeToNewLineage(
                         epoch,
-                        driver.get().lineageOf(epoch),
-                        Optional.of(stateStore.lineage()),
-                        0,
-                        stateStore.appliedIndex(),
-                        ByteString.EMPTY,
                         EpochChangeKind.PLANNED,
                         coordinator,
                         "switchover: taken back",
-                        "node " + nodeId,
-                        0),
+                        "node " + nodeId),
                 parent,
-                operationIdFor("take back/" + epoch + "/" + nodeId));
+                StateQueries.idOf("take back/" + epoch + "/" + nodeId));
+    }
+
+    private StateCommand.EpochChange changeToNewLineage(
+            Epoch epoch, EpochChangeKind kind, String coordinator, String reason, String operator) {
+        return new StateCommand.EpochChange(
+                epoch,
+                driver.get().lineageOf(epoch),
+                Optional.of(stateStore.lineage()),
+                0,
+                stateStore.appliedIndex(),
+                ByteString.EMPTY,
+                kind,
+                coordinator,
+                reason,
+                operator,
+                0);
     }
 }

@@ -92,7 +92,7 @@ public final class SurvivorMonitor implements AutoCloseable {
     }
 
     private void runOnce() throws InterruptedException {
-        StateQueries queries = StateQueries.of(stateStore.state());
+        StateQueries queries = stateStore.queries();
         probe(queries, probes.dueClients(queries, System.nanoTime()));
         Set<UUID> survivors = probes.survivors(queries, System.nanoTime());
         // Do not write during a switchover, which waits for the cluster state to stop changing.
@@ -132,7 +132,7 @@ public final class SurvivorMonitor implements AutoCloseable {
                                                             client.id(),
                                                             HANDSHAKE_TIMEOUT)));
             probes.record(client, epoch, answers, System.nanoTime());
-            if (answers && !StateQueries.of(stateStore.state()).isSurvivor(client)) {
+            if (answers && !stateStore.queries().isSurvivor(client)) {
                 wakeUp.release();
             }
         } catch (InterruptedException e) {
@@ -153,9 +153,7 @@ public final class SurvivorMonitor implements AutoCloseable {
     }
 
     private boolean isStandbyDr(StateQueries queries) {
-        return site == Site.DR
-                && queries.state().isSeeded()
-                && queries.state().epoch().site() != site;
+        return site == Site.DR && queries.state().isSeeded() && queries.activeSite() != site;
     }
 
     /** The cluster state as it would be after a failover, by the probes of the last pre-flight. */
@@ -167,7 +165,7 @@ public final class SurvivorMonitor implements AutoCloseable {
 
     /** Runs a pre-flight while probing the clients, and lists those that respond as still backed up after a failover. */
     public PreflightView preflight(Supplier<PreflightView> check) {
-        StateQueries before = StateQueries.of(stateStore.state());
+        StateQueries before = stateStore.queries();
         if (!isStandbyDr(before) || before.possibleSurvivors().isEmpty()) {
             return check.get();
         }
@@ -177,10 +175,7 @@ public final class SurvivorMonitor implements AutoCloseable {
         await(startNanos, probesInFlight::isEmpty);
         StateQueries after = withExpectedSurvivors(before);
         List<String> names =
-                after.clients().stream()
-                        .filter(after::isSurvivor)
-                        .map(c -> c.view().name())
-                        .toList();
+                after.clients().stream().filter(after::isSurvivor).map(c -> c.name()).toList();
         String seen =
                 "own agents answer for %d of %s without a stand-in%s%s"
                         .formatted(
@@ -205,14 +200,10 @@ public final class SurvivorMonitor implements AutoCloseable {
             return view;
         }
         long startNanos = System.nanoTime();
-        StateQueries before = StateQueries.of(stateStore.state());
+        StateQueries before = stateStore.queries();
         probe(before, probes.dueClients(before, startNanos));
-        await(
-                startNanos,
-                () ->
-                        probes.areAllClassified(
-                                StateQueries.of(stateStore.state()), System.nanoTime()));
-        StateQueries after = StateQueries.of(stateStore.state());
+        await(startNanos, () -> probes.areAllClassified(stateStore.queries(), System.nanoTime()));
+        StateQueries after = stateStore.queries();
         return view.withClients(
                 ApiViewFactory.resolvedIdentifiers(after),
                 ApiViewFactory.backedUpClients(after, site),
@@ -224,9 +215,9 @@ public final class SurvivorMonitor implements AutoCloseable {
         if (!view.to().equals(Site.DR.word()) || stateStore.state().epoch().site() != Site.DR) {
             return view;
         }
-        int possible = StateQueries.of(stateStore.state()).possibleSurvivors().size();
+        int possible = stateStore.queries().possibleSurvivors().size();
         await(System.nanoTime(), () -> stateStore.state().survivors().size() >= possible);
-        StateQueries after = StateQueries.of(stateStore.state());
+        StateQueries after = stateStore.queries();
         return view.withClients(
                 ApiViewFactory.resolvedIdentifiers(after),
                 ApiViewFactory.suspendedClients(after, Site.DR));

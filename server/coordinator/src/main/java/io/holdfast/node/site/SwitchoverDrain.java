@@ -194,16 +194,14 @@ public final class SwitchoverDrain {
 
         /** Explains the abort, naming each open job, its client, its agent and the agent's response. */
         String abortReason(List<JobRecord> open) {
-            StateQueries queries = StateQueries.of(stateStore.state());
+            StateQueries queries = stateStore.queries();
             return open.stream()
                             .map(j ->
                                     j.kind()
                                             + " job "
                                             + j.id()
                                             + " of client "
-                                            + queries.client(j.client())
-                                                    .map(c -> c.view().name())
-                                                    .orElse(j.client().toString())
+                                            + queries.clientName(j.client())
                                             + " did not stop within "
                                             + SwitchoverTimeouts.STOP_TIMEOUT.toSeconds()
                                             + " s: its agent "

@@ -6,10 +6,11 @@ import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.Caller;
 import io.holdfast.node.api.SiteApi;
 import io.holdfast.node.init.ClusterPlan;
+import io.holdfast.node.state.ApiErrors;
 import io.holdfast.node.state.RaftClusterStateStore;
-import io.holdfast.node.state.StateQueries;
 import io.holdfast.replication.raft.RaftHost;
 import io.holdfast.replication.raft.RaftMember;
+import io.holdfast.replication.site.NodeDescription;
 import io.holdfast.replication.state.NodeMoveRules;
 import io.holdfast.replication.state.StateCommand;
 import io.holdfast.standard.DeviceResource;
@@ -90,7 +91,7 @@ public final class TopologyManager {
     }
 
     private Mbr mbr() {
-        return StateQueries.of(stateStore.state()).mbr();
+        return stateStore.queries().mbr();
     }
 
     /**
@@ -235,7 +236,7 @@ public final class TopologyManager {
                             + (site == Site.DR ? ", as site local has" : ""),
                     "See: holdfast site add --help");
         }
-        List<DeviceResource> devices = StateQueries.of(stateStore.state()).devices();
+        List<DeviceResource> devices = stateStore.queries().devices();
         for (String host : hosts) {
             requireNotFormerHost(current, host);
             if (current.nodeAt(host).isPresent()
@@ -315,15 +316,13 @@ public final class TopologyManager {
     private Set<String> laggingNodes(long revision, boolean includeOtherSite) {
         Map<String, TopologyChangeSteps.MemberReport> reports = new HashMap<>();
         for (PeerMonitor.PeerStatus seen : peerMonitor.all()) {
-            seen.description()
-                    .filter(_ -> seen.reachable())
-                    .ifPresent(d ->
-                            d.promise()
-                                    .ifPresent(p ->
-                                            reports.put(
-                                                    d.node(),
-                                                    new TopologyChangeSteps.MemberReport(
-                                                            d.mbrRevision(), p))));
+            NodeDescription node = seen.description().orElse(null);
+            if (seen.reachable() && node != null && node.promise().isPresent()) {
+                reports.put(
+                        node.node(),
+                        new TopologyChangeSteps.MemberReport(
+                                node.mbrRevision(), node.promise().get()));
+            }
         }
         return TopologyChangeSteps.laggingMembers(
                 siteState.get(), revision, reports, includeOtherSite);
@@ -340,8 +339,7 @@ public final class TopologyManager {
             }
             if (System.nanoTime() - began > PROPAGATION_TIMEOUT.toNanos()
                     || Thread.currentThread().isInterrupted()) {
-                throw new ApiException(
-                        ApiException.Kind.UNKNOWN,
+                throw ApiErrors.unknown(
                         progressMessage
                                 + ", and the change is not complete"
                                 + (lagging.isEmpty()

@@ -1,5 +1,6 @@
 package io.holdfast.node.stores;
 
+import com.google.common.collect.Lists;
 import io.holdfast.catalog.CatalogChange;
 import io.holdfast.catalog.CatalogClient;
 import io.holdfast.catalog.CatalogFilter;
@@ -17,6 +18,7 @@ import io.holdfast.node.state.Timing;
 import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.JobRecord;
 import io.holdfast.replication.state.ReplicationWaitRules;
+import io.holdfast.standard.CatalogRecord;
 import io.holdfast.standard.CatalogResource;
 import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.Micros;
@@ -112,7 +114,7 @@ public final class CatalogReplicator {
      */
     public boolean runOnce() {
         StateQueries queries = StateQueries.of(clusterState.get());
-        Site own = queries.state().epoch().site();
+        Site own = queries.activeSite();
         List<CatalogResource> catalogs = queries.catalogs();
         boolean inSync = true;
         Map<Endpoint, Site> silent = new LinkedHashMap<>();
@@ -406,18 +408,15 @@ public final class CatalogReplicator {
             }
             List<CatalogRow> rows = new ArrayList<>();
             for (JobRecord job : queries.state().jobs()) {
-                if (job.row().isPresent()
-                        && job.pieceHeader().isPresent()
-                        && job.expiredMicros() == 0
-                        && own.contains(job.row().get().originCatalog())) {
-                    rows.add(new CatalogRow(job.row().get(), job.pieceHeader().get()));
+                Optional<CatalogRecord> row =
+                        job.row().filter(r -> own.contains(r.originCatalog()));
+                if (row.isPresent() && job.pieceHeader().isPresent() && !job.isExpired()) {
+                    rows.add(new CatalogRow(row.get(), job.pieceHeader().get()));
                 }
             }
             long added = 0;
-            for (int i = 0; i < rows.size(); i += BATCH_SIZE) {
-                added +=
-                        here.client()
-                                .rebuild(rows.subList(i, Math.min(rows.size(), i + BATCH_SIZE)));
+            for (List<CatalogRow> batch : Lists.partition(rows, BATCH_SIZE)) {
+                added += here.client().rebuild(batch);
             }
             if (added > 0) {
                 LOG.warn(

@@ -162,38 +162,35 @@ public final class CatalogRowBuilder {
     /** Reconstructs a catalog row's job as complete and unprotected. Empty if its job id or its client is unknown. */
     public static Optional<JobRecord> jobOf(ClusterState state, CatalogRow listed, String message) {
         CatalogRecord row = listed.record();
-        Optional<UUID> id = StateQueries.parseUuid(row.optional().getOrDefault("job", ""));
+        Optional<UUID> id = StateQueries.jobIdOf(row);
         Optional<JobRecord> known = id.flatMap(state::job);
-        return known.map(JobRecord::job)
-                .or(() ->
-                        id.flatMap(job ->
-                                StateQueries.of(state)
-                                        .client(row.client())
-                                        .map(client ->
-                                                JobPlanner.reconstructBackup(
-                                                        row, client.view(), job))))
-                .map(job ->
-                        new JobRecord(
-                                job,
-                                "backup",
-                                row.client(),
-                                known.map(JobRecord::level)
-                                        .orElseGet(() ->
-                                                row.type().substring(row.type().indexOf('/') + 1)),
-                                known.map(JobRecord::epoch).orElseGet(() -> epochOf(state, row)),
-                                known.map(JobRecord::openedMicros).orElse(row.backupTimeMicros()),
-                                JobState.COMPLETE_WITH_WARNINGS,
-                                known.map(JobRecord::endedMicros).orElse(row.backupTimeMicros()),
-                                Optional.of(row),
-                                Optional.of(listed.header()),
-                                new JobTotals(fileCount(row), 0, row.sizeBytes(), 0, 0, 0, 1),
-                                message,
-                                Optional.empty(),
-                                0,
-                                true,
-                                0,
-                                known.flatMap(JobRecord::continues),
-                                known.flatMap(JobRecord::continuedBy)));
+        Optional<StateQueries.Client> client = StateQueries.of(state).client(row.client());
+        if (known.isEmpty() && (id.isEmpty() || client.isEmpty())) {
+            return Optional.empty();
+        }
+        return Optional.of(
+                new JobRecord(
+                        known.isPresent()
+                                ? known.get().job()
+                                : JobPlanner.reconstructBackup(row, client.get().view(), id.get()),
+                        "backup",
+                        row.client(),
+                        known.map(JobRecord::level)
+                                .orElseGet(() -> row.type().substring(row.type().indexOf('/') + 1)),
+                        known.map(JobRecord::epoch).orElseGet(() -> epochOf(state, row)),
+                        known.map(JobRecord::openedMicros).orElse(row.backupTimeMicros()),
+                        JobState.COMPLETE_WITH_WARNINGS,
+                        known.map(JobRecord::endedMicros).orElse(row.backupTimeMicros()),
+                        Optional.of(row),
+                        Optional.of(listed.header()),
+                        new JobTotals(fileCount(row), 0, row.sizeBytes(), 0, 0, 0, 1),
+                        message,
+                        Optional.empty(),
+                        0,
+                        true,
+                        0,
+                        known.flatMap(JobRecord::continues),
+                        known.flatMap(JobRecord::continuedBy)));
     }
 
     private static Epoch epochOf(ClusterState state, CatalogRecord row) {

@@ -90,7 +90,7 @@ public final class PoolReconciler {
     }
 
     public void runOnce() {
-        StateQueries queries = StateQueries.of(stateStore.state());
+        StateQueries queries = stateStore.queries();
         for (DeviceResource device : queries.devices()) {
             try {
                 for (var entry : PoolQueries.configuredMembers(queries, device).entrySet()) {

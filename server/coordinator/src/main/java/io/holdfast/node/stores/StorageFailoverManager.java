@@ -1,5 +1,6 @@
 package io.holdfast.node.stores;
 
+import com.google.common.collect.Lists;
 import io.holdfast.catalog.CatalogPiece;
 import io.holdfast.catalog.CatalogRow;
 import io.holdfast.chunk.ChunkId;
@@ -7,12 +8,12 @@ import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.Moment;
 import io.holdfast.node.api.Requests;
 import io.holdfast.node.api.StorageView;
+import io.holdfast.node.state.ApiErrors;
 import io.holdfast.node.state.CatalogResponses;
 import io.holdfast.node.state.NodeRpcClients;
 import io.holdfast.node.state.PoolQueries;
 import io.holdfast.node.state.RaftClusterStateStore;
 import io.holdfast.node.state.StateQueries;
-import io.holdfast.node.view.ApiViewFactory;
 import io.holdfast.replication.pool.PoolSyncStatus;
 import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.ExpiredPiece;
@@ -41,6 +42,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 import java.util.function.Function;
+import java.util.stream.Stream;
 
 /**
  * Handles the loss of a storage whose site is up: its jobs use the other site's store, at the same logical identifiers. Data is
@@ -60,7 +62,7 @@ public final class StorageFailoverManager {
     }
 
     public List<StorageView> list() {
-        StateQueries queries = StateQueries.of(stateStore.state());
+        StateQueries queries = stateStore.queries();
         return queries.devices().stream().map(d -> view(queries, d, true)).toList();
     }
 
@@ -79,9 +81,9 @@ public final class StorageFailoverManager {
     // Failover
 
     public StorageView failover(Requests.StorageMove request) {
-        StateQueries queries = StateQueries.of(stateStore.state());
+        StateQueries queries = stateStore.queries();
         DeviceResource device = findDevice(queries, request.device());
-        Site active = queries.state().epoch().site();
+        Site active = queries.activeSite();
         if (failoverOf(queries, device).filter(FailedOverStorage::isActive).isPresent()) {
             return view(queries, device, false);
         }
@@ -110,7 +112,7 @@ public final class StorageFailoverManager {
                         lostJobs(queries, device, other),
                         operator(request),
                         Optional.ofNullable(request.reason()).orElse("")));
-        return view(StateQueries.of(stateStore.state()), device, false);
+        return view(stateStore.queries(), device, false);
     }
 
     /**
@@ -173,7 +175,7 @@ public final class StorageFailoverManager {
     // Failback
 
     public StorageView failback(Requests.StorageMove request) {
-        StateQueries queries = StateQueries.of(stateStore.state());
+        StateQueries queries = stateStore.queries();
         DeviceResource device = findDevice(queries, request.device());
         Optional<FailedOverStorage> move =
                 failoverOf(queries, device).filter(FailedOverStorage::isActive);
@@ -192,22 +194,13 @@ public final class StorageFailoverManager {
         Endpoint home = queries.addressAt(device.storage(), homeSite(queries, move)).orElseThrow();
         PoolQueries.poolAt(queries.state(), home).ifPresent(this::requirePoolInSync);
         List<JobRecord> running =
-                queries.state().openJobs().stream()
-                        .filter(j ->
-                                j.job().pairs().stream()
-                                        .anyMatch(p ->
-                                                p.input().endpoint().equals(device.storage())
-                                                        || p.output()
-                                                                .endpoint()
-                                                                .equals(device.storage())))
-                        .toList();
+                queries.state().openJobs().stream().filter(job -> uses(job, device)).toList();
         if (!running.isEmpty()) {
             throw refused(
                     "Job %s of client %s uses the store of site %s"
                             .formatted(
                                     running.getFirst().id(),
-                                    ApiViewFactory.clientName(
-                                            queries.state(), running.getFirst().client()),
+                                    queries.clientName(running.getFirst().client()),
                                     now.servedAt()),
                     "Wait until it has ended, or cancel it; see: holdfast jobs");
         }
@@ -216,7 +209,7 @@ public final class StorageFailoverManager {
                         device.storage(),
                         recoveredJobs(queries, move.get(), home),
                         operator(request)));
-        return view(StateQueries.of(stateStore.state()), device, true);
+        return view(stateStore.queries(), device, true);
     }
 
     /** Checked separately, because a member that has a PIECE frame may still lack its share of the chunks. */
@@ -279,7 +272,9 @@ public final class StorageFailoverManager {
                 .filter(row -> awaited.isLeftElsewhere(row.record(), Site.DR))
                 .filter(row ->
                         state.expiry(row.piece()).isEmpty()
-                                && jobOf(row).flatMap(stateStore.state()::job).isEmpty())
+                                && StateQueries.jobIdOf(row.record())
+                                        .flatMap(stateStore.state()::job)
+                                        .isEmpty())
                 .flatMap(row ->
                         CatalogRowBuilder.jobOf(
                                 state,
@@ -363,7 +358,7 @@ public final class StorageFailoverManager {
 
     /** The site whose store was lost; without a loss, the active one. */
     private static Site homeSite(StateQueries queries, Optional<FailedOverStorage> failover) {
-        return failover.map(m -> m.servedAt().peer()).orElse(queries.state().epoch().site());
+        return failover.map(m -> m.servedAt().peer()).orElse(queries.activeSite());
     }
 
     private StorageView.Store storeView(Site site, Endpoint endpoint) {
@@ -381,7 +376,7 @@ public final class StorageFailoverManager {
         Set<UUID> lost = queries.state().lostPieces();
         return catalogRows(queries).stream()
                 .filter(row -> isAt(row.record().location(), device))
-                .filter(row -> jobOf(row).filter(lost::contains).isEmpty())
+                .filter(row -> StateQueries.jobIdOf(row.record()).filter(lost::contains).isEmpty())
                 .filter(row ->
                         queries.state()
                                 .expiry(row.piece())
@@ -398,9 +393,10 @@ public final class StorageFailoverManager {
                 .toList();
     }
 
-    private static Optional<UUID> jobOf(CatalogRow row) {
-        return Optional.ofNullable(row.record().optional().get("job"))
-                .flatMap(StateQueries::parseUuid);
+    private static boolean uses(JobRecord job, DeviceResource device) {
+        return job.job().pairs().stream()
+                .flatMap(pair -> Stream.of(pair.input(), pair.output()))
+                .anyMatch(identifier -> identifier.endpoint().equals(device.storage()));
     }
 
     private static boolean isAt(String location, DeviceResource device) {
@@ -417,9 +413,7 @@ public final class StorageFailoverManager {
             StorageTarget storage = rpcClients.storage(endpoint);
             StorageSession session = storage.openReplicationSession(QUERY_JOB_ID);
             try {
-                for (int from = 0; from < ids.size(); from += BATCH_SIZE) {
-                    List<ChunkId> batch =
-                            ids.subList(from, Math.min(ids.size(), from + BATCH_SIZE));
+                for (List<ChunkId> batch : Lists.partition(ids, BATCH_SIZE)) {
                     BitSet answer = storage.missing(session, batch);
                     answer.stream().forEach(i -> missing.add(batch.get(i)));
                 }
@@ -457,13 +451,7 @@ public final class StorageFailoverManager {
     }
 
     private ApiException refused(String reason, String advice) {
-        return new ApiException(
-                ApiException.Kind.REFUSED,
-                "Refused: " + reason,
-                advice,
-                stateStore.state().epoch().toString(),
-                null,
-                null);
+        return ApiErrors.refusedIn(stateStore.state().epoch(), null, "Refused: " + reason, advice);
     }
 
     private static ApiException unavailable(String subject, RemoteException e) {

@@ -36,6 +36,7 @@ import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.Collection;
 import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -147,19 +148,17 @@ public final class StoreGcClients {
 
     /** Returns the distinct stores of all devices at both sites. */
     public static List<Store> stores(StateQueries queries) {
-        List<Store> stores = new ArrayList<>();
+        Map<Endpoint, Store> stores = new LinkedHashMap<>();
         for (DeviceResource device : queries.devices()) {
             for (Site site : List.of(Site.LOCAL, Site.DR)) {
-                queries.addressAt(device.storage(), site).stream()
-                        .flatMap(name ->
-                                PoolQueries.stores(queries.state(), name).stream()
-                                        .map(e -> new Store(device, site, e, name)))
-                        .filter(s ->
-                                stores.stream().noneMatch(o -> o.endpoint().equals(s.endpoint())))
-                        .forEach(stores::add);
+                for (Endpoint name : queries.addressAt(device.storage(), site).stream().toList()) {
+                    for (Endpoint at : PoolQueries.stores(queries.state(), name)) {
+                        stores.putIfAbsent(at, new Store(device, site, at, name));
+                    }
+                }
             }
         }
-        return stores;
+        return List.copyOf(stores.values());
     }
 
     /** Queries the stores in parallel. {@code ids} are the PIECE frames to look for. */
@@ -257,17 +256,16 @@ public final class StoreGcClients {
             firstSeenMicros
                     .keySet()
                     .removeIf(at -> at.store().equals(store) && !jobs.contains(at.job()));
-            return jobs.stream()
-                    .filter(id ->
-                            state.job(id)
-                                    .map(job -> hasEndedFor(job, nowMicros, SESSION_GRACE))
-                                    .orElseGet(() ->
-                                            nowMicros
-                                                            - firstSeenMicros.computeIfAbsent(
-                                                                    new JobAtStore(store, id),
-                                                                    _ -> nowMicros)
-                                                    > Micros.of(SESSION_GRACE)))
-                    .toList();
+            return jobs.stream().filter(id -> isStale(state, store, id, nowMicros)).toList();
+        }
+
+        private boolean isStale(ClusterState state, Endpoint store, UUID id, long nowMicros) {
+            Optional<JobRecord> job = state.job(id);
+            if (job.isPresent()) {
+                return hasEndedFor(job.get(), nowMicros, SESSION_GRACE);
+            }
+            long since = firstSeenMicros.computeIfAbsent(new JobAtStore(store, id), _ -> nowMicros);
+            return nowMicros - since > Micros.of(SESSION_GRACE);
         }
     }
 
@@ -428,16 +426,16 @@ public final class StoreGcClients {
             }
             return done.get();
         } catch (RemoteException e) {
-            return switch (e) {
-                case RemoteException.Refused refused -> {
-                    stateStore.onRefusal("storage " + store.endpoint(), refused);
-                    yield unsuccessfulRun(run, "REFUSED", String.valueOf(e.getMessage()));
-                }
-                case RemoteException.Unavailable _ ->
-                        unsuccessfulRun(run, "FAILED", String.valueOf(e.getMessage()));
-                case RemoteException.Unknown _ ->
-                        unsuccessfulRun(run, "UNKNOWN", String.valueOf(e.getMessage()));
-            };
+            if (e instanceof RemoteException.Refused refused) {
+                stateStore.onRefusal("storage " + store.endpoint(), refused);
+            }
+            String outcome =
+                    switch (e) {
+                        case RemoteException.Refused _ -> "REFUSED";
+                        case RemoteException.Unavailable _ -> "FAILED";
+                        case RemoteException.Unknown _ -> "UNKNOWN";
+                    };
+            return unsuccessfulRun(run, outcome, String.valueOf(e.getMessage()));
         }
     }
 

@@ -5,7 +5,6 @@ import io.holdfast.chunk.ChunkId;
 import io.holdfast.chunk.FrameRepairer;
 import io.holdfast.chunk.folder.FolderChunkStore;
 import io.holdfast.chunk.gc.StoreVerifier;
-import io.holdfast.node.state.NodeRpcClients;
 import io.holdfast.node.state.PoolQueries;
 import io.holdfast.node.state.RaftClusterStateStore;
 import io.holdfast.node.state.StateQueries;
@@ -18,7 +17,6 @@ import io.holdfast.replication.state.ExpiredPiece;
 import io.holdfast.replication.state.JobRecord;
 import io.holdfast.replication.state.ReplicationWaitRules;
 import io.holdfast.standard.Endpoint;
-import io.holdfast.standard.Identifier;
 import io.holdfast.standard.Site;
 import java.nio.file.Path;
 import java.time.InstantSource;
@@ -235,8 +233,7 @@ public final class StoreRepairService implements AutoCloseable {
                             && !job.isExpired()
                             && !lost.contains(job.id())
                             && job.row()
-                                    .map(row -> Identifier.parse(row.location()))
-                                    .flatMap(at -> NodeRpcClients.storageAt(queries, at, site))
+                                    .flatMap(row -> queries.storageAt(row, site))
                                     .filter(at -> name.equals(Optional.of(at)))
                                     .isPresent();
             if (here) {

@@ -33,7 +33,6 @@ import io.holdfast.standard.CatalogRecord;
 import io.holdfast.standard.DeviceResource;
 import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.Epoch;
-import io.holdfast.standard.Identifier;
 import io.holdfast.standard.Mbr;
 import io.holdfast.standard.Micros;
 import io.holdfast.standard.PoolMap;
@@ -316,9 +315,7 @@ public final class StoreReplicationService implements AutoCloseable {
         return state.awaitedPieces().stream()
                 .filter(job ->
                         job.row()
-                                .map(row -> Identifier.parse(row.location()))
-                                .flatMap(
-                                        location -> NodeRpcClients.storageAt(queries, location, at))
+                                .flatMap(row -> queries.storageAt(row, at))
                                 .filter(storage::equals)
                                 .isPresent())
                 .flatMap(job -> job.pieceHeader().stream())
@@ -428,11 +425,8 @@ public final class StoreReplicationService implements AutoCloseable {
         String node = NodeRpcClients.nodeAt(mbr.get(), storage);
         return peerMonitor.all().stream()
                 .filter(seen -> seen.reachable() && seen.node().id().equals(node))
-                .flatMap(seen ->
-                        seen
-                                .description()
-                                .flatMap(description -> description.shipping().flow())
-                                .stream())
+                .flatMap(seen -> seen.description().stream())
+                .flatMap(description -> description.shipping().flow().stream())
                 .findFirst();
     }
 
@@ -443,11 +437,8 @@ public final class StoreReplicationService implements AutoCloseable {
                 .filter(seen ->
                         seen.lastSeenMicros() > since
                                 && mbr.get().allNodes(site).contains(seen.node()))
-                .flatMap(seen ->
-                        seen
-                                .description()
-                                .flatMap(description -> description.shipping().flow())
-                                .stream())
+                .flatMap(seen -> seen.description().stream())
+                .flatMap(description -> description.shipping().flow().stream())
                 .toList();
     }
 

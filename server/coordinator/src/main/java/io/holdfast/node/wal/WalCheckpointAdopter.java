@@ -40,7 +40,7 @@ final class WalCheckpointAdopter {
 
     /** Adopts an interrupted job's last checkpoint from the active site's store. Idempotent. */
     void adoptInterrupted(StateQueries queries, JobRecord job) throws IOException {
-        Endpoint storage = queries.toPhysical(JobPlanner.location(job.job())).endpoint();
+        Endpoint storage = queries.toPhysical(JobPlanner.output(job)).endpoint();
         Search search =
                 new Search(
                         Set.of(job.id()),

@@ -1,6 +1,7 @@
 package io.holdfast.node.wal;
 
 import io.holdfast.node.jobs.JobMachine;
+import io.holdfast.node.jobs.JobPlanner;
 import io.holdfast.node.jobs.NamedSourcePlanner;
 import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.DivergenceReport;
@@ -68,7 +69,7 @@ record WalJobRules(
                 state.jobsOf(client).stream()
                         .filter(JobRecord::isLiveBackup)
                         .filter(job ->
-                                Source.allOf(job.job().pairs().getFirst().input())
+                                Source.allOf(JobPlanner.input(job))
                                         .contains(Source.parse(WalSource.baseOf(source))))
                         .toList(),
                 WalSource.baseOf(source));
@@ -169,7 +170,7 @@ record WalJobRules(
     }
 
     static String sourceOf(JobRecord job) {
-        return Source.place(job.job().pairs().getFirst().input());
+        return Source.place(JobPlanner.input(job));
     }
 
     Optional<JobRecord> openJob() {

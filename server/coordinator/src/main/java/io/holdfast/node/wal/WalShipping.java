@@ -8,7 +8,6 @@ import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.ClientView;
 import io.holdfast.node.api.Moment;
 import io.holdfast.node.api.Requests;
-import io.holdfast.node.api.StatusView.Need;
 import io.holdfast.node.health.HealthChecks.Fact;
 import io.holdfast.node.jobs.DedupDomainMoveSender;
 import io.holdfast.node.jobs.JobMachine;
@@ -121,7 +120,7 @@ public final class WalShipping {
     }
 
     private void round(Runnable keepAwake, Consumer<Requests.Backup> startBackup) {
-        StateQueries queries = StateQueries.of(stateStore.state());
+        StateQueries queries = stateStore.queries();
         ClusterState state = queries.state();
         Set<UUID> newest = new HashSet<>();
         for (JobRecord job : state.openJobs()) {
@@ -183,16 +182,16 @@ public final class WalShipping {
                 Instant.ofEpochSecond(Math.min(reported.getCoveredSecond(), 1L << 36)),
                 clock.instant());
         List<ChunkId> pending = known.pending();
-        Endpoint storage = job.job().pairs().getFirst().output().endpoint();
+        Endpoint storage = JobPlanner.output(job).endpoint();
         if (!domainsByJob.containsKey(job.id())) {
             rpcClients
                     .findPiece(
-                            queries.toPhysical(JobPlanner.location(job.job())).endpoint(),
+                            queries.toPhysical(JobPlanner.output(job)).endpoint(),
                             WireCodec.chunkId(reported.getCheckpoint()))
                     .ifPresent(piece -> domainsByJob.put(job.id(), piece.header().domain()));
         }
         Optional<Endpoint> other =
-                queries.addressAt(storage, queries.state().epoch().site().peer())
+                queries.addressAt(storage, queries.activeSite().peer())
                         .filter(there ->
                                 !queries.currentAddress(storage).equals(Optional.of(there)));
         // The other site adopts a checkpoint only of a job that it knows.
@@ -226,7 +225,7 @@ public final class WalShipping {
     }
 
     private static Site addressedMachine(StateQueries queries, Client client) {
-        return MachinesInService.addressedMachine(client.view(), queries.state().epoch().site());
+        return MachinesInService.addressedMachine(client.view(), queries.activeSite());
     }
 
     private static boolean allowsAutomaticBase(
@@ -343,11 +342,11 @@ public final class WalShipping {
                 && rules.isBaseDue(clock.instant())) {
             LOG.info(
                     "Client {} gets a base backup, since {} cannot be continued",
-                    client.view().name(),
+                    client.name(),
                     source);
             startBackup.accept(
                     new Requests.Backup(
-                            client.view().name(), WalSource.baseOf(source), "full", null, false));
+                            client.name(), WalSource.baseOf(source), "full", null, false));
         } else if (!(needsBase && rules.isBaseRunning())
                 && rules.isDue(state.epoch(), clock.instant())) {
             Job job = plan(queries, client, source);
@@ -364,7 +363,7 @@ public final class WalShipping {
 
     /** Adds the WAL shipping status to a client's view. */
     public ClientView withWalStatus(ClientView view) {
-        StateQueries queries = StateQueries.of(stateStore.state());
+        StateQueries queries = stateStore.queries();
         List<ClientView.Wal> all =
                 queries.client(view.id()).stream()
                         .flatMap(client ->
@@ -386,7 +385,7 @@ public final class WalShipping {
         Optional<WalProgress> live = rules.openJob().map(job -> progressByJob.get(job.id()));
         Double stored = lagSeconds(live, WalProgress::storedUntil, all.coveredUntil(false));
         Optional<String> problem =
-                queries.noBackupReason(client, queries.state().epoch().site())
+                queries.noBackupReason(client, queries.activeSite())
                         .or(() ->
                                 live.isEmpty()
                                         ? blockingReason(queries, client, rules)
@@ -408,14 +407,9 @@ public final class WalShipping {
                         .anyMatch(machine ->
                                 jobToAdopt(rules.forMachine(machine, client.view())).isPresent())
                 || recentReturns(state).stream()
-                        .anyMatch(report ->
-                                !List.of()
-                                        .equals(
-                                                awaitedCheckpoints.get(
-                                                        new Return(
-                                                                report.lineage(),
-                                                                report.lastIndex(),
-                                                                client.id()))));
+                        .map(report ->
+                                new Return(report.lineage(), report.lastIndex(), client.id()))
+                        .anyMatch(key -> !List.of().equals(awaitedCheckpoints.get(key)));
     }
 
     private Optional<String> blockingReason(
@@ -443,7 +437,7 @@ public final class WalShipping {
         } else {
             next =
                     ". The newest one is of the client's other machine. Once this one has the right data: holdfast backup "
-                            + client.view().name();
+                            + client.name();
         }
         String why =
                 rules.jobs().stream().limit(1).anyMatch(job -> hasOldKeys(queries, job))
@@ -470,25 +464,26 @@ public final class WalShipping {
         if (!isLeader.getAsBoolean() || clock.instant().minusSeconds(15).isBefore(leaderSince)) {
             return Stream.empty();
         }
-        StateQueries queries = StateQueries.of(stateStore.state());
-        return queries.clients().stream()
-                .flatMap(client ->
-                        client.view().walSources().stream()
-                                .map(source -> view(queries, client, source))
-                                .filter(wal -> wal.problem() != null)
-                                .filter(wal ->
-                                        wal.storedSeconds() == null
-                                                || wal.storedSeconds() > MAX_LAG.toSeconds())
-                                .map(wal -> stoppedFact(client.view().name(), wal)));
+        StateQueries queries = stateStore.queries();
+        List<Fact> facts = new ArrayList<>();
+        for (Client client : queries.clients()) {
+            for (String source : client.view().walSources()) {
+                ClientView.Wal wal = view(queries, client, source);
+                Double lag = wal.storedSeconds();
+                if (wal.problem() != null && (lag == null || lag > MAX_LAG.toSeconds())) {
+                    facts.add(stoppedFact(client.name(), wal));
+                }
+            }
+        }
+        return facts.stream();
     }
 
     private static Fact stoppedFact(String client, ClientView.Wal wal) {
-        return new Fact.Stated(
-                new Need(
-                        "wal-stopped",
-                        "client " + client,
-                        "The WAL of %s on client %s is not being shipped, and a slot keeps it on the database's disk up to max_slot_wal_keep_size: %s"
-                                .formatted(wal.source(), client, wal.problem()),
-                        "holdfast jobs --client " + client));
+        return Fact.stated(
+                "wal-stopped",
+                "client " + client,
+                "The WAL of %s on client %s is not being shipped, and a slot keeps it on the database's disk up to max_slot_wal_keep_size: %s"
+                        .formatted(wal.source(), client, wal.problem()),
+                "holdfast jobs --client " + client);
     }
 }

@@ -28,7 +28,6 @@ import io.holdfast.standard.Micros;
 import io.holdfast.standard.Resource;
 import io.holdfast.standard.Site;
 import io.holdfast.standard.TimeSpan;
-import io.holdfast.standard.Uuid7;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -37,6 +36,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.UUID;
 import java.util.function.Function;
@@ -75,7 +75,7 @@ public final class BackupFreshness {
             long goodMicros = newestGoodMicros(state, client.id(), now).orElse(0L);
             JobRecord last = newestFinishedBackup(state, client, now).orElse(null);
             if (client.view().roaming()) {
-                long since = Math.max(goodMicros, addedMicros(client.id()));
+                long since = Math.max(goodMicros, BackupStartTimes.addedMicros(client.id()));
                 if (Micros.of(now) - since > Micros.of(client.view().awayLimit())) {
                     facts.add(
                             ClientHealthChecks.roamingTooLong(
@@ -84,43 +84,36 @@ public final class BackupFreshness {
                 started = Optional.empty();
             }
             if (suspended && started.filter(due -> Micros.of(due) > goodMicros).isPresent()) {
-                facts.add(new Fact.Suspended(client.view().name(), goodMicros, active));
+                facts.add(new Fact.Suspended(client.name(), goodMicros, active));
             } else if (started.filter(due -> Micros.of(due) > goodMicros).isPresent()) {
                 facts.add(scheduledBackupFact(state, client, goodMicros, started.get(), open));
             } else if (last != null && !last.isGoodBackup() && last.openedMicros() > goodMicros) {
                 facts.add(
                         new Fact.NotGood(
-                                client.view().name(),
-                                goodMicros,
-                                last.openedMicros(),
-                                toRun(last)));
+                                client.name(), goodMicros, last.openedMicros(), toRun(last)));
             } else if (last != null && unreadableCount(last) > 0) {
                 facts.add(
                         ClientHealthChecks.unreadableFiles(
-                                client.view().name(),
+                                client.name(),
                                 unreadableCount(last),
                                 last.openedMicros(),
                                 last.id().toString()));
             } else if (last != null
                     && last.state() == JobState.COMPLETE_WITH_WARNINGS
                     && last.totals().files() == 0) {
-                facts.add(
-                        ClientHealthChecks.emptyBackup(client.view().name(), last.id().toString()));
+                facts.add(ClientHealthChecks.emptyBackup(client.name(), last.id().toString()));
             }
             if (last != null
                     && last.row()
                             .filter(r -> r.optional().containsKey(JobRecord.AFTER_FAILED_KEY))
                             .isPresent()) {
-                facts.add(
-                        ClientHealthChecks.postHookFailed(
-                                client.view().name(), last.id().toString()));
+                facts.add(ClientHealthChecks.postHookFailed(client.name(), last.id().toString()));
             }
         }
         for (Client client : queries.clients()) {
             state.lastGoodBackupMicros(client.id())
                     .filter(at -> Moment.isToCome(at, Micros.of(now)))
-                    .ifPresent(at ->
-                            facts.add(ClientHealthChecks.futureBackup(client.view().name(), at)));
+                    .ifPresent(at -> facts.add(ClientHealthChecks.futureBackup(client.name(), at)));
         }
         Map<UUID, RpoCompliance> rpoByClient = RpoCompliance.byClient(queries, Micros.of(now));
         for (Client client : queries.clients()) {
@@ -133,7 +126,7 @@ public final class BackupFreshness {
                             || rpo.isTooSlow())) {
                 facts.add(
                         new Fact.Rpo(
-                                client.view().name(),
+                                client.name(),
                                 client.view().group(),
                                 rpo.target(),
                                 Micros.of(now) - rpo.lastGreenMicros(),
@@ -148,7 +141,7 @@ public final class BackupFreshness {
                 RtoCompliance.Measured measured = rto.measured().orElseThrow();
                 facts.add(
                         ClientHealthChecks.rtoMissed(
-                                client.view().name(),
+                                client.name(),
                                 client.view().group(),
                                 rto.target(),
                                 measured.duration(),
@@ -159,7 +152,7 @@ public final class BackupFreshness {
         for (Client client : queries.clients()) {
             Long began = stranded.get(client.id());
             if (began != null) {
-                facts.add(ClientHealthChecks.strandedBackup(client.view().name(), began));
+                facts.add(ClientHealthChecks.strandedBackup(client.name(), began));
             }
         }
         return facts;
@@ -235,8 +228,7 @@ public final class BackupFreshness {
                     && (job.state().isComplete() || job.state() == JobState.FAILED)
                     && !(JobMachine.isOnOtherMachine(job)
                             && MachineHealthChecks.unconfirmedSources(state, client).isEmpty())
-                    && JobPlanner.coversAllSources(
-                            job.job().pairs().getFirst().input(), client.view())) {
+                    && JobPlanner.coversAllSources(JobPlanner.input(job), client.view())) {
                 return Optional.of(job);
             }
         }
@@ -252,7 +244,7 @@ public final class BackupFreshness {
                                 .filter(job -> job.state() == JobState.COMPLETE_WITH_WARNINGS)
                                 .map(job ->
                                         ClientHealthChecks.backupWithWarnings(
-                                                client.view().name(), toRun(job)))
+                                                client.name(), toRun(job)))
                                 .stream())
                 .toList();
     }
@@ -271,7 +263,7 @@ public final class BackupFreshness {
     private static Fact scheduledBackupFact(
             ClusterState state, Client client, long goodMicros, Instant due, Map<UUID, Long> open) {
         return new Fact.Backup(
-                client.view().name(),
+                client.name(),
                 goodMicros,
                 Micros.of(due),
                 state.job(ScheduledJobIds.jobId(client.id(), due.toEpochMilli()))
@@ -281,13 +273,15 @@ public final class BackupFreshness {
 
     /** Returns, by name, the seconds since each client's newest good backup began, or since it was added. Omits retired clients. */
     public static Map<String, Double> backupAgeSeconds(StateQueries queries, Instant now) {
-        Map<String, Double> ages = new java.util.TreeMap<>();
+        Map<String, Double> ages = new TreeMap<>();
         Function<UUID, Optional<Long>> restorable = newestRestorableMicros(queries.state(), now);
         for (Client client : queries.clients()) {
             if (!client.view().retired()) {
                 long since =
-                        restorable.apply(client.id()).orElseGet(() -> addedMicros(client.id()));
-                ages.put(client.view().name(), Math.max(0, (Micros.of(now) - since) / 1e6));
+                        restorable
+                                .apply(client.id())
+                                .orElseGet(() -> BackupStartTimes.addedMicros(client.id()));
+                ages.put(client.name(), Math.max(0, (Micros.of(now) - since) / 1e6));
             }
         }
         return ages;
@@ -297,9 +291,9 @@ public final class BackupFreshness {
     public static Set<String> scheduledClientNames(StateQueries queries) {
         return queries.clients().stream()
                 .filter(c ->
-                        queries.noBackupReason(c, queries.state().epoch().site()).isEmpty()
+                        queries.noBackupReason(c, queries.activeSite()).isEmpty()
                                 && JobScheduler.backupScheduleOf(queries, c).isPresent())
-                .map(c -> c.view().name())
+                .map(c -> c.name())
                 .collect(Collectors.toCollection(TreeSet::new));
     }
 
@@ -371,7 +365,7 @@ public final class BackupFreshness {
             Optional<RtoCompliance> rto,
             boolean revoked,
             Instant now) {
-        Optional<String> unbacked = queries.noBackupReason(client, queries.state().epoch().site());
+        Optional<String> unbacked = queries.noBackupReason(client, queries.activeSite());
         Optional<Moment> next =
                 nextStart
                         .filter(_ -> unbacked.isEmpty())
@@ -382,7 +376,7 @@ public final class BackupFreshness {
         String idle = unbacked.orElse("its group has no backup schedule");
         return new ClientView(
                 client.id(),
-                client.view().name(),
+                client.name(),
                 lastMicros.map(Moment::of).orElse(null),
                 next.orElse(null),
                 next.isPresent() ? null : idle,
@@ -403,11 +397,6 @@ public final class BackupFreshness {
         }
     }
 
-    /** Returns when a client was added, from the timestamp in its id; 0 if the id has none. */
-    public static long addedMicros(UUID client) {
-        return client.version() == 7 ? Uuid7.epochMillis(client) * 1000 : 0;
-    }
-
     /** Since when a client has had its present schedule, in epoch microseconds. No earlier start of that schedule was due. */
     public static long scheduledSinceMicros(StateQueries queries, Client client) {
         ClusterState state = queries.state();
@@ -417,6 +406,6 @@ public final class BackupFreshness {
                         state.resource(Resource.Type.SCHEDULE, queries.group(client).schedule()))
                 .flatMap(Optional::stream)
                 .mapToLong(r -> state.rescheduledMicros(r.resource().id()))
-                .reduce(addedMicros(client.id()), Math::max);
+                .reduce(BackupStartTimes.addedMicros(client.id()), Math::max);
     }
 }

@@ -18,7 +18,7 @@ public final class BackupMarkHealthChecks {
         for (BackupMarks marks : BackupMarks.all(queries.state()).toList()) {
             Optional<StateQueries.Client> client = queries.client(marks.client());
             if (client.isPresent() && !marks.unresolved().isEmpty()) {
-                facts.add(markedBackup(client.get().view().name(), marks.unresolved().getFirst()));
+                facts.add(markedBackup(client.get().name(), marks.unresolved().getFirst()));
             }
         }
         return facts;

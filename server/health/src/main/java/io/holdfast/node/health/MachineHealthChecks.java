@@ -39,7 +39,7 @@ public final class MachineHealthChecks {
                                 !client.view().retired()
                                         && !unconfirmedSources(state, client).isEmpty()
                                         && check(state, client).isEmpty())
-                        .map(client -> client.view().name())
+                        .map(client -> client.name())
                         .toList();
         return names.isEmpty()
                 ? Optional.empty()
@@ -69,7 +69,7 @@ public final class MachineHealthChecks {
         if (sources.isEmpty()) {
             return Optional.empty();
         }
-        String name = client.view().name();
+        String name = client.name();
         return state.jobsOf(client.id()).stream()
                 .filter(job ->
                         job.epoch().equals(state.epoch())

@@ -77,7 +77,7 @@ public final class ApiViewFactory {
             long nowMicros) {
         String clientName =
                 queries.client(job.client())
-                        .map(c -> c.view().name())
+                        .map(c -> c.name())
                         .or(() -> job.row().map(CatalogRecord::clientName))
                         .orElse(job.client().toString());
         boolean backup = job.isBackup();
@@ -273,8 +273,8 @@ public final class ApiViewFactory {
         List<SuspendedView> result = new ArrayList<>();
         for (StateQueries.Client client : queries.clients()) {
             queries.noBackupReason(client, active)
-                    .ifPresent(why ->
-                            result.add(new SuspendedView(client.id(), client.view().name(), why)));
+                    .ifPresent(
+                            why -> result.add(new SuspendedView(client.id(), client.name(), why)));
         }
         return result;
     }
@@ -283,13 +283,17 @@ public final class ApiViewFactory {
     public static List<String> backedUpClients(StateQueries queries, Site active) {
         return queries.clients().stream()
                 .filter(c -> queries.noBackupReason(c, active).isEmpty())
-                .map(c -> c.view().name())
+                .map(c -> c.name())
                 .toList();
     }
 
     /** Every distinct identifier in use, logical and as it is dialled now. */
     public static List<IdentifierView> resolvedIdentifiers(StateQueries queries) {
-        return identifiersInUse(queries).stream().map(queries::view).toList();
+        return queries.clients().stream()
+                .flatMap(client -> identifiers(queries, client).stream())
+                .distinct()
+                .map(queries::view)
+                .toList();
     }
 
     /** The identifiers in use, catalogs' among them, that cannot be dialled while a site is active. */
@@ -329,12 +333,6 @@ public final class ApiViewFactory {
                 .toList();
     }
 
-    private static Set<String> identifiersInUse(StateQueries queries) {
-        Set<String> seen = new LinkedHashSet<>();
-        queries.clients().forEach(c -> seen.addAll(identifiers(queries, c)));
-        return seen;
-    }
-
     /** The logical identifiers of a client's backups: its source, and where its pieces go. */
     public static List<String> identifiers(StateQueries queries, StateQueries.Client client) {
         return Stream.concat(Stream.of(source(client)), output(queries, client).stream()).toList();
@@ -347,15 +345,12 @@ public final class ApiViewFactory {
 
     private static Optional<String> output(StateQueries queries, StateQueries.Client client) {
         try {
-            return Optional.of(
-                    JobPlanner.backup(queries, client, "/", new UUID(0, 0), new UUID(0, 0))
-                            .pairs()
-                            .getFirst()
-                            .output()
-                            .toString()
-                            .replace(",piece:" + new UUID(0, 0), ""));
+            UUID none = new UUID(0, 0);
+            Identifier output =
+                    JobPlanner.location(JobPlanner.backup(queries, client, "/", none, none));
+            return Optional.of(output.toString().replace(",piece:" + none, ""));
         } catch (ApiException e) {
-            LOG.debug("client {} has no output to show: {}", client.view().name(), e.getMessage());
+            LOG.debug("client {} has no output to show: {}", client.name(), e.getMessage());
             return Optional.empty();
         }
     }
@@ -481,7 +476,7 @@ public final class ApiViewFactory {
         return new LossLedgerView.Entry(
                 job.id(),
                 job.client(),
-                clientNameOf(state, job),
+                clientName(state, job.client()),
                 JobPlanner.pieceOf(job.job()).orElse(null),
                 open ? "OPEN" : "UNPROTECTED",
                 Moment.of(job.openedMicros()),
@@ -497,7 +492,7 @@ public final class ApiViewFactory {
         return new LossLedgerView.Entry(
                 job.id(),
                 job.client(),
-                clientNameOf(state, job),
+                clientName(state, job.client()),
                 JobPlanner.pieceOf(job.job()).orElse(null),
                 "UNSEEN",
                 Moment.of(job.openedMicros()),
@@ -532,15 +527,8 @@ public final class ApiViewFactory {
                 });
     }
 
-    private static String clientNameOf(ClusterState state, JobRecord job) {
-        return clientName(state, job.client());
-    }
-
     /** A client's name; its id when it is gone. */
     public static String clientName(ClusterState state, UUID client) {
-        return StateQueries.of(state)
-                .client(client)
-                .map(c -> c.view().name())
-                .orElse(client.toString());
+        return StateQueries.of(state).clientName(client);
     }
 }

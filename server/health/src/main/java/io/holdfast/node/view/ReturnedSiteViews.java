@@ -1,6 +1,6 @@
 package io.holdfast.node.view;
 
-import io.holdfast.node.api.ApiException;
+import io.holdfast.node.state.ApiErrors;
 import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.DivergenceReport;
 import io.holdfast.replication.state.EpochRecord;
@@ -45,13 +45,11 @@ public final class ReturnedSiteViews {
                 .filter(DivergenceReport::isOpen)
                 .findFirst()
                 .ifPresent(report -> {
-                    throw new ApiException(
-                            ApiException.Kind.REFUSED,
-                            ClusterState.unsignedReportMessage(report),
-                            "See: holdfast reconcile; then: holdfast reconcile sign",
-                            state.epoch().toString(),
+                    throw ApiErrors.refusedIn(
+                            state.epoch(),
                             role,
-                            null);
+                            ClusterState.unsignedReportMessage(report),
+                            "See: holdfast reconcile; then: holdfast reconcile sign");
                 });
     }
 }

@@ -213,7 +213,7 @@ public final class HistoryService implements HistoryApi {
     }
 
     private Site nearestSite(StateQueries queries) {
-        return site == Site.WITNESS ? queries.state().epoch().site() : site;
+        return site == Site.WITNESS ? queries.activeSite() : site;
     }
 
     private interface Query<T> {

@@ -95,7 +95,7 @@ public final class HistoryWriter {
                         || Duration.between(lastCheck, now).abs().compareTo(CHECK_INTERVAL) >= 0;
         if (isCheckDue) {
             lastCheck = now;
-            List<Endpoint> all = databases(queries, queries.state().epoch().site());
+            List<Endpoint> all = databases(queries, queries.activeSite());
 
             inSyncDatabases.keySet().retainAll(all);
             all.forEach(at -> ensureInSync(at, now));

@@ -225,7 +225,7 @@ public final class JobQueries {
     }
 
     private static String source(JobRecord job) {
-        return Source.place(job.job().pairs().getFirst().input());
+        return Source.place(JobPlanner.input(job));
     }
 
     /** How many jobs of its client and kind have failed in a row, up to this one. */

@@ -169,7 +169,7 @@ public final class PortalJobFeed implements FeedApi {
         List<Run> runs = new ArrayList<>();
         boolean more = false;
         boolean silent = false;
-        for (Endpoint at : HistoryWriter.databases(queries, queries.state().epoch().site())) {
+        for (Endpoint at : HistoryWriter.databases(queries, queries.activeSite())) {
             try {
                 BackupHistoryStore database = catalogs.apply(at);
                 String name = sealingKey.keyedHash("database " + database.incarnation());

@@ -1,5 +1,7 @@
 package io.holdfast.node.grouprestore;
 
+import static com.google.common.base.Preconditions.checkArgument;
+
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.holdfast.agent.orders.GroupRestoreOrderCrypto;
@@ -25,6 +27,7 @@ import io.holdfast.standard.TimeSpan;
 import io.holdfast.transport.tls.PeerIdentity;
 import io.holdfast.transport.wire.WireCodec;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.Base64;
 import java.util.Collections;
 import java.util.HashMap;
@@ -77,15 +80,16 @@ public final class GroupRestorePlanner {
             Instant now)
             throws InvalidProtocolBufferException {
         List<TagRule> rules = plan.rules().stream().map(GroupRule::checked).toList();
-        require(plan.id().version() == 7, "its id is not a UUID of version 7");
-        require(plan.pieces().size() <= TagRule.MOST_REFERENCES, "it has too many references");
-        require(
+        checkArgument(plan.id().version() == 7, "its id is not a UUID of version 7");
+        checkArgument(
+                plan.pieces().size() <= TagRule.MOST_REFERENCES, "it has too many references");
+        checkArgument(
                 !rules.isEmpty() && rules.size() <= TagRule.MOST,
                 "it has " + rules.size() + " rules");
-        require(
+        checkArgument(
                 rules.stream().allMatch(rule -> rule.reference() < plan.pieces().size()),
                 "a rule names no reference");
-        require(
+        checkArgument(
                 plan.retrySeconds() >= 0
                         && plan.retrySeconds() <= GroupRestoreOrderCrypto.ORDER_TTL.toSeconds(),
                 "devices can be tried again for at most "
@@ -100,12 +104,12 @@ public final class GroupRestorePlanner {
             GroupRestoreOrderCrypto.Terms signed =
                     GroupRestoreOrderCrypto.parseUnverified(
                             GroupOrder.parseFrom(Base64.getDecoder().decode(order)));
-            require(
+            checkArgument(
                     signed.job().equals(plan.id())
                             && signed.rules().equals(rules)
                             && rootsMatch(signed, pieces),
                     "it does not match the signed request");
-            require(
+            checkArgument(
                     signed.expiry().isAfter(now),
                     "the signed request has expired; is your clock right?");
             expiry = Collections.min(List.of(expiry, signed.expiry()));
@@ -136,12 +140,6 @@ public final class GroupRestorePlanner {
                         IntStream.range(0, job.pageCount())
                                 .mapToObj(page -> job.writePageCommand(page, devices)))
                 .toList();
-    }
-
-    private static void require(boolean condition, String message) {
-        if (!condition) {
-            throw new IllegalArgumentException(message);
-        }
     }
 
     private static void requireBelowJobLimit(ClusterState state, UUID id) {
@@ -193,23 +191,15 @@ public final class GroupRestorePlanner {
 
     private static List<Attester> attesters(
             StateQueries queries, List<CatalogRecord> pieces, String operator) {
-        return Stream.concat(
-                        pieces.stream()
-                                .map(row ->
-                                        Attester.of(
-                                                PeerIdentity.AGENT + "/" + row.client(),
-                                                "Reference device "
-                                                        + queries.client(row.client())
-                                                                .orElseThrow()
-                                                                .view()
-                                                                .name(),
-                                                queries.state())),
-                        Stream.of(
-                                Attester.of(
-                                        PeerIdentity.OPERATOR + "/" + operator,
-                                        "Operator " + operator,
-                                        queries.state())))
-                .toList();
+        List<Attester> attesters = new ArrayList<>();
+        for (CatalogRecord row : pieces) {
+            String who = "Reference device " + queries.client(row.client()).orElseThrow().name();
+            attesters.add(
+                    Attester.of(PeerIdentity.AGENT + "/" + row.client(), who, queries.state()));
+        }
+        String subject = PeerIdentity.OPERATOR + "/" + operator;
+        attesters.add(Attester.of(subject, "Operator " + operator, queries.state()));
+        return List.copyOf(attesters);
     }
 
     /** Returns the group's clients except retired ones. Those that cannot be restored are listed as skipped, with the reason. */
@@ -218,7 +208,7 @@ public final class GroupRestorePlanner {
         for (String key : plan.keys()) {
             ByteString bytes = ByteString.copyFrom(Base64.getDecoder().decode(key));
             int count = (bytes.size() - ID_BYTES) / GroupRestoreOrderCrypto.PAD_BYTES;
-            require(
+            checkArgument(
                     count >= 1
                             && count <= GroupRestoreOrderCrypto.MAX_PADS
                             && bytes.size() == ID_BYTES + count * GroupRestoreOrderCrypto.PAD_BYTES,

@@ -12,6 +12,8 @@ import io.holdfast.node.api.GroupRestoreApi.GroupState;
 import io.holdfast.node.api.GroupRestoreApi.ReferenceBackup;
 import io.holdfast.node.api.Moment;
 import io.holdfast.node.client.ApiJson;
+import io.holdfast.node.state.StateQueries;
+import io.holdfast.node.state.StateResources;
 import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.StateCommand;
 import io.holdfast.replication.state.VersionedResource;
@@ -202,9 +204,10 @@ public record GroupRestoreRecord(UUID id, long version, Terms terms, Progress pr
     public StateCommand updateCommand(Progress next) {
         Terms kept = next.state.hasEnded() ? terms.withoutOrder() : terms;
         return new StateCommand.PutResource(
-                resource(
+                StateResources.plain(
                         id,
                         id.toString(),
+                        Resource.Type.GROUP_RESTORE,
                         Map.of(TERMS_KEY, ApiJson.print(kept), PROGRESS_KEY, ApiJson.print(next))),
                 version);
     }
@@ -214,17 +217,12 @@ public record GroupRestoreRecord(UUID id, long version, Terms terms, Progress pr
         return updateCommand(new Progress(next, progress.leaders, progress.endedMicros));
     }
 
-    private static Resource resource(UUID id, String name, Map<String, String> info) {
-        return new Resource(
-                id, "", "", name, Resource.Type.GROUP_RESTORE, info, Optional.empty(), Map.of());
-    }
-
     public int pageCount() {
         return Math.ceilDiv(terms.devices, DEVICES_PER_PAGE);
     }
 
     private UUID pageId(int page) {
-        return UUID.nameUUIDFromBytes((id + "/" + page).getBytes(StandardCharsets.UTF_8));
+        return StateQueries.idOf(id + "/" + page);
     }
 
     private Stream<Resource> storedPages(ClusterState state) {
@@ -257,7 +255,9 @@ public record GroupRestoreRecord(UUID id, long version, Terms terms, Progress pr
         }
         info.put(DEVICES_KEY, Base64.getEncoder().encodeToString(packed.toByteArray()));
         return new StateCommand.PutResource(
-                resource(pageId(page), id + "/" + page, info), StateCommand.ANY_VERSION);
+                StateResources.plain(
+                        pageId(page), id + "/" + page, Resource.Type.GROUP_RESTORE, info),
+                StateCommand.ANY_VERSION);
     }
 
     public List<Device> devices(ClusterState state) {

@@ -132,7 +132,7 @@ public final class GroupRestorer implements Runnable {
 
                     @Override
                     public SettingsPiece fetchPiece(UUID id) throws RemoteException {
-                        StateQueries queries = StateQueries.of(stateStore.state());
+                        StateQueries queries = stateStore.queries();
                         return DeviceSettingsJobRunner.fetch(
                                 rpcClients, queries, rpcClients.catalogRow(queries, id));
                     }

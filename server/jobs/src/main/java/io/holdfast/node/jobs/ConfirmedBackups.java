@@ -47,7 +47,7 @@ final class ConfirmedBackups {
      */
     static ConfirmedBackups read(StateQueries queries, NodeRpcClients rpcClients, UUID client) {
         MergedCatalogReader catalogs =
-                new MergedCatalogReader(rpcClients, queries, queries.state().epoch().site());
+                new MergedCatalogReader(rpcClients, queries, queries.activeSite());
         return new ConfirmedBackups(
                 queries.state(),
                 Stream.concat(

@@ -112,7 +112,7 @@ public final class DedupDomainMoveSender {
         }
         Site site =
                 ClientResource.of(client.orElseThrow()).drAddress().isPresent()
-                        ? queries.state().epoch().site()
+                        ? queries.activeSite()
                         : Site.LOCAL;
         Optional<ApiException> failure = failureOf(client.orElseThrow(), site, move.get(), reply);
         if (failure.isPresent()) {

@@ -186,7 +186,7 @@ public final class DeviceSettingsJobRunner {
     }
 
     private Outcome failWithAlarm(Client client, String message) {
-        alarms.raise("client " + client.view().name(), SecurityAlarmSink.FALSE_REPORT, message);
+        alarms.raise("client " + client.name(), SecurityAlarmSink.FALSE_REPORT, message);
         return Outcome.newBuilder().setState(Outcome.State.FAILED).setMessage(message).build();
     }
 
@@ -278,7 +278,7 @@ public final class DeviceSettingsJobRunner {
         Endpoint preferred = queries.toPhysicalForRead(input, row.piece()).endpoint();
         Optional<Endpoint> fallback =
                 Stream.of(Site.LOCAL, Site.DR)
-                        .flatMap(site -> NodeRpcClients.storageAt(queries, input, site).stream())
+                        .flatMap(site -> queries.addressAt(input.endpoint(), site).stream())
                         .filter(at -> !at.equals(preferred))
                         .findFirst();
         return fetch(

@@ -20,7 +20,6 @@ import io.holdfast.standard.Resource;
 import io.holdfast.standard.Site;
 import io.holdfast.transport.wire.RemoteException;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.BitSet;
@@ -140,7 +139,7 @@ public final class DrProtectionRecorder {
      * those made at the other site, and those of a revoked client, which a storage's failback does not wait for.
      */
     List<JobRecord> storedAtBothSites(StateQueries queries, List<JobRecord> waiting) {
-        Site active = queries.state().epoch().site();
+        Site active = queries.activeSite();
         ReplicationWaitRules awaited = new ReplicationWaitRules(queries.state());
         Predicate<JobRecord> isHere = job -> job.epoch().site() == active && awaited.isAwaited(job);
         List<JobRecord> there = storedAt(queries, waiting, active.peer());
@@ -152,7 +151,7 @@ public final class DrProtectionRecorder {
 
     /** Marks a piece that the stores have, if the catalogs list it. */
     private boolean markProtected(StateQueries queries, JobRecord job) {
-        Site active = queries.state().epoch().site();
+        Site active = queries.activeSite();
         try {
             if (!isInCatalog(queries, job, active.peer())
                     || job.epoch().site() != active && !isInCatalog(queries, job, active)
@@ -173,8 +172,7 @@ public final class DrProtectionRecorder {
                             + job.id();
             CommittedWrite written =
                     stateStore.submit(
-                            new StateCommand.ProtectedMark(job.id()),
-                            UUID.nameUUIDFromBytes(operation.getBytes(StandardCharsets.UTF_8)));
+                            new StateCommand.ProtectedMark(job.id()), StateQueries.idOf(operation));
             ackTracker.recordCommitted(job.id(), written.index());
             return true;
         } catch (RemoteException | ApiException e) {
@@ -236,8 +234,7 @@ public final class DrProtectionRecorder {
     private List<JobRecord> storedAt(StateQueries queries, List<JobRecord> jobs, Site site) {
         Map<Endpoint, List<JobRecord>> byStorage = new HashMap<>();
         for (JobRecord job : jobs) {
-            NodeRpcClients.storageAt(
-                            queries, Identifier.parse(job.row().orElseThrow().location()), site)
+            queries.storageAt(job.row().orElseThrow(), site)
                     .ifPresent(storage ->
                             byStorage.computeIfAbsent(storage, _ -> new ArrayList<>()).add(job));
         }

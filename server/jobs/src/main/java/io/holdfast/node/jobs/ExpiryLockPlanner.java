@@ -159,20 +159,17 @@ public final class ExpiryLockPlanner {
         } catch (ApiException e) {
             LOG.warn(
                     "The backup of client {} may be locked longer than needed: {}",
-                    client.view().name(),
+                    client.name(),
                     e.getMessage());
         }
-        String sources = String.join("\n", JobPlanner.listedSources(input));
+        String sources = String.join("\n", Source.several(input));
 
         Set<UUID> lost = state.lostPieces();
         return rows.values().stream()
                 .filter(row ->
                         row.optional().getOrDefault(CatalogRecord.SOURCES, "").equals(sources))
                 .filter(row -> !row.optional().containsKey(CatalogRecord.IMPORTED))
-                .filter(row ->
-                        StateQueries.parseUuid(row.optional().getOrDefault("job", ""))
-                                .filter(lost::contains)
-                                .isEmpty())
+                .filter(row -> StateQueries.jobIdOf(row).filter(lost::contains).isEmpty())
                 .map(row ->
                         new Earlier(
                                 Micros.toInstant(row.backupTimeMicros()),

@@ -130,6 +130,6 @@ public final class ImportPlanner {
     }
 
     private static Optional<String> param(JobRecord job, String key) {
-        return job.job().pairs().getFirst().input().param(key);
+        return JobPlanner.input(job).param(key);
     }
 }

@@ -99,10 +99,7 @@ public final class InPlaceRestores {
         return LateBackup.of(state, restore.client())
                 .filter(late ->
                         BackupFacts.of(late.row()).machine().orElse(Site.LOCAL)
-                                == JobMachine.siteOf(
-                                        restore,
-                                        JobPlanner.clientOf(StateQueries.of(state), restore)
-                                                .view()))
+                                == JobMachine.siteOf(restore, StateQueries.of(state)))
                 .filter(late ->
                         late.sources().stream().anyMatch(source -> replacesPartOf(restore, source)))
                 .findFirst()
@@ -115,7 +112,7 @@ public final class InPlaceRestores {
                 .anyMatch(written -> ClientResource.overlap(source, written))) {
             return true;
         }
-        Identifier output = JobPlanner.location(restore.job());
+        Identifier output = JobPlanner.output(restore);
         Overwrite overwrite = Overwrite.of(output);
         if (JobPlanner.isDryRun(restore.job())
                 || overwrite == Overwrite.NEVER
@@ -157,13 +154,12 @@ public final class InPlaceRestores {
 
     /** The folders that are excepted from {@link #sourcesConfirmedBy}. */
     static List<String> foldersLeftOutdatedBy(JobRecord restore) {
-        return JobPlanner.paramValues(restore.job().pairs().getFirst().input(), OUTDATED_PARAM);
+        return JobPlanner.paramValues(JobPlanner.input(restore), OUTDATED_PARAM);
     }
 
     /** Returns the sources that {@link #withConfirmedSources} added to a restore. */
     static Stream<String> sourcesConfirmedBy(JobRecord restore) {
-        return JobPlanner.paramValues(restore.job().pairs().getFirst().input(), CONFIRMS_PARAM)
-                .stream();
+        return JobPlanner.paramValues(JobPlanner.input(restore), CONFIRMS_PARAM).stream();
     }
 
     /**

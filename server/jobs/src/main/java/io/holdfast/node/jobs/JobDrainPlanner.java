@@ -10,7 +10,6 @@ import io.holdfast.replication.state.StateCommand;
 import io.holdfast.standard.Job;
 import io.holdfast.standard.Source;
 import io.holdfast.standard.Uuid7;
-import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -78,7 +77,7 @@ public final class JobDrainPlanner {
         if (job.isBackup()) {
             return by + "; what it had stored is kept";
         }
-        String target = Source.place(job.job().pairs().getFirst().output());
+        String target = Source.place(JobPlanner.output(job));
         if (Source.isNamed(target)) {
             return by + "; it will not resume. Start the restore to " + target + " again";
         }
@@ -145,10 +144,7 @@ public final class JobDrainPlanner {
     }
 
     private static UUID successorId(StateQueries queries, JobRecord job) {
-        UUID name =
-                UUID.nameUUIDFromBytes(
-                        ("successor/" + job.id() + "/" + queries.state().epoch())
-                                .getBytes(StandardCharsets.UTF_8));
+        UUID name = StateQueries.idOf("successor/" + job.id() + "/" + queries.state().epoch());
         return Uuid7.of(
                 job.endedMicros() / 1000,
                 name.getMostSignificantBits(),
@@ -159,10 +155,7 @@ public final class JobDrainPlanner {
     public static List<String> statusLines(StateQueries queries) {
         List<String> all = new ArrayList<>();
         for (JobRecord job : queries.state().checkpointedJobs()) {
-            String name =
-                    queries.client(job.client())
-                            .map(c -> c.view().name())
-                            .orElse(job.client().toString());
+            String name = queries.clientName(job.client());
             Optional<UUID> running =
                     job.continuedBy()
                             .filter(id ->

@@ -37,7 +37,6 @@ import io.holdfast.storage.client.PoolResponses;
 import io.holdfast.storage.client.StoredPiece;
 import io.holdfast.transport.wire.RemoteException;
 import io.holdfast.transport.wire.WireCodec;
-import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -66,6 +65,7 @@ final class JobFinalizer {
     private final JobProgressTracker progressTracker;
     private final SecurityAlarmSink alarms;
     private final Duration retryTimeout;
+    private final MachineConfirmer confirmer;
 
     JobFinalizer(
             RaftClusterStateStore stateStore,
@@ -78,6 +78,7 @@ final class JobFinalizer {
         this.rpcClients = rpcClients;
         this.progressTracker = progressTracker;
         this.alarms = alarms;
+        this.confirmer = new MachineConfirmer(stateStore, rpcClients);
     }
 
     /** Ends a job with its agent's outcome, provided that the storage confirms it. */
@@ -107,7 +108,7 @@ final class JobFinalizer {
                         totals.getBytesStored(),
                         outcome.getWarnings(),
                         AgentReportTruncator.clampCount(outcome.getAsideMillis()));
-        MachineConfirmer confirmer = new MachineConfirmer(stateStore, rpcClients);
+
         if (state.isComplete() && !job.isBackup()) {
             confirmer.confirmFromOutcome(job, outcome);
         }
@@ -128,62 +129,67 @@ final class JobFinalizer {
                             Optional.empty()),
                     reasonOf(outcome));
         } else {
-            StoredPiece piece;
-            try {
-                piece = verifyStored(job, outcome);
-            } catch (FalseReport e) {
-                alarms.raise(alarmSubject(job), SecurityAlarmSink.FALSE_REPORT, e.getMessage());
-                fail(job, e.getMessage());
-                acknowledgeToAgent(job);
-                return;
-            } catch (RemoteException e) {
-                fail(job, String.valueOf(e.getMessage()));
-                acknowledgeToAgent(job);
-                return;
-            }
-            // Before the catalog row, which lists the unconfirmed sources.
-            confirmer.confirmFromOutcome(job, outcome);
-            ChunkId header = piece.header().id();
-            CatalogRow row;
-            try {
-                row = writeCatalogRow(job, outcome, piece, shrunk);
-            } catch (RemoteException e) {
-                fail(
-                        job,
-                        (e instanceof RemoteException.Refused
-                                        ? "The catalog refused the backup: "
-                                        : "")
-                                + e.getMessage());
-                acknowledgeToAgent(job);
-                return;
-            }
-            // Before the job's end, so that a protected backup's mark is protected too.
-            Outcome judged =
-                    new SuspectBackupMarker(stateStore, rpcClients)
-                            .markIfSuspect(row.record(), counted)
-                            .map(reason ->
-                                    withNote(
-                                            outcome,
-                                            "Possible ransomware: %s; see: holdfast status"
-                                                    .formatted(reason)))
-                            .orElse(outcome);
-            commit(
-                    new StateCommand.JobEnded(
-                            job.id(),
-                            state,
-                            Optional.of(row.record()),
-                            Optional.of(header),
-                            counted,
-                            // Last, since the status quotes the start as the cause of a warning.
-                            Stream.concat(
-                                            Stream.of(judged.getMessage()),
-                                            confirmer.unconfirmedNote(job, row.record()).stream())
-                                    .filter(text -> !text.isEmpty())
-                                    .collect(Collectors.joining(". ")),
-                            Optional.of(new StorePosition(piece.store(), piece.position()))),
-                    EndReason.OTHER);
+            endCompleteBackup(job, outcome, state, counted, shrunk);
         }
         acknowledgeToAgent(job);
+    }
+
+    private void endCompleteBackup(
+            JobRecord job,
+            Outcome outcome,
+            JobState state,
+            JobTotals counted,
+            List<MissingSourceDetector> shrunk)
+            throws InterruptedException {
+        StoredPiece piece;
+        try {
+            piece = verifyStored(job, outcome);
+        } catch (FalseReport e) {
+            alarms.raise(alarmSubject(job), SecurityAlarmSink.FALSE_REPORT, e.getMessage());
+            fail(job, e.getMessage());
+            return;
+        } catch (RemoteException e) {
+            fail(job, String.valueOf(e.getMessage()));
+            return;
+        }
+        // Before the catalog row, which lists the unconfirmed sources.
+        confirmer.confirmFromOutcome(job, outcome);
+        ChunkId header = piece.header().id();
+        CatalogRow row;
+        try {
+            row = writeCatalogRow(job, outcome, piece, shrunk);
+        } catch (RemoteException e) {
+            fail(
+                    job,
+                    (e instanceof RemoteException.Refused ? "The catalog refused the backup: " : "")
+                            + e.getMessage());
+            return;
+        }
+        // Before the job's end, so that a protected backup's mark is protected too.
+        Outcome judged =
+                new SuspectBackupMarker(stateStore, rpcClients)
+                        .markIfSuspect(row.record(), counted)
+                        .map(reason ->
+                                withNote(
+                                        outcome,
+                                        "Possible ransomware: %s; see: holdfast status"
+                                                .formatted(reason)))
+                        .orElse(outcome);
+        commit(
+                new StateCommand.JobEnded(
+                        job.id(),
+                        state,
+                        Optional.of(row.record()),
+                        Optional.of(header),
+                        counted,
+                        // Last, since the status quotes the start as the cause of a warning.
+                        Stream.concat(
+                                        Stream.of(judged.getMessage()),
+                                        confirmer.unconfirmedNote(job, row.record()).stream())
+                                .filter(text -> !text.isEmpty())
+                                .collect(Collectors.joining(". ")),
+                        Optional.of(new StorePosition(piece.store(), piece.position()))),
+                EndReason.OTHER);
     }
 
     private static EndReason reasonOf(Outcome outcome) {
@@ -233,9 +239,7 @@ final class JobFinalizer {
             row =
                     known.isPresent()
                             ? known.get()
-                            : rpcClients
-                                    .catalogRow(StateQueries.of(stateStore.state()), piece)
-                                    .record();
+                            : rpcClients.catalogRow(stateStore.queries(), piece).record();
         } catch (RemoteException | ApiException e) {
             return withNote(
                     outcome,
@@ -267,8 +271,7 @@ final class JobFinalizer {
 
     private Outcome withSourceWarnings(
             JobRecord job, Outcome outcome, List<MissingSourceDetector> shrunk) {
-        ClientResource client =
-                JobPlanner.clientOf(StateQueries.of(stateStore.state()), job).view();
+        ClientResource client = JobPlanner.clientOf(stateStore.queries(), job).view();
         List<String> unreported =
                 shrunk.stream()
                         .filter(s -> !s.isReportedByAgent())
@@ -304,9 +307,7 @@ final class JobFinalizer {
                 + (job.isBackup() || outcome.getState() == Outcome.State.CANCELLED
                         ? ""
                         : JobPlanner.pieceOf(job.job())
-                                .map(p ->
-                                        JobPlanner.singleSiteHint(
-                                                StateQueries.of(stateStore.state()), p))
+                                .map(p -> JobPlanner.singleSiteHint(stateStore.queries(), p))
                                 .orElse(""));
     }
 
@@ -337,8 +338,8 @@ final class JobFinalizer {
         UUID piece = JobPlanner.pieceOf(job.job()).orElseThrow();
         long startNanos = System.nanoTime();
         while (true) {
-            StateQueries queries = StateQueries.of(stateStore.state());
-            Identifier location = JobPlanner.location(job.job());
+            StateQueries queries = stateStore.queries();
+            Identifier location = JobPlanner.output(job);
             Optional<UnreachableStorage> silent = Optional.empty();
             for (Endpoint storage : storageEndpoints(queries, location)) {
                 try {
@@ -384,8 +385,7 @@ final class JobFinalizer {
         Stream<Endpoint> others =
                 moved
                         ? Stream.of(Site.LOCAL, Site.DR)
-                                .flatMap(s ->
-                                        NodeRpcClients.storageAt(queries, location, s).stream())
+                                .flatMap(s -> queries.addressAt(location.endpoint(), s).stream())
                         : Stream.empty();
         return Stream.concat(Stream.of(now), others).distinct().toList();
     }
@@ -417,7 +417,7 @@ final class JobFinalizer {
             throws InterruptedException, RemoteException {
         long startNanos = System.nanoTime();
         while (true) {
-            StateQueries queries = StateQueries.of(stateStore.state());
+            StateQueries queries = stateStore.queries();
             Map<String, String> fields = new TreeMap<>();
             fields.put("root", piece.header().root().toString());
             fields.put("files", Long.toString(outcome.getFilesTotal()));
@@ -488,7 +488,7 @@ final class JobFinalizer {
     /** Ends a job whose agent has been silent for too long. */
     void failUnreachable(JobRecord job, long silentNanos, String cause)
             throws InterruptedException {
-        StateQueries queries = StateQueries.of(stateStore.state());
+        StateQueries queries = stateStore.queries();
         fail(
                 job,
                 EndReason.AGENT_UNREACHABLE,
@@ -515,9 +515,7 @@ final class JobFinalizer {
     }
 
     private void commit(StateCommand.JobEnded ended, EndReason reason) throws InterruptedException {
-        UUID operation =
-                UUID.nameUUIDFromBytes(
-                        ("job-ended/" + ended.job()).getBytes(StandardCharsets.UTF_8));
+        UUID operation = StateQueries.idOf("job-ended/" + ended.job());
         Optional<Long> sent =
                 stateStore
                         .state()
@@ -546,7 +544,7 @@ final class JobFinalizer {
         if (ended.state() == JobState.FAILED
                 && reason.isDisconnection()
                 && job.filter(JobRecord::isLiveBackup)
-                        .flatMap(j -> StateQueries.of(stateStore.state()).client(j.client()))
+                        .flatMap(j -> stateStore.queries().client(j.client()))
                         .filter(client -> client.view().roaming())
                         .isPresent()) {
             return ended.withOutcome(
@@ -576,7 +574,7 @@ final class JobFinalizer {
         Job.Pair pair = job.job().pairs().getFirst();
         try {
             Identifier stored = job.isBackup() ? pair.output() : pair.input();
-            Endpoint storage = StateQueries.of(stateStore.state()).toPhysical(stored).endpoint();
+            Endpoint storage = stateStore.queries().toPhysical(stored).endpoint();
             // For a pool, sum over the members that respond.
             List<String> stores =
                     PoolQueries.stores(stateStore.state(), storage).stream()
@@ -641,7 +639,7 @@ final class JobFinalizer {
             return; // an import has no agent
         }
         try {
-            Endpoint endpoint = JobPlanner.agentOf(StateQueries.of(stateStore.state()), job);
+            Endpoint endpoint = JobPlanner.agentOf(stateStore.queries(), job);
             var _ =
                     rpcClients
                             .agent(endpoint, job.client(), Duration.ofSeconds(10))
@@ -659,9 +657,6 @@ final class JobFinalizer {
     }
 
     String alarmSubject(JobRecord job) {
-        return StateQueries.of(stateStore.state())
-                .client(job.client())
-                .map(c -> "client " + c.view().name())
-                .orElse("client " + job.client());
+        return "client " + stateStore.queries().clientName(job.client());
     }
 }

@@ -27,8 +27,7 @@ public final class JobMachine {
     }
 
     public static boolean isOnOtherMachine(JobRecord job) {
-        return job.isBackup()
-                && JobPlanner.location(job.job()).param(OTHER_MACHINE_PARAM).isPresent();
+        return job.isBackup() && JobPlanner.output(job).param(OTHER_MACHINE_PARAM).isPresent();
     }
 
     /** The site of the job's machine: DR for the stand-in. */
@@ -41,6 +40,10 @@ public final class JobMachine {
                                 : MachinesInService.addressedMachine(client, job.epoch().site()));
     }
 
+    static Site siteOf(JobRecord job, StateQueries queries) {
+        return siteOf(job, JobPlanner.clientOf(queries, job).view());
+    }
+
     /** Resolves the addresses of the job's machine and of its sources. */
     public static StateQueries addressResolver(StateQueries queries, JobRecord job) {
         return isOnOtherMachine(job) ? queries.resolvingAt(job.epoch().site().peer()) : queries;
@@ -48,7 +51,7 @@ public final class JobMachine {
 
     /** Returns a backup's point in time. Not for imports. */
     static long backupTimeMicros(JobRecord backup) {
-        return JobPlanner.location(backup.job())
+        return JobPlanner.output(backup)
                 .param(OTHER_MACHINE_PARAM)
                 .filter(_ -> !backup.isLogShipping())
                 .map(Long::parseLong)
@@ -60,7 +63,7 @@ public final class JobMachine {
         return MachinesInService.of(queries.state(), backup.client())
                 .unconfirmedSources(
                         MissingSourceDetector.sources(backup),
-                        siteOf(backup, JobPlanner.clientOf(queries, backup).view()),
+                        siteOf(backup, queries),
                         backupTimeMicros(backup));
     }
 

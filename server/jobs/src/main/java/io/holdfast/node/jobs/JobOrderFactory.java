@@ -59,7 +59,7 @@ public final class JobOrderFactory {
         // A dry run of a database restore needs content: it reads the dump's metadata.
         boolean namesOnly =
                 order.getRestore().getDryRun()
-                        && !Source.isNamed(Source.place(job.job().pairs().getFirst().output()));
+                        && !Source.isNamed(Source.place(JobPlanner.output(job)));
         return withTicket(
                 rpcClients,
                 order,
@@ -226,7 +226,7 @@ public final class JobOrderFactory {
                         before.stream().map(j -> j.pieceHeader().orElseThrow()).toList())
                 .setMaxBytes(
                         ClientUploadQuota.of(queries, client, job.openedMicros())
-                                .map(quota -> quota.remainingBytes(client.view().name()))
+                                .map(quota -> quota.remainingBytes(client.name()))
                                 .orElse(MAX_JOB_BYTES + 4 * newest)) // cannot overflow: see
                 // AgentReportTruncator
                 .setPiece(WireCodec.bytes(row.piece()))

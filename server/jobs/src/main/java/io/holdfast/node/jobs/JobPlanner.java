@@ -2,6 +2,7 @@ package io.holdfast.node.jobs;
 
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.holdfast.agent.proto.v1.Grant;
+import io.holdfast.catalog.CatalogRow;
 import io.holdfast.node.api.ApiException;
 import io.holdfast.node.state.ClientOwnership;
 import io.holdfast.node.state.StateQueries;
@@ -29,6 +30,7 @@ import java.util.Base64;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.TreeMap;
 import java.util.UUID;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -169,7 +171,7 @@ public final class JobPlanner {
                         queries,
                         client,
                         Source.place(input),
-                        listedSources(input),
+                        Source.several(input),
                         id,
                         pieceIdFor(id));
         return ExpiryLockPlanner.withLockOf(
@@ -324,7 +326,7 @@ public final class JobPlanner {
                 Math.max(
                         expiryMicros(time, policy.retentionAt(Site.LOCAL)),
                         expiryMicros(time, policy.retentionAt(Site.DR)));
-        Map<String, String> optional = new java.util.TreeMap<>(extraFields);
+        Map<String, String> optional = new TreeMap<>(extraFields);
         if (job.isImport()) {
             optional.putAll(ImportPlanner.catalogFields(job, client.view(), extraFields));
             expiry = ImportPlanner.expiryMicros(job, expiry);
@@ -334,7 +336,7 @@ public final class JobPlanner {
                 .filter(lock -> lock.isPositive() && job.jobKind().isLockable())
                 .ifPresent(
                         lock -> optional.put(PolicyResource.LOCK, Retention.of(lock).toString()));
-        List<String> parts = listedSources(pair.input());
+        List<String> parts = Source.several(pair.input());
         if (!parts.isEmpty()) {
             optional.put(CatalogRecord.SOURCES, String.join("\n", parts));
         }
@@ -347,7 +349,7 @@ public final class JobPlanner {
         return new CatalogRecord(
                 pieceOf(job.job()).orElseThrow(),
                 client.id(),
-                client.view().name(),
+                client.name(),
                 Source.place(pair.input()),
                 NamedSourcePlanner.catalogType(pair.input(), job.level()),
                 client.view().owner(),
@@ -382,7 +384,7 @@ public final class JobPlanner {
         if (input.params().isEmpty() && client.sources().equals(List.of(input.location()))) {
             return true; // fast path: the status checks every client
         }
-        List<String> parts = listedSources(input);
+        List<String> parts = Source.several(input);
         return coversAllSources(parts.isEmpty() ? List.of(Source.place(input)) : parts, client);
     }
 
@@ -390,11 +392,6 @@ public final class JobPlanner {
         return client.sources().stream()
                 .allMatch(wanted ->
                         sources.stream().anyMatch(source -> ClientResource.isIn(wanted, source)));
-    }
-
-    /** Returns the sources listed in a backup's input; empty if it backs up its whole location. */
-    static List<String> listedSources(Identifier input) {
-        return Source.several(input);
     }
 
     /** Returns the sources that are missing or incomplete in a restore's backup. */
@@ -416,6 +413,22 @@ public final class JobPlanner {
         return JobMachine.addressResolver(queries, job).toPhysical(own).endpoint();
     }
 
+    /** Returns what a job reads. */
+    public static Identifier input(JobRecord job) {
+        return job.job().pairs().getFirst().input();
+    }
+
+    /** Returns where a job writes. */
+    public static Identifier output(JobRecord job) {
+        return location(job.job());
+    }
+
+    /** Returns the physical identifier from which a backup is read now. */
+    public static Identifier physicalInput(StateQueries queries, CatalogRow row) {
+        Identifier input = readIdentifier(Identifier.parse(row.record().location()), row.piece());
+        return queries.toPhysicalForRead(input, row.piece());
+    }
+
     static List<String> includes(Identifier output) {
         return paramValues(output, "include");
     }
@@ -435,7 +448,7 @@ public final class JobPlanner {
         } else if (!row.client().equals(reader.id())) {
             throw ApiException.refused(
                     "Backup %s belongs to client %s: the agent of client %s has no key for it"
-                            .formatted(row.piece(), row.clientName(), reader.view().name()),
+                            .formatted(row.piece(), row.clientName(), reader.name()),
                     "Name the passphrase with --passphrase-file, or use client "
                             + row.clientName());
         }

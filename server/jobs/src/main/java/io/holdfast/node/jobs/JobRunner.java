@@ -7,8 +7,8 @@ import io.holdfast.agent.proto.v1.DescribeRequest;
 import io.holdfast.agent.proto.v1.JobEvent;
 import io.holdfast.agent.proto.v1.JobOrder;
 import io.holdfast.agent.proto.v1.LogLine;
-import io.holdfast.agent.proto.v1.MediaAgentGrpc;
 import io.holdfast.agent.proto.v1.Outcome;
+import io.holdfast.agent.proto.v1.Progress;
 import io.holdfast.common.SecurityAlarmSink;
 import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.JobView;
@@ -264,16 +264,11 @@ public final class JobRunner implements AutoCloseable {
 
     private void sendStopRequest(JobRecord job, CancelRequest.Reason reason)
             throws RemoteException {
-        Endpoint agent = JobPlanner.agentOf(StateQueries.of(stateStore.state()), job);
+        Endpoint agent = JobPlanner.agentOf(stateStore.queries(), job);
+        CancelRequest.Builder request = CancelRequest.newBuilder().setContext(rpcClients.context());
+        request.setJob(WireCodec.bytes(job.id())).setReason(reason);
         try {
-            rpcClients
-                    .agent(agent, job.client(), Duration.ofSeconds(10))
-                    .cancel(
-                            CancelRequest.newBuilder()
-                                    .setContext(rpcClients.context())
-                                    .setJob(WireCodec.bytes(job.id()))
-                                    .setReason(reason)
-                                    .build());
+            rpcClients.agent(agent, job.client(), Duration.ofSeconds(10)).cancel(request.build());
         } catch (StatusRuntimeException e) {
             throw AgentReportTruncator.wrapError(e);
         }
@@ -287,8 +282,7 @@ public final class JobRunner implements AutoCloseable {
         for (Map.Entry<UUID, Follower> entry : followersByJob.entrySet()) {
             Follower follower = entry.getValue();
             Optional<AgentTimeouts.Verdict> verdict = follower.timeouts.verdictIfExpired(nowNanos);
-            Optional<JobRecord> job =
-                    stateStore.state().job(entry.getKey()).filter(j -> j.state() == JobState.OPEN);
+            Optional<JobRecord> job = openJob(entry.getKey());
             if (verdict.isEmpty()
                     || job.isEmpty()
                     || !follower.endClaimed.compareAndSet(false, true)) {
@@ -384,6 +378,10 @@ public final class JobRunner implements AutoCloseable {
         }
     }
 
+    private Optional<JobRecord> openJob(UUID id) {
+        return stateStore.state().job(id).filter(job -> job.state() == JobState.OPEN);
+    }
+
     private void markWaiting(UUID id, Follower follower, WaitReason reason) {
         follower.waitReason = reason;
         progressTracker.markWaiting(id, reason.description());
@@ -399,8 +397,7 @@ public final class JobRunner implements AutoCloseable {
     /** Fails a job after an unexpected exception, because a job that stays open would block every switchover. */
     private void failAfterError(UUID id, RuntimeException cause) {
         try {
-            Optional<JobRecord> job =
-                    stateStore.state().job(id).filter(j -> j.state() == JobState.OPEN && leading);
+            Optional<JobRecord> job = openJob(id).filter(_ -> leading);
             if (job.isPresent()) {
                 finalizer.fail(
                         job.get(),
@@ -423,39 +420,36 @@ public final class JobRunner implements AutoCloseable {
                 Thread.sleep(RETRY_DELAY);
                 continue;
             }
-            Optional<JobRecord> record = stateStore.state().job(id);
-            if (record.isEmpty()
-                    || record.get().state() != JobState.OPEN
-                    || follower.endClaimed.get()) {
+            JobRecord job = openJob(id).orElse(null);
+            if (job == null || follower.endClaimed.get()) {
                 return;
             }
             try {
-                if (record.get().isImport()) {
-                    finalizer.end(record.get(), importTracker.awaitOutcome(id));
+                if (job.isImport()) {
+                    finalizer.end(job, importTracker.awaitOutcome(id));
                     return;
                 }
                 if (!follower.hasSlot) {
-                    takeSlot(record.get(), follower, slot);
+                    takeSlot(job, follower, slot);
                     continue; // the job may have ended meanwhile
                 }
                 if (!follower.isPrepared) {
                     long from = System.nanoTime();
-                    prepare(record.get(), follower);
+                    prepare(job, follower);
                     follower.silentSinceNanos += System.nanoTime() - from;
                     follower.isPrepared = true;
                     continue; // the job may have ended meanwhile
                 }
-                Outcome outcome = execute(record.get(), follower);
+                Outcome outcome = execute(job, follower);
                 follower.releaseSlot(
                         slot); // so that an unreachable catalog delays only its own clients
                 if (follower.endClaimed.compareAndSet(false, true)) {
-                    finalizer.end(
-                            record.get(), validateCheckpoint(record.get(), outcome, follower));
+                    finalizer.end(job, validateCheckpoint(job, outcome, follower));
                 }
                 return;
             } catch (ApiException e) {
                 finalizer.fail(
-                        record.get(),
+                        job,
                         e.kind() == ApiException.Kind.USAGE ? EndReason.REFUSED : EndReason.OTHER,
                         e.getMessage() + ". " + e.next());
                 return;
@@ -464,14 +458,12 @@ public final class JobRunner implements AutoCloseable {
                     stateStore.onRefusal("catalog of job " + id, e);
                     return;
                 }
-                finalizer.fail(
-                        record.get(),
-                        StateQueries.of(stateStore.state()).withDisplayNames("" + e.getMessage()));
+                finalizer.fail(job, stateStore.queries().withDisplayNames("" + e.getMessage()));
                 return;
             } catch (HigherEpoch e) {
                 // Only nodes are trusted about the epoch, and they are polled continuously.
                 if (System.nanoTime() - follower.silentSinceNanos > agentTimeout.get().toNanos()) {
-                    failForUnknownEpoch(record.get(), e);
+                    failForUnknownEpoch(job, e);
                     return;
                 }
                 Thread.sleep(RETRY_DELAY);
@@ -483,11 +475,11 @@ public final class JobRunner implements AutoCloseable {
                 long silent = System.nanoTime() - follower.silentSinceNanos;
                 Optional<String> notConnected = AgentReportTruncator.connectFailure(e);
                 boolean unreached = !follower.hasBegun && notConnected.isPresent();
-                if (silent
-                        > (unreached && follower.failsFast ? FAIL_FAST_TIMEOUT : agentTimeout.get())
-                                .toNanos()) {
+                Duration limit =
+                        unreached && follower.failsFast ? FAIL_FAST_TIMEOUT : agentTimeout.get();
+                if (silent > limit.toNanos()) {
                     finalizer.failUnreachable(
-                            record.get(), silent, notConnected.orElse("" + e.getMessage()));
+                            job, silent, notConnected.orElse("" + e.getMessage()));
                     return;
                 }
                 if (follower.hasBegun) {
@@ -515,8 +507,7 @@ public final class JobRunner implements AutoCloseable {
         Context before = follower.preparationContext.attach();
         try {
             preparation.prepare(job, line -> progressTracker.appendLog(job.id(), line));
-            DedupDomainMoveSender.deliverBeforeBackup(
-                    job, StateQueries.of(stateStore.state()), rpcClients);
+            DedupDomainMoveSender.deliverBeforeBackup(job, stateStore.queries(), rpcClients);
         } catch (ApiException | RemoteException e) {
             if (!follower.timeouts.isStopRequested()) {
                 throw e;
@@ -558,9 +549,7 @@ public final class JobRunner implements AutoCloseable {
         from = System.nanoTime();
         Job.Pair pair = job.job().pairs().getFirst();
         Endpoint storage = (job.isBackup() ? pair.output() : pair.input()).endpoint();
-        slot.acquireStorageSlots(
-                StateQueries.of(stateStore.state()).currentAddress(storage).orElse(storage),
-                oldAgent);
+        slot.acquireStorageSlots(stateStore.queries().currentStorage(storage), oldAgent);
         follower.silentSinceNanos += System.nanoTime() - from;
         follower.hasSlot = true;
         clearWaiting(job.id(), follower);
@@ -568,7 +557,7 @@ public final class JobRunner implements AutoCloseable {
 
     /** Also serves as the reachability probe. A refusal counts as reachable, and is reported when the order is sent. */
     private boolean isOldAgent(JobRecord job) throws RemoteException {
-        Endpoint agent = JobPlanner.agentOf(StateQueries.of(stateStore.state()), job);
+        Endpoint agent = JobPlanner.agentOf(stateStore.queries(), job);
         try {
             return !rpcClients
                     .agent(agent, job.client(), PROBE_TIMEOUT)
@@ -632,7 +621,7 @@ public final class JobRunner implements AutoCloseable {
 
     private Outcome execute(JobRecord job, Follower follower)
             throws RemoteException, InterruptedException {
-        StateQueries queries = StateQueries.of(stateStore.state());
+        StateQueries queries = stateStore.queries();
         if (DeviceSettingsJobRunner.isSettingsJob(job)) {
             return settingsRunner.run(queries, job);
         }
@@ -645,8 +634,7 @@ public final class JobRunner implements AutoCloseable {
         follower.call = call;
         try {
             follower.timeouts.recordContact(System.nanoTime());
-            MediaAgentGrpc.MediaAgentBlockingStub agent = rpcClients.agent(endpoint, job.client());
-            Iterator<JobEvent> events = agent.run(order);
+            Iterator<JobEvent> events = rpcClients.agent(endpoint, job.client()).run(order);
             JobEventRateLimiter rateLimiter = new JobEventRateLimiter();
             while (events.hasNext()) {
                 JobEvent event = events.next();
@@ -655,11 +643,10 @@ public final class JobRunner implements AutoCloseable {
                 follower.timeouts.recordContact(System.nanoTime());
                 switch (event.getEventCase()) {
                     case PROGRESS -> {
-                        follower.reading =
-                                event.getProgress().getFiles() > 0
-                                        || event.getProgress().getBytesRead() > 0;
+                        Progress progress = event.getProgress();
+                        follower.reading = progress.getFiles() > 0 || progress.getBytesRead() > 0;
                         progressTracker.recordProgress(
-                                job.id(), AgentReportTruncator.truncate(event.getProgress()));
+                                job.id(), AgentReportTruncator.truncate(progress));
                     }
                     case LOG ->
                             progressTracker.appendLog(

@@ -57,10 +57,14 @@ record MachineConfirmer(RaftClusterStateStore stateStore, NodeRpcClients rpcClie
     /** Maps a source to its parts that were last confirmed on the other machine. Reads the catalogs on first use. */
     private Function<String, List<String>> contestedParts(JobRecord backup) {
         Supplier<ConfirmedBackups> confirmed =
-                Suppliers.memoize(
-                        () -> ConfirmedBackups.read(queries(), rpcClients, backup.client()));
+                Suppliers.memoize(() ->
+                        ConfirmedBackups.read(stateStore.queries(), rpcClients, backup.client()));
         return source ->
-                confirmed.get().otherMachineBaselines(source, machineOf(backup)).stream()
+                confirmed
+                        .get()
+                        .otherMachineBaselines(
+                                source, JobMachine.siteOf(backup, stateStore.queries()))
+                        .stream()
                         .map(ConfirmedBackups.Baseline::path)
                         .toList();
     }
@@ -158,8 +162,7 @@ record MachineConfirmer(RaftClusterStateStore stateStore, NodeRpcClients rpcClie
      */
     static MachinesInService withConfirmed(
             ClusterState state, JobRecord proof, List<String> sources, long fromMicros) {
-        Site machine =
-                JobMachine.siteOf(proof, JobPlanner.clientOf(StateQueries.of(state), proof).view());
+        Site machine = JobMachine.siteOf(proof, StateQueries.of(state));
         long restored = InPlaceRestores.restorePointMicros(state, proof);
         ToLongBiFunction<Site, String> known =
                 (of, source) ->
@@ -184,14 +187,6 @@ record MachineConfirmer(RaftClusterStateStore stateStore, NodeRpcClients rpcClie
     }
 
     private Stream<String> unconfirmedSources(JobRecord backup) {
-        return JobMachine.unconfirmedSources(queries(), backup).stream();
-    }
-
-    private Site machineOf(JobRecord job) {
-        return JobMachine.siteOf(job, JobPlanner.clientOf(queries(), job).view());
-    }
-
-    private StateQueries queries() {
-        return StateQueries.of(stateStore.state());
+        return JobMachine.unconfirmedSources(stateStore.queries(), backup).stream();
     }
 }

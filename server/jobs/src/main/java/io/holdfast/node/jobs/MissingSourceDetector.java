@@ -10,7 +10,6 @@ import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.JobRecord;
 import io.holdfast.standard.CatalogRecord;
 import io.holdfast.standard.ClientResource;
-import io.holdfast.standard.Identifier;
 import io.holdfast.standard.PolicyResource;
 import io.holdfast.standard.Source;
 import java.util.ArrayList;
@@ -18,6 +17,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.TreeMap;
 import java.util.UUID;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -107,9 +107,9 @@ record MissingSourceDetector(String source, Kind kind, long previousCount, long 
 
     /** Returns the sources to which an agent's counts refer: the listed sources, or a single named source. */
     private static List<String> countedSources(JobRecord job, long numberOfCounts) {
-        return numberOfCounts == 1 && Source.of(input(job)).isPresent()
+        return numberOfCounts == 1 && Source.of(JobPlanner.input(job)).isPresent()
                 ? sources(job)
-                : JobPlanner.listedSources(input(job));
+                : Source.several(JobPlanner.input(job));
     }
 
     /** Whether the job is a manual full backup, which accepts all changes. A data owner's backup never does. */
@@ -121,28 +121,28 @@ record MissingSourceDetector(String source, Kind kind, long previousCount, long 
 
     private static Optional<MissingSourceDetector> checkTotals(
             ClusterState state, JobRecord job, Outcome outcome) {
-        String source = Source.place(input(job));
-        return earlierBackups(state, job.client())
-                .filter(j -> fileCount(j, source).isPresent())
-                .findFirst()
-                .flatMap(j -> {
-                    long files = fileCount(j, source).orElseThrow();
-                    long bytes =
-                            JobPlanner.listedSources(input(j)).isEmpty()
-                                    ? j.totals().sourceBytes()
-                                    : 0;
-                    if (hasShrunk(state, job, files, outcome.getFilesTotal())
-                            || outcome.getFilesTotal() == 0 && files > 0) {
-                        return Optional.of(
-                                new MissingSourceDetector(
-                                        source, Kind.FILES, files, outcome.getFilesTotal()));
-                    }
-                    return bytes >= MIN_SOURCE_BYTES && outcome.getSourceBytes() < bytes / 10
-                            ? Optional.of(
-                                    new MissingSourceDetector(
-                                            source, Kind.BYTES, bytes, outcome.getSourceBytes()))
-                            : Optional.empty();
-                });
+        String source = Source.place(JobPlanner.input(job));
+        JobRecord before =
+                earlierBackups(state, job.client())
+                        .filter(j -> fileCount(j, source).isPresent())
+                        .findFirst()
+                        .orElse(null);
+        if (before == null) {
+            return Optional.empty();
+        }
+        long hadFiles = fileCount(before, source).orElseThrow();
+        long files = outcome.getFilesTotal();
+        if (hasShrunk(state, job, hadFiles, files) || files == 0 && hadFiles > 0) {
+            return Optional.of(new MissingSourceDetector(source, Kind.FILES, hadFiles, files));
+        }
+        long hadBytes =
+                Source.several(JobPlanner.input(before)).isEmpty()
+                        ? before.totals().sourceBytes()
+                        : 0;
+        long bytes = outcome.getSourceBytes();
+        return hadBytes >= MIN_SOURCE_BYTES && bytes < hadBytes / 10
+                ? Optional.of(new MissingSourceDetector(source, Kind.BYTES, hadBytes, bytes))
+                : Optional.empty();
     }
 
     /** @param reportedCount files, or bytes for a named source; negative if the source is missing or empty */
@@ -213,12 +213,8 @@ record MissingSourceDetector(String source, Kind kind, long previousCount, long 
     }
 
     static List<String> sources(JobRecord job) {
-        List<String> parts = JobPlanner.listedSources(input(job));
-        return parts.isEmpty() ? List.of(Source.place(input(job))) : parts;
-    }
-
-    private static Identifier input(JobRecord job) {
-        return job.job().pairs().getFirst().input();
+        List<String> parts = Source.several(JobPlanner.input(job));
+        return parts.isEmpty() ? List.of(Source.place(JobPlanner.input(job))) : parts;
     }
 
     /** Returns a source's file count in a backup; empty if the source is absent or incomplete there. */
@@ -232,7 +228,7 @@ record MissingSourceDetector(String source, Kind kind, long previousCount, long 
         List<String> files = optional.getOrDefault(SOURCE_FILES_KEY, "").lines().toList();
         List<String> sources = countedSources(job, files.size());
         if (sources.isEmpty()) {
-            return Source.place(input(job)).equals(source)
+            return Source.place(JobPlanner.input(job)).equals(source)
                     ? Optional.of(job.totals().files())
                     : Optional.empty();
         }
@@ -261,7 +257,7 @@ record MissingSourceDetector(String source, Kind kind, long previousCount, long 
 
     static Map<String, String> catalogFields(
             List<MissingSourceDetector> findings, Outcome outcome) {
-        Map<String, String> fields = new java.util.TreeMap<>();
+        Map<String, String> fields = new TreeMap<>();
         if (outcome.getSourceFilesCount() > 0) {
             fields.put(
                     SOURCE_FILES_KEY,
@@ -331,19 +327,20 @@ record MissingSourceDetector(String source, Kind kind, long previousCount, long 
     static String restoreWarning(ClusterState state, JobRecord restore, List<String> missing) {
         Optional<JobRecord> backup =
                 JobPlanner.pieceOf(restore.job()).flatMap(piece -> backupOf(state, piece));
-        return missing.stream()
-                .map(source ->
-                        "The backup lacks "
-                                + shellQuote(AgentReportTruncator.truncateLine(source))
-                                + ", or most of it; "
-                                + backup.flatMap(b -> newestBackupWith(state, b.client(), source))
-                                        .map(j ->
-                                                "it is in backup "
-                                                        + JobPlanner.pieceOf(j.job()).orElseThrow()
-                                                        + " of "
-                                                        + Moment.of(j.openedMicros()))
-                                        .orElse("no other backup is known to have it"))
-                .collect(Collectors.joining(". "));
+        List<String> sentences = new ArrayList<>();
+        for (String source : missing) {
+            String where =
+                    backup.flatMap(b -> newestBackupWith(state, b.client(), source))
+                            .map(j ->
+                                    "it is in backup "
+                                            + JobPlanner.pieceOf(j.job()).orElseThrow()
+                                            + " of "
+                                            + Moment.of(j.openedMicros()))
+                            .orElse("no other backup is known to have it");
+            String name = shellQuote(AgentReportTruncator.truncateLine(source));
+            sentences.add("The backup lacks " + name + ", or most of it; " + where);
+        }
+        return String.join(". ", sentences);
     }
 
     private static Optional<JobRecord> backupOf(ClusterState state, UUID piece) {
@@ -371,7 +368,7 @@ record MissingSourceDetector(String source, Kind kind, long previousCount, long 
     }
 
     String warningMessage(JobRecord job, ClientResource client) {
-        String location = Source.place(input(job));
+        String location = Source.place(JobPlanner.input(job));
         String acceptCommand =
                 "holdfast backup "
                         + client.name()

@@ -130,7 +130,7 @@ public final class NamedSourcePlanner {
      */
     static boolean isCrossMachineRestore(
             CatalogRecord row, JobRecord restore, ClientResource target) {
-        Identifier output = restore.job().pairs().getFirst().output();
+        Identifier output = JobPlanner.output(restore);
         Optional<Identifier> dumped =
                 sourceAt(row, restoreRoot(row, output.param("from").orElse(null)))
                         .map(source -> Source.parse(source).identifier(output.endpoint(), "READ"));
@@ -166,7 +166,7 @@ public final class NamedSourcePlanner {
      */
     static List<String> ownDatabasesAtTarget(
             StateQueries queries, CatalogRecord row, JobRecord restore) {
-        Identifier output = restore.job().pairs().getFirst().output();
+        Identifier output = JobPlanner.output(restore);
         Optional<Source> target = Source.of(output).filter(named -> !named.isTree());
         if (target.isEmpty() || !restore.client().equals(row.client())) {
             return List.of();
@@ -286,7 +286,7 @@ public final class NamedSourcePlanner {
             ClusterState state, JobRecord backup, CatalogRecord planned) {
         Site machine = isMadeAt(planned, Site.DR) ? Site.DR : Site.LOCAL;
         BiPredicate<UUID, Long> revoked = state.revokedSince();
-        return Source.allOf(backup.job().pairs().getFirst().input()).stream()
+        return Source.allOf(JobPlanner.input(backup)).stream()
                 .map(Source::toString)
                 .flatMap(source ->
                         WalSource.isWal(source)
@@ -312,7 +312,7 @@ public final class NamedSourcePlanner {
 
     /** Returns a note for a file restore whose backup has dumps, so that nobody assumes that a database was restored. */
     static Optional<String> unrestoredDumpsNote(ClusterState state, JobRecord restore) {
-        Identifier output = restore.job().pairs().getFirst().output();
+        Identifier output = JobPlanner.output(restore);
         if (Source.of(output).filter(target -> !target.isTree()).isPresent()) {
             return Optional.empty();
         }

@@ -10,7 +10,6 @@ import io.holdfast.replication.state.JobState;
 import io.holdfast.replication.state.StateCommand;
 import io.holdfast.standard.Job;
 import io.holdfast.standard.Uuid7;
-import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.UUID;
@@ -52,7 +51,7 @@ record OtherMachineBackups(
         MachineConfirmer confirmer = new MachineConfirmer(stateStore, rpcClients);
         confirmer.confirmReplicated(job);
         try {
-            StateQueries queries = StateQueries.of(stateStore.state());
+            StateQueries queries = stateStore.queries();
             if (job.isLogShipping() || JobMachine.unconfirmedSources(queries, job).isEmpty()) {
                 return;
             }
@@ -79,11 +78,9 @@ record OtherMachineBackups(
     }
 
     private void openBackup(JobRecord requested) {
-        StateQueries queries = StateQueries.of(stateStore.state());
+        StateQueries queries = stateStore.queries();
         StateQueries.Client client = JobPlanner.clientOf(queries, requested);
-        UUID name =
-                UUID.nameUUIDFromBytes(
-                        ("other-machine/" + requested.id()).getBytes(StandardCharsets.UTF_8));
+        UUID name = StateQueries.idOf("other-machine/" + requested.id());
         UUID id =
                 Uuid7.of(
                         requested.openedMicros() / 1000,

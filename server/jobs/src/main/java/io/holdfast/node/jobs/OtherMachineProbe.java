@@ -44,7 +44,7 @@ public final class OtherMachineProbe {
     static boolean isReachable(
             StateQueries queries, NodeRpcClients rpcClients, StateQueries.Client client) {
         ClientResource view = client.view();
-        boolean isOriginal = queries.state().epoch().site() == Site.DR;
+        boolean isOriginal = queries.activeSite() == Site.DR;
         if (view.drAddress().isEmpty() || (isOriginal && queries.group(client).standInsOnly())) {
             return false;
         }
@@ -53,9 +53,6 @@ public final class OtherMachineProbe {
         return ((isOriginal && view.roaming())
                         || NodeRpcClients.isListening(agent, CONNECT_TIMEOUT_MILLIS))
                 && rpcClients.isAgentReachable(
-                        agent,
-                        client.id(),
-                        queries.state().epoch().site().peer(),
-                        HANDSHAKE_TIMEOUT);
+                        agent, client.id(), queries.activeSite().peer(), HANDSHAKE_TIMEOUT);
     }
 }

@@ -72,19 +72,15 @@ public final class OwnerRestoreParams {
     public static boolean isRestoreTest(JobRecord job) {
         return job.isRestore()
                 && ClientOwnership.isOwnerJob(job)
-                && output(job).param(COPY_PARAM).equals(Optional.of(TEST_VALUE));
+                && JobPlanner.output(job).param(COPY_PARAM).equals(Optional.of(TEST_VALUE));
     }
 
     public static Optional<String> testProgram(JobRecord test) {
-        return output(test).param(PROGRAM_PARAM);
+        return JobPlanner.output(test).param(PROGRAM_PARAM);
     }
 
     public static String targetFolder(JobRecord copy) {
-        return output(copy).location();
-    }
-
-    private static Identifier output(JobRecord job) {
-        return job.job().pairs().getFirst().output();
+        return JobPlanner.output(copy).location();
     }
 
     /** Whether the permit of a client's owner covers the client and all current keys of its agents. */

@@ -66,14 +66,14 @@ record SuspectBackupMarker(RaftClusterStateStore stateStore, NodeRpcClients rpcC
     }
 
     private List<RansomwareRule.CleanBackup> history(CatalogRecord backup) {
-        StateQueries queries = StateQueries.of(stateStore.state());
+        StateQueries queries = stateStore.queries();
         BackupMarks marks = BackupMarks.of(queries.state(), backup.client());
         CatalogFilter earlier =
                 CatalogFilter.all()
                         .withClient(backup.client())
                         .between(Long.MIN_VALUE, backup.backupTimeMicros());
         try {
-            return new MergedCatalogReader(rpcClients, queries, queries.state().epoch().site())
+            return new MergedCatalogReader(rpcClients, queries, queries.activeSite())
                     .newestAvailable(earlier, HISTORY_BACKUPS).rows().stream()
                             .map(CatalogRow::record)
                             .filter(row ->

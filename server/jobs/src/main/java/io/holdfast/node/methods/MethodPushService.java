@@ -20,6 +20,7 @@ import io.holdfast.node.api.Moment;
 import io.holdfast.node.config.NodeConfig;
 import io.holdfast.node.jobs.JobPlanner;
 import io.holdfast.node.jobs.JobRunner;
+import io.holdfast.node.state.ApiErrors;
 import io.holdfast.node.state.IdleBackoff;
 import io.holdfast.node.state.NodeRpcClients;
 import io.holdfast.node.state.StateQueries;
@@ -252,7 +253,7 @@ public final class MethodPushService implements MethodApi, JobRunner.Preparation
     private Check toCheck(
             Client client, String method, MethodPusher.Result result, List<String> steps) {
         return new Check(
-                client.view().name(),
+                client.name(),
                 site.word(),
                 method,
                 result.version().orElse(null),
@@ -436,7 +437,7 @@ public final class MethodPushService implements MethodApi, JobRunner.Preparation
         } catch (RuntimeException e) {
             LOG.warn(
                     "Client {} could not be queried for its methods: {}",
-                    client.view().name(),
+                    client.name(),
                     e.toString());
         } finally {
             clientsInProgress.remove(client.id());
@@ -507,7 +508,7 @@ public final class MethodPushService implements MethodApi, JobRunner.Preparation
                         .orElseThrow(() ->
                                 ApiException.refused(
                                         "Client %s has no agent that takes methods at site %s"
-                                                .formatted(client.view().name(), site.word()),
+                                                .formatted(client.name(), site.word()),
                                         "See: holdfast client list"));
         String name = push.name();
         if (name != null && !statements.rollouts().containsKey(name)) {
@@ -530,8 +531,7 @@ public final class MethodPushService implements MethodApi, JobRunner.Preparation
                             .toList();
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
-            throw new ApiException(
-                    ApiException.Kind.UNKNOWN, "Node " + node + " is stopping", "Repeat it");
+            throw ApiErrors.unknown("Node " + node + " is stopping", "Repeat it");
         }
     }
 

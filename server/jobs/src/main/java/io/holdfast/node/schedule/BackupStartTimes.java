@@ -9,7 +9,6 @@ import io.holdfast.replication.state.JobState;
 import io.holdfast.standard.Micros;
 import io.holdfast.standard.ScheduleResource;
 import io.holdfast.standard.Uuid7;
-import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.HashMap;
@@ -50,16 +49,16 @@ public final class BackupStartTimes {
     private Optional<Plan> plan(Client client) {
         return plansByGroup.computeIfAbsent(
                 client.view().group(),
-                _ ->
-                        JobScheduler.backupScheduleOf(queries, client)
-                                .map(s ->
-                                        new Plan(
-                                                s,
-                                                s.window()
-                                                        .flatMap(_ -> latestStart(s, now))
-                                                        .filter(opened ->
-                                                                now.isBefore(windowEnd(s, opened))),
-                                                s.cron().next(now.atZone(s.zone())).toInstant())));
+                _ -> JobScheduler.backupScheduleOf(queries, client).map(this::planOf));
+    }
+
+    private Plan planOf(ScheduleResource schedule) {
+        return new Plan(
+                schedule,
+                schedule.window()
+                        .flatMap(_ -> latestStart(schedule, now))
+                        .filter(opened -> now.isBefore(windowEnd(schedule, opened))),
+                schedule.cron().next(now.atZone(schedule.zone())).toInstant());
     }
 
     private Optional<Instant> latestStart(ScheduleResource schedule, Instant until) {
@@ -84,8 +83,12 @@ public final class BackupStartTimes {
 
     /** Returns when a client was added, taken from the timestamp in its id. */
     static Instant addedAt(Client client) {
-        return Instant.ofEpochMilli(
-                client.id().version() == 7 ? Uuid7.epochMillis(client.id()) : 0);
+        return Micros.toInstant(addedMicros(client.id()));
+    }
+
+    /** Returns when a resource was added, according to its id; 0 if the id has no time. */
+    public static long addedMicros(UUID id) {
+        return id.version() == 7 ? Uuid7.epochMillis(id) * 1000 : 0;
     }
 
     /** Whether a job was opened for a scheduled start. If that job may have been dropped, a good backup since the start counts. */
@@ -106,9 +109,7 @@ public final class BackupStartTimes {
         long spread =
                 Math.max(
                         1, Duration.between(start, windowEnd(schedule, start)).toSeconds() * 3 / 4);
-        long hash =
-                UUID.nameUUIDFromBytes(client.toString().getBytes(StandardCharsets.UTF_8))
-                        .getLeastSignificantBits();
+        long hash = StateQueries.idOf(client.toString()).getLeastSignificantBits();
         return start.plusSeconds(Math.floorMod(hash, spread));
     }
 

@@ -264,7 +264,7 @@ final class DueBackupQueue {
 
     /** Drops queued backups whose window has closed, or whose client is no longer backed up. */
     private void dropObsolete(StateQueries queries, BackupStartTimes startTimes) {
-        Site active = queries.state().epoch().site();
+        Site active = queries.activeSite();
         int before = scheduledByClient.size();
         scheduledByClient
                 .values()
@@ -314,7 +314,7 @@ final class DueBackupQueue {
                     _ -> {
                         Endpoint storage = queries.device(client).storage();
                         return new Shared(
-                                queries.currentAddress(storage).orElse(storage),
+                                queries.currentStorage(storage),
                                 JobScheduler.backupScheduleOf(queries, client)
                                         .map(ScheduleResource::atOnce)
                                         .orElse(AtOnce.UNLIMITED));
@@ -325,7 +325,7 @@ final class DueBackupQueue {
             ClientResource view = client.view();
             Shared shared = groupSettings(client);
             Endpoint agent =
-                    queries.state().epoch().site() == Site.DR
+                    queries.activeSite() == Site.DR
                             ? view.drAddress().orElse(view.address())
                             : view.address();
             return new BackupAdmission.Backup(

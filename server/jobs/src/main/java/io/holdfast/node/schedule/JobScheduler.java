@@ -6,6 +6,7 @@ import io.holdfast.node.jobs.ScheduledJobIds;
 import io.holdfast.node.jobs.StorageCapacity;
 import io.holdfast.node.jobs.WaitReason;
 import io.holdfast.node.schedule.DueBackupQueue.DueBackup;
+import io.holdfast.node.state.ApiErrors;
 import io.holdfast.node.state.StateQueries;
 import io.holdfast.node.state.StateQueries.Client;
 import io.holdfast.replication.state.ClusterState;
@@ -182,14 +183,14 @@ public final class JobScheduler {
 
     /** Whether a client is backed up by the regular schedule. Roaming clients are not: they are due only while connected. */
     private static boolean isScheduled(StateQueries queries, Client client) {
-        return queries.noBackupReason(client, queries.state().epoch().site()).isEmpty()
+        return queries.noBackupReason(client, queries.activeSite()).isEmpty()
                 && !isRoaming(queries, client);
     }
 
     /** At DR, a roaming client's stand-in is dialled like any other. */
     private static boolean isRoaming(StateQueries queries, Client client) {
         return client.view().roaming()
-                && (client.view().isAtNeitherSite() || queries.state().epoch().site() != Site.DR);
+                && (client.view().isAtNeitherSite() || queries.activeSite() != Site.DR);
     }
 
     private List<DueBackup> immediateBackups(
@@ -221,7 +222,7 @@ public final class JobScheduler {
         if (window.isEmpty() && before.isPresent()) {
             LOG.warn(
                     "Scheduled backup of {} is skipped: the previous one, job {}, is still running",
-                    client.view().name(),
+                    client.name(),
                     before.get().id());
             return;
         }
@@ -384,15 +385,14 @@ public final class JobScheduler {
                     new Requests.Backup(
                             dueBackup.client().toString(), null, dueBackup.level(), job));
         } catch (ApiException e) {
-            if (e.kind() == ApiException.Kind.UNAVAILABLE
-                    || e.kind() == ApiException.Kind.UNKNOWN) {
+            if (ApiErrors.isRetryable(e)) {
                 lastEpoch =
                         null; // as after an election, the next round finds the clients without a
                 // job
             }
             LOG.warn(
                     "Scheduled backup of {} was not started: {}",
-                    queries.client(dueBackup.client()).orElseThrow().view().name(),
+                    queries.client(dueBackup.client()).orElseThrow().name(),
                     e.getMessage());
         }
     }

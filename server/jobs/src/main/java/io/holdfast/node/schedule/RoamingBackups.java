@@ -28,8 +28,7 @@ final class RoamingBackups {
                 queries.state().jobsOf(client.id()).stream()
                         .filter(JobRecord::isLiveBackup)
                         .filter(j ->
-                                JobPlanner.coversAllSources(
-                                        j.job().pairs().getFirst().input(), client.view()))
+                                JobPlanner.coversAllSources(JobPlanner.input(j), client.view()))
                         .toList();
         Optional<JobRecord> last = backups.stream().findFirst();
         if (last.filter(j -> j.state() == JobState.OPEN || j.awaitsSuccessor()).isPresent()) {

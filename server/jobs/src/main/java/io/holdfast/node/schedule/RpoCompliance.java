@@ -2,6 +2,7 @@ package io.holdfast.node.schedule;
 
 import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.Moment;
+import io.holdfast.node.jobs.JobPlanner;
 import io.holdfast.node.state.StateQueries;
 import io.holdfast.node.state.StateQueries.Client;
 import io.holdfast.replication.state.DerivedValueCache;
@@ -10,7 +11,6 @@ import io.holdfast.replication.state.JobState;
 import io.holdfast.replication.state.StateList;
 import io.holdfast.standard.PolicyResource;
 import io.holdfast.standard.Source;
-import io.holdfast.standard.Uuid7;
 import java.time.Duration;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
@@ -107,8 +107,7 @@ public record RpoCompliance(
                 }
                 if (isBackup(job, nowMicros)
                         && job.state() != JobState.OPEN
-                        && Source.place(job.job().pairs().getFirst().input())
-                                .equals(criteria.source())) {
+                        && Source.place(JobPlanner.input(job)).equals(criteria.source())) {
                     add(job, !criteria.atBothSites() || job.isProtected());
                 }
             }
@@ -141,7 +140,7 @@ public record RpoCompliance(
 
     private static Optional<Duration> target(StateQueries queries, Client client) {
         try {
-            return queries.noBackupReason(client, queries.state().epoch().site()).isPresent()
+            return queries.noBackupReason(client, queries.activeSite()).isPresent()
                     ? Optional.empty()
                     : Optional.of(queries.policy(client)).flatMap(PolicyResource::rpo);
         } catch (ApiException e) {
@@ -166,7 +165,7 @@ public record RpoCompliance(
         List<JobRecord> good = history.goodBackups;
         long durationMicros = history.slowestMicros();
         long target = micros(rpo);
-        long added = client.id().version() == 7 ? Uuid7.epochMillis(client.id()) * 1000 : 0;
+        long added = BackupStartTimes.addedMicros(client.id());
         long since = good.isEmpty() ? added : good.getFirst().openedMicros();
         long green = history.newestGreen.map(JobRecord::openedMicros).orElse(added);
         // Start early by 2.5 backup durations plus a tenth of the target, because jobs may have to

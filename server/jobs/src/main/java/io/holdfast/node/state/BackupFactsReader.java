@@ -59,8 +59,7 @@ public final class BackupFactsReader {
         if (state.pendingExpiry(row.piece()).isPresent()) {
             return "ENDING";
         }
-        Optional<JobRecord> job =
-                StateQueries.parseUuid(row.optional().getOrDefault("job", "")).flatMap(state::job);
+        Optional<JobRecord> job = StateQueries.jobIdOf(row).flatMap(state::job);
         if (job.isPresent() && state.lostPieces().contains(job.get().id())) {
             return "LOST";
         }

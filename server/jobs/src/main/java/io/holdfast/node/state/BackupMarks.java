@@ -6,7 +6,6 @@ import io.holdfast.replication.state.StateCommand;
 import io.holdfast.replication.state.VersionedResource;
 import io.holdfast.standard.CatalogRecord;
 import io.holdfast.standard.Resource;
-import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -81,15 +80,7 @@ public record BackupMarks(UUID client, List<BackupMarks.MarkedBackup> entries, l
                                         entry -> entry.piece().toString(),
                                         MarkedBackup::serialize));
         return new StateCommand.PutResource(
-                new Resource(
-                        UUID.nameUUIDFromBytes(name.getBytes(StandardCharsets.UTF_8)),
-                        "",
-                        "",
-                        name,
-                        Resource.Type.OWNER_NOTE,
-                        info,
-                        Optional.empty(),
-                        Map.of()),
+                StateResources.plain(StateQueries.idOf(name), name, Resource.Type.OWNER_NOTE, info),
                 version);
     }
 

@@ -121,7 +121,7 @@ public record CatalogResponses<T>(
     /** Queries the passive site's catalogs; none if there is no such site, or it was declared lost. */
     public static <T> CatalogResponses<T> queryPassiveSite(
             NodeRpcClients rpcClients, StateQueries queries, Call<T> call) {
-        Site passive = queries.state().epoch().site().peer();
+        Site passive = queries.activeSite().peer();
         boolean none = queries.state().hasOneSite() || queries.state().isAbandoned(passive);
         return queryAll(
                 none
@@ -140,7 +140,7 @@ public record CatalogResponses<T>(
     }
 
     private static List<Endpoint> activeServers(StateQueries queries) {
-        return NodeRpcClients.catalogsAt(queries, queries.state().epoch().site());
+        return NodeRpcClients.catalogsAt(queries, queries.activeSite());
     }
 
     /**

@@ -125,9 +125,7 @@ public final class ClientOwnership {
     /** Whether somebody is a data owner, and acts for the owner of a client. */
     public static boolean owns(ClusterState state, Caller caller, UUID client) {
         return caller.rights().isOwner()
-                && state.resource(client)
-                        .map(VersionedResource::resource)
-                        .filter(resource -> resource.type() == Resource.Type.CLIENT)
+                && StateResources.find(state, Resource.Type.CLIENT, client)
                         .flatMap(resource -> ownerOf(state, resource))
                         .filter(owner -> owner.people().contains(caller.id()))
                         .isPresent();

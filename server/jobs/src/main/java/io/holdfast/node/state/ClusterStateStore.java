@@ -4,6 +4,7 @@ import io.holdfast.replication.raft.CommittedWrite;
 import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.StateCommand;
 import io.holdfast.standard.Epoch;
+import io.holdfast.standard.Resource;
 import java.time.Duration;
 import java.util.UUID;
 
@@ -17,6 +18,20 @@ public interface ClusterStateStore {
     void useLineage(UUID newLineage);
 
     ClusterState state();
+
+    default StateQueries queries() {
+        return StateQueries.of(state());
+    }
+
+    /** Writes a resource, whatever version it has now. */
+    default void put(Resource resource) {
+        submit(new StateCommand.PutResource(resource, StateCommand.ANY_VERSION));
+    }
+
+    /** Deletes a resource, whatever version it has now. */
+    default void delete(UUID resource) {
+        submit(new StateCommand.DeleteResource(resource, StateCommand.ANY_VERSION));
+    }
 
     boolean isLeader();
 

@@ -9,7 +9,6 @@ import io.holdfast.standard.ClientResource;
 import io.holdfast.standard.Resource;
 import io.holdfast.standard.Site;
 import io.holdfast.standard.WalSource;
-import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
@@ -93,15 +92,7 @@ public record MachinesInService(
                         REPLICATED_KEY,
                         String.join("\n", replicated));
         return new StateCommand.PutResource(
-                new Resource(
-                        UUID.nameUUIDFromBytes(name.getBytes(StandardCharsets.UTF_8)),
-                        "",
-                        "",
-                        name,
-                        Resource.Type.OWNER_NOTE,
-                        info,
-                        Optional.empty(),
-                        Map.of()),
+                StateResources.plain(StateQueries.idOf(name), name, Resource.Type.OWNER_NOTE, info),
                 version);
     }
 

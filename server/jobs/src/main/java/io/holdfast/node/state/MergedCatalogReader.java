@@ -1,6 +1,5 @@
 package io.holdfast.node.state;
 
-import io.holdfast.catalog.CatalogClient;
 import io.holdfast.catalog.CatalogFilter;
 import io.holdfast.catalog.CatalogPiece;
 import io.holdfast.catalog.CatalogRow;
@@ -130,17 +129,17 @@ public final class MergedCatalogReader {
         return rowsFromClusterState(CatalogFilter.all())
                 .filter(row -> row.piece().equals(piece))
                 .findFirst()
-                .or(() ->
-                        queries.catalogs().stream()
-                                .flatMap(catalog ->
-                                        queryOtherSite(
-                                                catalog,
-                                                other -> other.get(piece).stream().toList())
-                                                .stream())
-                                .flatMap(List::stream)
-                                .filter(found -> found.forgotten().isEmpty())
-                                .map(CatalogPiece::row)
-                                .findFirst());
+                .or(() -> rowAtOtherSite(piece));
+    }
+
+    private Optional<CatalogRow> rowAtOtherSite(UUID piece) {
+        CatalogResponses.Call<CatalogPiece> get = other -> other.get(piece).stream().toList();
+        return queries.catalogs().stream()
+                .flatMap(catalog -> queryOtherSite(catalog, get).stream())
+                .flatMap(List::stream)
+                .filter(found -> found.forgotten().isEmpty())
+                .map(CatalogPiece::row)
+                .findFirst();
     }
 
     /**
@@ -169,16 +168,23 @@ public final class MergedCatalogReader {
                                 pair.output().param("catalog").equals(Optional.of(catalog.name())));
     }
 
-    private List<CatalogPiece> queryBothSites(CatalogResource catalog, Query query) {
+    private List<CatalogPiece> queryBothSites(
+            CatalogResource catalog, CatalogResponses.Call<CatalogPiece> query) {
         CatalogResponses<CatalogPiece> responses =
-                CatalogResponses.queryAll(
+                queryBriefly(
                         Stream.of(site, site.peer())
                                 .flatMap(at -> queries.addressAt(catalog.address(), at).stream())
                                 .toList(),
-                        server -> query.execute(rpcClients.catalog(server, FALLBACK_TIMEOUT)));
+                        query);
         return queries.state().jobHistoryStart().isPresent()
                 ? responses.requireAny()
                 : responses.found();
+    }
+
+    private CatalogResponses<CatalogPiece> queryBriefly(
+            List<Endpoint> servers, CatalogResponses.Call<CatalogPiece> query) {
+        return CatalogResponses.queryAll(
+                servers, server -> query.execute(rpcClients.catalog(server, FALLBACK_TIMEOUT)));
     }
 
     private CatalogResponses<CatalogPiece> queryNewest(CatalogFilter filter, int limit) {
@@ -187,22 +193,14 @@ public final class MergedCatalogReader {
                 server -> rpcClients.catalog(server).listNewest(filter, limit));
     }
 
-    private interface Query {
-        List<CatalogPiece> execute(CatalogClient catalog) throws RemoteException;
-    }
-
     /** Returns empty if the catalog has no address at the other site, or is unreachable there too. */
-    private Optional<List<CatalogPiece>> queryOtherSite(CatalogResource catalog, Query query) {
+    private Optional<List<CatalogPiece>> queryOtherSite(
+            CatalogResource catalog, CatalogResponses.Call<CatalogPiece> query) {
         Optional<Endpoint> there =
                 site == Site.WITNESS
                         ? Optional.empty()
                         : queries.addressAt(catalog.address(), site.peer());
-        return there.map(at ->
-                        CatalogResponses.queryAll(
-                                List.of(at),
-                                server ->
-                                        query.execute(
-                                                rpcClients.catalog(server, FALLBACK_TIMEOUT))))
+        return there.map(at -> queryBriefly(List.of(at), query))
                 .filter(responses -> responses.failures().isEmpty())
                 .map(CatalogResponses::found);
     }

@@ -16,13 +16,11 @@ import io.holdfast.node.api.ApiException;
 import io.holdfast.node.init.AgentPublicKey;
 import io.holdfast.replication.pool.PoolMemberClient;
 import io.holdfast.replication.state.ClusterState;
-import io.holdfast.replication.state.VersionedResource;
 import io.holdfast.standard.CatalogRecord;
 import io.holdfast.standard.CatalogResource;
 import io.holdfast.standard.ClientResource;
 import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.Epoch;
-import io.holdfast.standard.Identifier;
 import io.holdfast.standard.Mbr;
 import io.holdfast.standard.NodeAddress;
 import io.holdfast.standard.PoolMap;
@@ -218,9 +216,7 @@ public final class NodeRpcClients implements AutoCloseable {
      */
     private Optional<PublicKey> otherAgentKey(Endpoint endpoint, UUID client) {
         ClusterState state = clusterState.get();
-        return state.resource(client)
-                .map(VersionedResource::resource)
-                .filter(resource -> resource.type() == Resource.Type.CLIENT)
+        return StateResources.find(state, Resource.Type.CLIENT, client)
                 .flatMap(resource -> otherAgentKey(resource, endpoint, state.epoch().site()));
     }
 
@@ -281,8 +277,7 @@ public final class NodeRpcClients implements AutoCloseable {
     /** Returns a client for one task on these pool members. It does nothing if the stores belong to no pool. */
     public PoolTaskClient poolTask(Collection<Endpoint> stores) {
         List<PoolMap.Member> members =
-                PoolQueries.all(clusterState.get()).stream()
-                        .filter(pool -> pool.members().size() > 1)
+                PoolQueries.withGrid(PoolQueries.all(clusterState.get())).stream()
                         .flatMap(pool -> pool.members().stream())
                         .filter(member -> stores.contains(member.endpoint()))
                         .toList();
@@ -305,9 +300,7 @@ public final class NodeRpcClients implements AutoCloseable {
     public CatalogClient catalogOf(StateQueries queries, CatalogRecord row) {
         return catalog(
                 catalogAddressAt(
-                        queries,
-                        catalogNamed(queries, row.originCatalog()),
-                        queries.state().epoch().site()));
+                        queries, catalogNamed(queries, row.originCatalog()), queries.activeSite()));
     }
 
     public static Endpoint catalogAddressAt(
@@ -351,7 +344,7 @@ public final class NodeRpcClients implements AutoCloseable {
             }
         }
         if (!responses.failures().isEmpty()) {
-            return new MergedCatalogReader(this, queries, queries.state().epoch().site())
+            return new MergedCatalogReader(this, queries, queries.activeSite())
                     .fallbackRow(piece)
                     .orElseThrow(() -> responses.failures().values().iterator().next());
         }
@@ -359,12 +352,6 @@ public final class NodeRpcClients implements AutoCloseable {
                 "No catalog knows a backup " + piece,
                 "See the backups with: holdfast backups. Where a"
                         + " catalog has lost rows: holdfast catalog rebuild --help");
-    }
-
-    /** Returns the address at which a site serves an identifier's storage. */
-    public static Optional<Endpoint> storageAt(
-            StateQueries queries, Identifier location, Site site) {
-        return queries.addressAt(location.endpoint(), site);
     }
 
     /** Maps local endpoints to their distinct addresses at a site, skipping unmapped ones. */

@@ -13,7 +13,6 @@ import io.holdfast.standard.Json;
 import io.holdfast.standard.JsonView;
 import io.holdfast.standard.OwnerResource;
 import io.holdfast.standard.Resource;
-import java.nio.charset.StandardCharsets;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
@@ -58,15 +57,8 @@ public final class OwnerPortalData {
     public record NotifiedUpTo(long untilMicros, String problem) {}
 
     private static Resource note(String name, Map<String, String> info) {
-        return new Resource(
-                UUID.nameUUIDFromBytes(("owner note " + name).getBytes(StandardCharsets.UTF_8)),
-                "",
-                "",
-                name,
-                Resource.Type.OWNER_NOTE,
-                info,
-                Optional.empty(),
-                Map.of());
+        return StateResources.plain(
+                StateQueries.idOf("owner note " + name), name, Resource.Type.OWNER_NOTE, info);
     }
 
     private static Optional<JsonView> read(ClusterState state, String name) {
@@ -82,32 +74,22 @@ public final class OwnerPortalData {
      * address.
      */
     public static Preferences settings(ClusterState state, Resource account) {
-        return read(state, "settings " + account.id())
-                .map(note ->
-                        new Preferences(
-                                new Settings(
-                                        OwnerApi.Tell.valueOf(note.string("tell")),
-                                        note.string("to"),
-                                        Integer.parseInt(note.string("remindDays")),
-                                        Dates.valueOf(note.string("dates")),
-                                        Integer.parseInt(note.string("keepYears"))),
-                                note.string("sealed"),
-                                Long.parseLong(note.string("saved"))))
-                .orElseGet(() ->
-                        new Preferences(
-                                Settings.DEFAULT.sentTo(
-                                        Stream.of(
-                                                        account.info()
-                                                                .getOrDefault(
-                                                                        UserAccount
-                                                                                .AUTH_DETAIL_FIELD,
-                                                                        ""),
-                                                        account.name())
-                                                .filter(name -> name.contains("@"))
-                                                .findFirst()
-                                                .orElse("")),
-                                "",
-                                0));
+        JsonView note = read(state, "settings " + account.id()).orElse(null);
+        if (note == null) {
+            String detail = account.info().getOrDefault(UserAccount.AUTH_DETAIL_FIELD, "");
+            Optional<String> mail =
+                    Stream.of(detail, account.name()).filter(to -> to.contains("@")).findFirst();
+            return new Preferences(Settings.DEFAULT.sentTo(mail.orElse("")), "", 0);
+        }
+        return new Preferences(
+                new Settings(
+                        OwnerApi.Tell.valueOf(note.string("tell")),
+                        note.string("to"),
+                        Integer.parseInt(note.string("remindDays")),
+                        Dates.valueOf(note.string("dates")),
+                        Integer.parseInt(note.string("keepYears"))),
+                note.string("sealed"),
+                Long.parseLong(note.string("saved")));
     }
 
     public static Resource toNote(UUID account, Preferences preferences) {
@@ -259,8 +241,7 @@ public final class OwnerPortalData {
 
     /** The ids of the notes whose account or client is gone. */
     public static List<UUID> orphanedNotes(ClusterState state) {
-        return state.resources(Resource.Type.OWNER_NOTE).stream()
-                .map(VersionedResource::resource)
+        return StateResources.all(state, Resource.Type.OWNER_NOTE)
                 .filter(note -> state.resource(subjectId(note)).isEmpty())
                 .map(Resource::id)
                 .toList();

@@ -7,6 +7,7 @@ import io.holdfast.replication.state.DerivedValueCache;
 import io.holdfast.standard.AbsentMember;
 import io.holdfast.standard.DeviceResource;
 import io.holdfast.standard.Endpoint;
+import io.holdfast.standard.Mbr;
 import io.holdfast.standard.NodeAddress;
 import io.holdfast.standard.PoolMap;
 import io.holdfast.standard.PoolResource;
@@ -96,31 +97,23 @@ public final class PoolQueries {
             StateQueries queries, DeviceResource device) {
         Map<Endpoint, List<PoolMap.Member>> configured = new LinkedHashMap<>();
         for (String id : device.storages()) {
-            NodeAddress node =
-                    queries.mbr()
-                            .node(id)
-                            .filter(found -> found.roles().contains(NodeConfig.STORAGE))
-                            .orElseThrow(() ->
-                                    refused(
-                                            device,
-                                            "there is no node " + id + " with a storage",
-                                            "Add one: holdfast node add --help"));
-            Site site = queries.mbr().siteOf(id).orElseThrow();
-            Endpoint name =
-                    queries.addressAt(device.storage(), site)
-                            .filter(at ->
-                                    queries.mbr()
-                                                    .nodeAt(at.host())
-                                                    .flatMap(there ->
-                                                            queries.mbr().siteOf(there.id()))
-                                                    .equals(Optional.of(site))
-                                            || poolAt(queries.state(), at).isPresent())
-                            .orElseThrow(() ->
-                                    refused(
-                                            device,
-                                            "no node of site %s serves %s"
-                                                    .formatted(site.word(), device.storage()),
-                                            "See: holdfast replication list"));
+            Mbr mbr = queries.mbr();
+            NodeAddress node = mbr.node(id).orElse(null);
+            if (node == null || !node.roles().contains(NodeConfig.STORAGE)) {
+                throw refused(
+                        device,
+                        "there is no node " + id + " with a storage",
+                        "Add one: holdfast node add --help");
+            }
+            Site site = mbr.siteOf(id).orElseThrow();
+            Endpoint name = queries.addressAt(device.storage(), site).orElse(null);
+            if (name == null
+                    || (!isAtSite(mbr, name, site) && poolAt(queries.state(), name).isEmpty())) {
+                throw refused(
+                        device,
+                        "no node of site %s serves %s".formatted(site.word(), device.storage()),
+                        "See: holdfast replication list");
+            }
             Endpoint store = Endpoint.of(node.host(), name.requirePort());
             boolean ofAnotherPool =
                     all(queries.state()).stream()
@@ -151,6 +144,10 @@ public final class PoolQueries {
         return configured;
     }
 
+    private static boolean isAtSite(Mbr mbr, Endpoint at, Site site) {
+        return mbr.nodeAt(at.host()).flatMap(n -> mbr.siteOf(n.id())).equals(Optional.of(site));
+    }
+
     /** Refuses a device whose pool configuration is impossible, or conflicts with another device's. */
     public static void requireValid(StateQueries queries, DeviceResource device) {
         Map<Endpoint, List<PoolMap.Member>> configured = configuredMembers(queries, device);
@@ -178,6 +175,11 @@ public final class PoolQueries {
                 }
             }
         }
+    }
+
+    /** Returns the pools that run a grid: those with several members. */
+    public static List<PoolResource> withGrid(List<PoolResource> pools) {
+        return pools.stream().filter(pool -> pool.members().size() > 1).toList();
     }
 
     private static ApiException refused(DeviceResource device, String reason, String advice) {

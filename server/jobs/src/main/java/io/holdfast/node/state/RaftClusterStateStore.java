@@ -170,8 +170,7 @@ public final class RaftClusterStateStore implements ClusterStateStore {
                     "Not written: " + e.getMessage(),
                     "Try again when a leader is elected; see: holdfast status");
         } catch (IOException e) {
-            throw new ApiException(
-                    ApiException.Kind.UNKNOWN,
+            throw ApiErrors.unknown(
                     "The response was lost, so the write may or may not have succeeded: "
                             + e.getMessage(),
                     "Check the result, then repeat with the same operation id " + operation);
@@ -247,24 +246,16 @@ public final class RaftClusterStateStore implements ClusterStateStore {
                 submit(command, operation);
                 return;
             } catch (ApiException e) {
-                switch (e.kind()) {
-                    case UNKNOWN, UNAVAILABLE -> {
-                        if (!isLeader()) {
-                            LOG.info(
-                                    "Left to the next leader: {}",
-                                    command.getClass().getSimpleName());
-                            throw new InterruptedException("not leading");
-                        }
-                        Thread.sleep(200);
-                    }
-                    case REFUSED, STALE_EPOCH, NOT_FOUND, USAGE, FAILED -> {
-                        LOG.warn(
-                                "{} was refused: {}",
-                                command.getClass().getSimpleName(),
-                                e.getMessage());
-                        return;
-                    }
+                String name = command.getClass().getSimpleName();
+                if (!ApiErrors.isRetryable(e)) {
+                    LOG.warn("{} was refused: {}", name, e.getMessage());
+                    return;
                 }
+                if (!isLeader()) {
+                    LOG.info("Left to the next leader: {}", name);
+                    throw new InterruptedException("not leading");
+                }
+                Thread.sleep(200);
             }
         }
     }
@@ -283,10 +274,7 @@ public final class RaftClusterStateStore implements ClusterStateStore {
                 submit(command, operation);
                 return;
             } catch (ApiException e) {
-                boolean retryable =
-                        e.kind() == ApiException.Kind.UNAVAILABLE
-                                || e.kind() == ApiException.Kind.UNKNOWN;
-                if (!retryable || System.nanoTime() > deadline) {
+                if (!ApiErrors.isRetryable(e) || System.nanoTime() > deadline) {
                     throw e;
                 }
                 Thread.sleep(50);

@@ -10,6 +10,7 @@ import io.holdfast.replication.state.DerivedValueCache;
 import io.holdfast.replication.state.FailedOverStorage;
 import io.holdfast.replication.state.StateCommand;
 import io.holdfast.replication.state.VersionedResource;
+import io.holdfast.standard.CatalogRecord;
 import io.holdfast.standard.CatalogResource;
 import io.holdfast.standard.ClientResource;
 import io.holdfast.standard.DeviceResource;
@@ -25,6 +26,7 @@ import io.holdfast.standard.Retention;
 import io.holdfast.standard.ScheduleResource;
 import io.holdfast.standard.Site;
 import io.holdfast.transport.tls.PeerIdentity;
+import java.nio.charset.StandardCharsets;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -32,6 +34,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.regex.MatchResult;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -126,7 +129,11 @@ public final class StateQueries {
     }
 
     /** A client resource with its id. */
-    public record Client(UUID id, ClientResource view) {}
+    public record Client(UUID id, ClientResource view) {
+        public String name() {
+            return view.name();
+        }
+    }
 
     /** How long each site keeps what a client backs up. */
     public record SiteRetention(Retention local, Retention dr, boolean drMayExpireFirst) {
@@ -155,6 +162,10 @@ public final class StateQueries {
 
     public ClusterState state() {
         return state;
+    }
+
+    public Site activeSite() {
+        return state.epoch().site();
     }
 
     public Mbr mbr() {
@@ -195,7 +206,7 @@ public final class StateQueries {
                 ? "client "
                         + parseUuid(peer.id())
                                 .flatMap(this::client)
-                                .map(c -> c.view().name())
+                                .map(c -> c.name())
                                 .orElse(peer.id())
                 : peer.role() + " " + peer.id();
     }
@@ -204,14 +215,16 @@ public final class StateQueries {
     public String withDisplayNames(String message) {
         return SUBJECT_PATTERN
                 .matcher(message)
-                .replaceAll(found ->
-                        Matcher.quoteReplacement(
-                                found.group(1) == null
-                                        ? displayName(found.group())
-                                        : parseUuid(found.group(1))
-                                                .flatMap(this::client)
-                                                .map(c -> "client " + c.view().name())
-                                                .orElse(found.group())));
+                .replaceAll(found -> Matcher.quoteReplacement(subjectName(found)));
+    }
+
+    private String subjectName(MatchResult subject) {
+        return subject.group(1) == null
+                ? displayName(subject.group())
+                : parseUuid(subject.group(1))
+                        .flatMap(this::client)
+                        .map(c -> "client " + c.name())
+                        .orElse(subject.group());
     }
 
     public List<Client> clients() {
@@ -221,6 +234,11 @@ public final class StateQueries {
         var all = state.resources(Resource.Type.CLIENT);
         return all.derived()
                 .get(CLIENTS_CACHE_KEY, () -> all.stream().map(StateQueries::toClient).toList());
+    }
+
+    /** Returns a client's name, or its id if it was deleted. */
+    public String clientName(UUID id) {
+        return client(id).map(Client::name).orElseGet(id::toString);
     }
 
     private static Client toClient(VersionedResource client) {
@@ -283,10 +301,7 @@ public final class StateQueries {
     }
 
     public List<DeviceResource> devices() {
-        return state.resources(Resource.Type.DEVICE).stream()
-                .map(VersionedResource::resource)
-                .map(DeviceResource::of)
-                .toList();
+        return StateResources.all(state, Resource.Type.DEVICE).map(DeviceResource::of).toList();
     }
 
     public CatalogResource catalog(Client client) {
@@ -296,8 +311,7 @@ public final class StateQueries {
 
     /** Every catalog that has an address at the local site. */
     public List<CatalogResource> catalogs() {
-        return state.resources(Resource.Type.CATALOG).stream()
-                .map(VersionedResource::resource)
+        return StateResources.all(state, Resource.Type.CATALOG)
                 .map(CatalogResource::of)
                 .filter(c -> !c.combined())
                 .toList();
@@ -319,7 +333,7 @@ public final class StateQueries {
                 .orElseThrow(() ->
                         ApiException.refused(
                                 "Client %s names the %s '%s', which does not exist"
-                                        .formatted(client.view().name(), type.word(), name),
+                                        .formatted(client.name(), type.word(), name),
                                 "Create it, or change the client"));
     }
 
@@ -398,6 +412,22 @@ public final class StateQueries {
         return resolver().resolveEndpoint(local, placement);
     }
 
+    /** Returns where a storage is served now, or its logical address if it has no mapping. */
+    public Endpoint currentStorage(Endpoint storage) {
+        return currentAddress(storage).orElse(storage);
+    }
+
+    /** Returns where a client's agent is dialled now; refuses if it has no mapping. */
+    public Endpoint agentOf(Client client) {
+        return toPhysical(new Identifier(client.view().address(), "READ", List.of(), ""))
+                .endpoint();
+    }
+
+    /** Returns the storage that keeps a backup at a site; empty if it has no mapping. */
+    public Optional<Endpoint> storageAt(CatalogRecord backup, Site site) {
+        return addressAt(Identifier.parse(backup.location()).endpoint(), site);
+    }
+
     public IdentifierView view(String logical) {
         return view(Identifier.parse(logical));
     }
@@ -456,7 +486,7 @@ public final class StateQueries {
         return client.view().retired()
                 ? Optional.of(
                         "RETIRED: client %s is no longer backed up; its backups can be restored until they expire"
-                                .formatted(client.view().name()))
+                                .formatted(client.name()))
                 : suspensionReason(client, site);
     }
 
@@ -498,5 +528,15 @@ public final class StateQueries {
         } catch (IllegalArgumentException e) {
             return Optional.empty();
         }
+    }
+
+    /** Returns the id of the job that made a backup, as its row records it. */
+    public static Optional<UUID> jobIdOf(CatalogRecord backup) {
+        return parseUuid(backup.optional().getOrDefault("job", ""));
+    }
+
+    /** Derives an id from a name, so that every node and every retry gets the same one. */
+    public static UUID idOf(String name) {
+        return UUID.nameUUIDFromBytes(name.getBytes(StandardCharsets.UTF_8));
     }
 }

@@ -14,6 +14,7 @@ import io.holdfast.replication.state.ReplicationStatus;
 import java.time.Duration;
 import java.util.EnumMap;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
@@ -101,7 +102,7 @@ public final class WriteAckWaiter {
 
     /** Returns how many writes have had this outcome since the process started. */
     public long count(Outcome outcome) {
-        return java.util.Objects.requireNonNull(counts.get(outcome)).sum();
+        return Objects.requireNonNull(counts.get(outcome)).sum();
     }
 
     /** Whether replication is asynchronous, so that no acknowledgement can be expected. */
@@ -127,23 +128,21 @@ public final class WriteAckWaiter {
         ClusterState state = leader.state();
         if (state.effectiveAckPolicy() == AckPolicy.PROTECTION && isOtherSiteAway()) {
             addCount(Outcome.REFUSED, 1);
-            throw new ApiException(
-                    ApiException.Kind.REFUSED,
+            throw ApiErrors.refusedIn(
+                    state.epoch(),
+                    null,
                     "Refused %s: the cluster's ack policy is protection, and site %s has acknowledged nothing since %s (replication is %s)"
                             .formatted(
                                     subject,
                                     state.epoch().site().peer().word(),
                                     Moment.of(state.replicationStatus().sinceMicros()).iso(),
                                     leader.replication()),
-                    "Bring it back (holdfast status), or continue alone: holdfast ack-policy availability",
-                    state.epoch().toString(),
-                    null,
-                    null);
+                    "Bring it back (holdfast status), or continue alone: holdfast ack-policy availability");
         }
     }
 
     private void addCount(Outcome outcome, long delta) {
-        java.util.Objects.requireNonNull(counts.get(outcome)).add(delta);
+        Objects.requireNonNull(counts.get(outcome)).add(delta);
     }
 
     /**

@@ -50,6 +50,7 @@ import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
@@ -58,6 +59,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiPredicate;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -93,7 +95,7 @@ final class RehearsalRun {
     private final List<RehearsalView.Sample> samples = new ArrayList<>();
     private final List<String> problems = new ArrayList<>();
     private final List<String> gaps = new ArrayList<>();
-    private final Map<UUID, Endpoint> sampleAgents = new HashMap<>();
+    private final Map<UUID, Endpoint> sampleAgents = new ConcurrentHashMap<>();
 
     /** Clients without a stand-in whose own agent answers. They are in production, so they restore no samples. */
     private final Set<UUID> reachableSurvivors = ConcurrentHashMap.newKeySet();
@@ -257,25 +259,24 @@ final class RehearsalRun {
         HelloRequest hello = HelloRequest.newBuilder().setContext(context).build();
         try (ExecutorService callers = Executors.newVirtualThreadPerTaskExecutor()) {
             asked.forEach((client, at) ->
-                    callers.execute(() -> {
-                        try {
-                            var _ = agent(sandbox, at, client, HELLO_TIMEOUT).hello(hello);
-                            if (own.contains(client)) {
-                                reachableSurvivors.add(client);
-                            } else {
-                                synchronized (sampleAgents) {
-                                    sampleAgents.put(client, at);
-                                }
-                            }
-                        } catch (StatusRuntimeException e) {
-                            LOG.info(
-                                    "Agent {} does not answer: {}",
-                                    at,
-                                    RpcErrors.of(e).getMessage());
-                        }
-                    }));
+                    callers.execute(
+                            () -> probeAgent(sandbox, client, at, hello, own.contains(client))));
         }
         sandbox.requireNotStopped();
+    }
+
+    private void probeAgent(
+            RehearsalSandbox sandbox, UUID client, Endpoint at, HelloRequest hello, boolean isOwn) {
+        try {
+            var _ = agent(sandbox, at, client, HELLO_TIMEOUT).hello(hello);
+            if (isOwn) {
+                reachableSurvivors.add(client);
+            } else {
+                sampleAgents.put(client, at);
+            }
+        } catch (StatusRuntimeException e) {
+            LOG.info("Agent {} does not answer: {}", at, RpcErrors.of(e).getMessage());
+        }
     }
 
     private static RehearsalGrpc.RehearsalBlockingStub agent(
@@ -291,7 +292,7 @@ final class RehearsalRun {
                 queries.clients().stream()
                         .sorted(
                                 Comparator.comparing((Client c) -> !c.view().critical())
-                                        .thenComparing(c -> c.view().name()))
+                                        .thenComparing(c -> c.name()))
                         .toList();
         for (Client client : sorted) {
             boolean critical = client.view().critical();
@@ -303,7 +304,7 @@ final class RehearsalRun {
             String refused =
                     identifiers.stream()
                             .map(IdentifierView::refusal)
-                            .filter(java.util.Objects::nonNull)
+                            .filter(Objects::nonNull)
                             .findFirst()
                             .orElse("");
             boolean reached = reachableSurvivors.contains(client.id());
@@ -322,15 +323,15 @@ final class RehearsalRun {
             if (critical && !fate.equals("GOES_ON")) {
                 addProblem(
                         "Critical client "
-                                + client.view().name()
+                                + client.name()
                                 + (reached ? " would not continue " : " would not continue: ")
                                 + reason);
             } else if (fate.equals("REFUSED")) {
-                addGap("Client " + client.view().name() + " would not continue: " + reason);
+                addGap("Client " + client.name() + " would not continue: " + reason);
             } else if (fate.equals("GOES_ON") && at == null && !roams) {
                 addGap(
                         "The agent of client "
-                                + client.view().name()
+                                + client.name()
                                 + " at "
                                 + queries.addressAt(client.view().address(), config.site())
                                         .map(Endpoint::toString)
@@ -343,7 +344,7 @@ final class RehearsalRun {
             if (clients.size() < RehearsalCoverage.MOST_CLIENTS) {
                 clients.add(
                         new RehearsalView.Client(
-                                client.view().name(),
+                                client.name(),
                                 critical,
                                 fate,
                                 queries.withSurvivors(reachableSurvivors)
@@ -367,7 +368,7 @@ final class RehearsalRun {
         } catch (ApiException e) {
             addProblem(
                     "Critical client %s could not be backed up: %s"
-                            .formatted(client.view().name(), e.getMessage()));
+                            .formatted(client.name(), e.getMessage()));
             return false;
         }
     }
@@ -419,7 +420,7 @@ final class RehearsalRun {
                                         .thenComparing(CatalogRow::piece)
                                         .reversed())
                         .toList();
-        Map<UUID, CatalogRow> first = new java.util.LinkedHashMap<>();
+        Map<UUID, CatalogRow> first = new LinkedHashMap<>();
         BackupQuery query = BackupQuery.at(startMicros).whole();
         newest.stream()
                 .collect(
@@ -431,15 +432,10 @@ final class RehearsalRun {
                                         r -> BackupFactsReader.of(queries.state(), r.record()))
                                 .backup()
                                 .ifPresent(r -> first.put(client, r)));
-        List<CatalogRow> order =
-                new ArrayList<>(
-                        first.values().stream()
-                                .sorted(
-                                        Comparator.comparing((CatalogRow r) ->
-                                                !queries.client(r.record().client())
-                                                        .filter(c -> c.view().critical())
-                                                        .isPresent()))
-                                .toList());
+        Predicate<UUID> isCritical =
+                client -> queries.client(client).filter(c -> c.view().critical()).isPresent();
+        List<CatalogRow> order = new ArrayList<>(first.values());
+        order.sort(Comparator.comparing(row -> !isCritical.test(row.record().client())));
         newest.stream().filter(r -> !first.containsValue(r)).forEach(order::add);
         return order.subList(0, Math.min(maxSamples, order.size()));
     }
@@ -491,26 +487,17 @@ final class RehearsalRun {
                         JobPlanner.readIdentifier(
                                 Identifier.parse(row.record().location()), row.piece()));
         UUID sample = UUID.randomUUID();
+        UUID domain = JobPlanner.domainKeyOf(queries, row.record()).domain();
+        var ticket = JobOrderFactory.readTicket(sample, holder, domain, row.header());
+        Identifier input =
+                new Identifier(
+                        sandbox.storage(), dialled.method(), dialled.params(), dialled.location());
         SampleOrder order =
                 SampleOrder.newBuilder()
                         .setContext(context)
                         .setSample(WireCodec.bytes(sample))
-                        .setTicket(
-                                sandbox.ticket(
-                                        JobOrderFactory.readTicket(
-                                                sample,
-                                                holder,
-                                                JobPlanner.domainKeyOf(queries, row.record())
-                                                        .domain(),
-                                                row.header()),
-                                        Epoch.decode(context.getEpoch())))
-                        .setInput(
-                                new Identifier(
-                                                sandbox.storage(),
-                                                dialled.method(),
-                                                dialled.params(),
-                                                dialled.location())
-                                        .toString())
+                        .setTicket(sandbox.ticket(ticket, Epoch.decode(context.getEpoch())))
+                        .setInput(input.toString())
                         .setPiece(WireCodec.bytes(row.piece()))
                         .setPieceHeader(WireCodec.bytes(row.header()))
                         .setTold(JobOrderFactory.reportedSize(row.record()))
@@ -522,7 +509,7 @@ final class RehearsalRun {
             reply =
                     agent(
                                     sandbox,
-                                    java.util.Objects.requireNonNull(sampleAgents.get(holder.id())),
+                                    Objects.requireNonNull(sampleAgents.get(holder.id())),
                                     holder.id(),
                                     share)
                             .sample(order);
@@ -531,7 +518,7 @@ final class RehearsalRun {
                 sampleAgents.remove(holder.id());
                 throw new RemoteException.Unknown(
                         "the agent of client %s did not restore it within %s s, and is not asked again"
-                                .formatted(holder.view().name(), share.toSeconds()),
+                                .formatted(holder.name(), share.toSeconds()),
                         e);
             }
             throw AgentReportTruncator.wrapError(e);
@@ -550,8 +537,7 @@ final class RehearsalRun {
                     && dump.getResult() != DumpCheck.Result.HOST_FITS) {
                 addGap(
                         "A source of client %s: %s"
-                                .formatted(
-                                        holder.view().name(), AgentReportTruncator.quoted(text)));
+                                .formatted(holder.name(), AgentReportTruncator.quoted(text)));
             }
             if (databases.size() < Math.max(1, MAX_DATABASES / maxSamples)) {
                 databases.add(
@@ -564,7 +550,7 @@ final class RehearsalRun {
                 row.record().clientName(),
                 row.record().dataPiece(),
                 "RESTORED",
-                holder.view().name(),
+                holder.name(),
                 AgentReportTruncator.clampCount(reply.getFiles()),
                 AgentReportTruncator.clampCount(reply.getBytes()),
                 AgentReportTruncator.clampCount(reply.getChunks()),
@@ -592,7 +578,7 @@ final class RehearsalRun {
                 row.record().clientName(),
                 row.record().dataPiece(),
                 "RESTORED",
-                holder.view().name(),
+                holder.name(),
                 0,
                 0,
                 0,

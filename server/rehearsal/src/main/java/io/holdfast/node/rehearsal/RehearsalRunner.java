@@ -17,6 +17,7 @@ import io.holdfast.node.api.ResourceView;
 import io.holdfast.node.client.ApiJson;
 import io.holdfast.node.config.NodeConfig;
 import io.holdfast.node.site.SiteStateMachineDriver;
+import io.holdfast.node.state.ApiErrors;
 import io.holdfast.node.state.PoolQueries;
 import io.holdfast.node.state.RaftClusterStateStore;
 import io.holdfast.replication.raft.RaftHost;
@@ -154,13 +155,11 @@ public final class RehearsalRunner implements AutoCloseable {
     }
 
     private ApiException refused(String why, String hint) {
-        return new ApiException(
-                ApiException.Kind.REFUSED,
-                "Refused a rehearsal at node " + config.node() + ": " + why,
-                hint,
-                guard.max().toString(),
+        return ApiErrors.refusedIn(
+                guard.max(),
                 siteDriver.role(),
-                null);
+                "Refused a rehearsal at node " + config.node() + ": " + why,
+                hint);
     }
 
     private TlsMaterial identity() {
