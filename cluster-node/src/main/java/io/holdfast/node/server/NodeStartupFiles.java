@@ -34,13 +34,7 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** Loads a node's configuration and the files that it references. */
-final class NodeStartupFiles {
-
-    private final NodeConfig config;
-
-    NodeStartupFiles(NodeConfig config) {
-        this.config = config;
-    }
+record NodeStartupFiles(NodeConfig config) {
 
     /** Reads the persisted role. An unreadable or unmounted data folder is not lost, so its node must not be readmitted. */
     SiteRoleFile readRole() throws IOException, ConfigException {

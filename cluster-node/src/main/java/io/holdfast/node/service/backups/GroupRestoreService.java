@@ -16,25 +16,14 @@ import java.util.Optional;
 import java.util.UUID;
 
 /** Stores and lists group restores. The leader's {@code GroupRestorer} runs them. Thread-safe. */
-public final class GroupRestoreService implements GroupRestoreApi {
+public record GroupRestoreService(
+        LeaderRouter router,
+        RaftClusterStateStore stateStore,
+        PieceService pieces,
+        InstantSource clock)
+        implements GroupRestoreApi {
     private static final String LIST_HINT = "See: holdfast group restores";
     private static final int MAX_ATTEMPTS = 3;
-
-    private final LeaderRouter router;
-    private final RaftClusterStateStore stateStore;
-    private final PieceService pieces;
-    private final InstantSource clock;
-
-    public GroupRestoreService(
-            LeaderRouter router,
-            RaftClusterStateStore stateStore,
-            PieceService pieces,
-            InstantSource clock) {
-        this.router = router;
-        this.stateStore = stateStore;
-        this.pieces = pieces;
-        this.clock = clock;
-    }
 
     // Like all restores, these calls bypass the ack policy, since they may follow a disaster.
 

@@ -29,27 +29,14 @@ import java.util.UUID;
 import java.util.function.Supplier;
 
 /** Opens imports as backup jobs whose order goes to the caller instead of an agent. Thread-safe. */
-public final class ImportService implements ImportApi {
+public record ImportService(
+        Supplier<StateQueries> state,
+        JobService jobService,
+        JobRunner jobRunner,
+        CertificateManager certificates,
+        InstantSource clock)
+        implements ImportApi {
     private static final Duration CANCEL_TIMEOUT = Duration.ofSeconds(15);
-
-    private final Supplier<StateQueries> state;
-    private final JobService jobService;
-    private final JobRunner jobRunner;
-    private final CertificateManager certificates;
-    private final InstantSource clock;
-
-    public ImportService(
-            Supplier<StateQueries> state,
-            JobService jobService,
-            JobRunner jobRunner,
-            CertificateManager certificates,
-            InstantSource clock) {
-        this.state = state;
-        this.jobService = jobService;
-        this.jobRunner = jobRunner;
-        this.certificates = certificates;
-        this.clock = clock;
-    }
 
     /** One at a time, so that two commands cannot import the same backup. */
     @Override

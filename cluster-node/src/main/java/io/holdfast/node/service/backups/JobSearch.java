@@ -21,25 +21,13 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /** Searches the jobs in the local cluster state; only their progress is fetched from the leader. Thread-safe. */
-public final class JobSearch implements JobSearchApi {
-    private final Supplier<ClusterState> clusterState;
-    private final JobApi node;
-    private final JobProgressTracker progressTracker;
-    private final DrProtectionRecorder protectionRecorder;
-    private final InstantSource clock;
-
-    public JobSearch(
-            Supplier<ClusterState> clusterState,
-            JobApi node,
-            JobProgressTracker progressTracker,
-            DrProtectionRecorder protectionRecorder,
-            InstantSource clock) {
-        this.clusterState = clusterState;
-        this.node = node;
-        this.progressTracker = progressTracker;
-        this.protectionRecorder = protectionRecorder;
-        this.clock = clock;
-    }
+public record JobSearch(
+        Supplier<ClusterState> clusterState,
+        JobApi node,
+        JobProgressTracker progressTracker,
+        DrProtectionRecorder protectionRecorder,
+        InstantSource clock)
+        implements JobSearchApi {
 
     @Override
     public Found searchJobs(Search search) {

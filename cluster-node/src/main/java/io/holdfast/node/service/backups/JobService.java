@@ -45,44 +45,24 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Starts, lists and ends backup and restore jobs on the leader of the active site. Thread-safe. */
-public final class JobService {
+/** Starts, lists and ends backup and restore jobs on the leader of the active site. Thread-safe.
+ *
+ * @param queries supplies the cluster state, and throws until this node has it
+ */
+public record JobService(
+        Supplier<StateQueries> queries,
+        RaftClusterStateStore stateStore,
+        JobRunner jobRunner,
+        JobProgressTracker progressTracker,
+        DrProtectionRecorder protectionRecorder,
+        WriteAckWaiter ackWaiter,
+        PieceService pieces,
+        InstantSource clock,
+        RandomGenerator random) {
     private static final Logger LOG = LoggerFactory.getLogger(JobService.class);
 
     /** Scripts add a client, start its agent in the background and back it up, so a job waits for an agent this new. */
     private static final Duration AGENT_SETUP_GRACE = Duration.ofMinutes(2);
-
-    private final Supplier<StateQueries> queries;
-    private final RaftClusterStateStore stateStore;
-    private final JobRunner jobRunner;
-    private final JobProgressTracker progressTracker;
-    private final DrProtectionRecorder protectionRecorder;
-    private final WriteAckWaiter ackWaiter;
-    private final PieceService pieces;
-    private final InstantSource clock;
-    private final RandomGenerator random;
-
-    /** @param queries supplies the cluster state, and throws until this node has it */
-    public JobService(
-            Supplier<StateQueries> queries,
-            RaftClusterStateStore stateStore,
-            JobRunner jobRunner,
-            JobProgressTracker progressTracker,
-            DrProtectionRecorder protectionRecorder,
-            WriteAckWaiter ackWaiter,
-            PieceService pieces,
-            InstantSource clock,
-            RandomGenerator random) {
-        this.queries = queries;
-        this.stateStore = stateStore;
-        this.jobRunner = jobRunner;
-        this.progressTracker = progressTracker;
-        this.protectionRecorder = protectionRecorder;
-        this.ackWaiter = ackWaiter;
-        this.pieces = pieces;
-        this.clock = clock;
-        this.random = random;
-    }
 
     public UUID newId() {
         return Uuid7.of(clock.millis(), random);

@@ -38,14 +38,7 @@ import java.util.concurrent.Future;
  * Verifies the stores of both sites at an operator's request. Stateless: each store tracks its progress by run id, so a new leader
  * can continue polling.
  */
-public final class StoreVerifyService {
-    private final RaftClusterStateStore stateStore;
-    private final NodeRpcClients rpcClients;
-
-    public StoreVerifyService(RaftClusterStateStore stateStore, NodeRpcClients rpcClients) {
-        this.stateStore = stateStore;
-        this.rpcClients = rpcClients;
-    }
+public record StoreVerifyService(RaftClusterStateStore stateStore, NodeRpcClients rpcClients) {
 
     /** Verifies all stores in full. */
     VerificationView verify(Requests.Verify request) {

@@ -55,42 +55,26 @@ import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** Validates and writes resources on the leader. A resource that cannot be parsed is never stored. Thread-safe. */
-public final class ResourceService implements ResourceApi {
+/** Validates and writes resources on the leader. A resource that cannot be parsed is never stored. Thread-safe.
+ *
+ * @param hasPieces whether the catalogs have a piece of a client or catalog that has not expired
+ * @param withLiveStatus adds to a client's view what only the leader's memory has
+ */
+public record ResourceService(
+        RaftClusterStateStore stateStore,
+        LeaderRouter router,
+        GcCoordinator gc,
+        Predicate<Resource> hasPieces,
+        Predicate<DomainKeyResource> isSigned,
+        InstantSource clock,
+        UnaryOperator<ClientView> withLiveStatus)
+        implements ResourceApi {
     /** Caches the views of one resource type until a resource of that type changes. */
     private static final DerivedValueCache.Key<List<ResourceView>> VIEWS_CACHE_KEY =
             new DerivedValueCache.Key<>();
 
     /** The forecast of a retention change lists the backups that would expire within this period. */
     private static final Duration FORECAST_HORIZON = Duration.ofDays(7);
-
-    private final RaftClusterStateStore stateStore;
-    private final LeaderRouter router;
-    private final GcCoordinator gc;
-    private final Predicate<Resource> hasPieces;
-    private final Predicate<DomainKeyResource> isSigned;
-    private final InstantSource clock;
-
-    /** Adds to a client's view what only the leader's memory has. */
-    private final UnaryOperator<ClientView> withLiveStatus;
-
-    /** @param hasPieces whether the catalogs have a piece of a client or catalog that has not expired */
-    public ResourceService(
-            RaftClusterStateStore stateStore,
-            LeaderRouter router,
-            GcCoordinator gc,
-            Predicate<Resource> hasPieces,
-            Predicate<DomainKeyResource> isSigned,
-            InstantSource clock,
-            UnaryOperator<ClientView> withLiveStatus) {
-        this.isSigned = isSigned;
-        this.stateStore = stateStore;
-        this.router = router;
-        this.gc = gc;
-        this.hasPieces = hasPieces;
-        this.clock = clock;
-        this.withLiveStatus = withLiveStatus;
-    }
 
     /** Returns the resources, sorted by type and name. */
     @Override

@@ -40,51 +40,23 @@ import java.util.function.Supplier;
 /**
  * The metrics of this node: its state, its log, its own store. Makes no remote calls, so it can be scraped every few seconds.
  * Leader-only metrics are absent on other nodes.
+ *
+ * @param isProtected whether a job's backup may be shown as DR_PROTECTED
  */
-public final class NodeMetrics {
-    private final String nodeId;
-    private final Site site;
-    private final RaftClusterStateStore stateStore;
-    private final SiteStateMachineDriver controller;
-    private final WriteAckWaiter ackWaiter;
-    private final StoreReplicationService shipping;
-    private final Optional<FolderChunkStore> store;
-    private final Predicate<JobRecord> isProtected;
-    private final HealthCollector healthCollector;
-    private final SecurityAlarmLog alarms;
-    private final InstantSource clock;
-    private final Supplier<List<CertificateView>> certificates;
-    private final Optional<ClientBudgets> budgets;
-
-    /** @param isProtected whether a job's backup may be shown as DR_PROTECTED */
-    public NodeMetrics(
-            String nodeId,
-            Site site,
-            RaftClusterStateStore stateStore,
-            SiteStateMachineDriver controller,
-            WriteAckWaiter ackWaiter,
-            StoreReplicationService shipping,
-            Optional<FolderChunkStore> store,
-            Predicate<JobRecord> isProtected,
-            HealthCollector healthCollector,
-            SecurityAlarmLog alarms,
-            InstantSource clock,
-            Supplier<List<CertificateView>> certificates,
-            Optional<ClientBudgets> budgets) {
-        this.nodeId = nodeId;
-        this.site = site;
-        this.stateStore = stateStore;
-        this.controller = controller;
-        this.ackWaiter = ackWaiter;
-        this.shipping = shipping;
-        this.store = store;
-        this.isProtected = isProtected;
-        this.healthCollector = healthCollector;
-        this.alarms = alarms;
-        this.clock = clock;
-        this.certificates = certificates;
-        this.budgets = budgets;
-    }
+public record NodeMetrics(
+        String nodeId,
+        Site site,
+        RaftClusterStateStore stateStore,
+        SiteStateMachineDriver controller,
+        WriteAckWaiter ackWaiter,
+        StoreReplicationService shipping,
+        Optional<FolderChunkStore> store,
+        Predicate<JobRecord> isProtected,
+        HealthCollector healthCollector,
+        SecurityAlarmLog alarms,
+        InstantSource clock,
+        Supplier<List<CertificateView>> certificates,
+        Optional<ClientBudgets> budgets) {
 
     public MetricsView view() {
         SampleCollector samples = new SampleCollector();

@@ -23,22 +23,12 @@ import java.util.OptionalLong;
 import java.util.Set;
 import java.util.TreeSet;
 
-/** The leader's facts about each site that allow or freeze deletion there (GC.md, G4). Thread-safe. */
-final class GcPreconditions {
-
-    private final Site site;
-    private final PeerMonitor peerMonitor;
-    private final StoreGcClients gcClients;
-    private final Duration abandonDelay;
-
-    /** @param abandonDelay how long after an operator abandons a site it counts as lost */
-    GcPreconditions(
-            Site site, PeerMonitor peerMonitor, StoreGcClients gcClients, Duration abandonDelay) {
-        this.site = site;
-        this.peerMonitor = peerMonitor;
-        this.gcClients = gcClients;
-        this.abandonDelay = abandonDelay;
-    }
+/** The leader's facts about each site that allow or freeze deletion there (GC.md, G4). Thread-safe.
+ *
+ * @param abandonDelay how long after an operator abandons a site it counts as lost
+ */
+record GcPreconditions(
+        Site site, PeerMonitor peerMonitor, StoreGcClients gcClients, Duration abandonDelay) {
 
     /** What the leader knows of a store's site. */
     GcStanding standing(StateQueries queries, StoreGcClients.Store store) {

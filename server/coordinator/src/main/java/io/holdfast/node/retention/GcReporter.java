@@ -38,26 +38,12 @@ import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /** Reports the status of garbage collection and what it would delete. Changes nothing. Thread-safe. */
-final class GcReporter {
-
-    private final RaftClusterStateStore stateStore;
-    private final NodeRpcClients rpcClients;
-    private final TombstoneWriter tombstones;
-    private final StoreGcClients gcClients;
-    private final GcPreconditions preconditions;
-
-    GcReporter(
-            RaftClusterStateStore stateStore,
-            NodeRpcClients rpcClients,
-            TombstoneWriter tombstones,
-            StoreGcClients gcClients,
-            GcPreconditions preconditions) {
-        this.stateStore = stateStore;
-        this.rpcClients = rpcClients;
-        this.tombstones = tombstones;
-        this.gcClients = gcClients;
-        this.preconditions = preconditions;
-    }
+record GcReporter(
+        RaftClusterStateStore stateStore,
+        NodeRpcClients rpcClients,
+        TombstoneWriter tombstones,
+        StoreGcClients gcClients,
+        GcPreconditions preconditions) {
 
     /** What each store has marked, and what deletion waits for. */
     GcView view(List<Response> responses, SurvivingCopyProof proof, boolean clockJumped) {

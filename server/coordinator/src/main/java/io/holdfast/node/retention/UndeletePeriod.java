@@ -16,20 +16,12 @@ import java.util.UUID;
  * The period in which {@code undelete} can cancel an expiry by retention. Expiry is final, so retention first records a
  * {@link PendingExpiry} and re-evaluates when it is due.
  */
-final class UndeletePeriod {
+record UndeletePeriod(RaftClusterStateStore stateStore, Duration period) {
     private static final String ACTOR = "retention";
     private static final String REASON = "its policy no longer keeps it";
 
     /** Leaves capacity for operators' pending expiries. Beyond this limit, backups expire without notice. */
     private static final int MAX_PENDING_EXPIRIES = ClusterState.MAX_PENDING_EXPIRIES / 2;
-
-    private final RaftClusterStateStore stateStore;
-    private final Duration period;
-
-    UndeletePeriod(RaftClusterStateStore stateStore, Duration period) {
-        this.stateStore = stateStore;
-        this.period = period;
-    }
 
     /** Whether a pending expiry was created by retention rather than by an operator. */
     static boolean isFromRetention(PendingExpiry pending) {

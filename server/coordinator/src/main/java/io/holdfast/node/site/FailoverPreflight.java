@@ -18,28 +18,13 @@ import java.util.Optional;
 import java.util.function.Supplier;
 
 /** The checks before a failover: what a node sees, and whether it may take over. Changes nothing. */
-final class FailoverPreflight {
-    private final String nodeId;
-    private final String host;
-    private final Site site;
-    private final ClusterStateStore stateStore;
-    private final SiteDependencies.PeerReports peerReports;
-    private final Supplier<Mbr> mbr;
-
-    FailoverPreflight(
-            String nodeId,
-            String host,
-            Site site,
-            ClusterStateStore stateStore,
-            SiteDependencies.PeerReports peerReports,
-            Supplier<Mbr> mbr) {
-        this.nodeId = nodeId;
-        this.host = host;
-        this.site = site;
-        this.stateStore = stateStore;
-        this.peerReports = peerReports;
-        this.mbr = mbr;
-    }
+record FailoverPreflight(
+        String nodeId,
+        String host,
+        Site site,
+        ClusterStateStore stateStore,
+        SiteDependencies.PeerReports peerReports,
+        Supplier<Mbr> mbr) {
 
     /** Polls all other nodes, and reports whether this node may take over. */
     PreflightView check(SiteStateMachineDriver driver) {

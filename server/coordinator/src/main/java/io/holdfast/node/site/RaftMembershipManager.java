@@ -22,27 +22,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** Manages the members and voters of the active site's Raft group. Runs on the leader, in one thread. */
-public final class RaftMembershipManager {
+public record RaftMembershipManager(
+        Site site,
+        RaftHost raft,
+        RaftClusterStateStore stateStore,
+        PeerMonitor peerMonitor,
+        Supplier<Mbr> mbr) {
     private static final Logger LOG = LoggerFactory.getLogger(RaftMembershipManager.class);
-
-    private final Site site;
-    private final RaftHost raft;
-    private final RaftClusterStateStore stateStore;
-    private final PeerMonitor peerMonitor;
-    private final Supplier<Mbr> mbr;
-
-    public RaftMembershipManager(
-            Site site,
-            RaftHost raft,
-            RaftClusterStateStore stateStore,
-            PeerMonitor peerMonitor,
-            Supplier<Mbr> mbr) {
-        this.site = site;
-        this.raft = raft;
-        this.stateStore = stateStore;
-        this.peerMonitor = peerMonitor;
-        this.mbr = mbr;
-    }
 
     /** Adds every ready node to the Raft group, as a voter or listener according to the active site's layout. */
     public void adoptReadyNodes() {

@@ -36,27 +36,15 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** Adds and removes sites and storage nodes, and moves nodes, by the steps of {@link TopologyChangeSteps}. Runs on the leader of the active site; blocks. */
-public final class TopologyManager {
+public record TopologyManager(
+        RaftHost raft,
+        RaftClusterStateStore stateStore,
+        PeerMonitor peerMonitor,
+        Supplier<SiteState> siteState) {
     private static final Logger LOG = LoggerFactory.getLogger(TopologyManager.class);
 
     /** Shorter than the REST caller's timeout. */
     private static final Duration PROPAGATION_TIMEOUT = Duration.ofSeconds(20);
-
-    private final RaftHost raft;
-    private final RaftClusterStateStore stateStore;
-    private final PeerMonitor peerMonitor;
-    private final Supplier<SiteState> siteState;
-
-    public TopologyManager(
-            RaftHost raft,
-            RaftClusterStateStore stateStore,
-            PeerMonitor peerMonitor,
-            Supplier<SiteState> siteState) {
-        this.raft = raft;
-        this.stateStore = stateStore;
-        this.peerMonitor = peerMonitor;
-        this.siteState = siteState;
-    }
 
     /** Implements {@link SiteApi#changeSite}, and returns the new MBR as JSON. */
     public String change(SiteApi.SiteChange request) {

@@ -31,7 +31,8 @@ import org.slf4j.LoggerFactory;
  * Reconciles the pools with their devices' configuration, one step in each round. It never edits a device: an evicted member stays
  * named there, and is recorded with its pool. Runs on the active leader, and is stateless.
  */
-public final class PoolReconciler {
+public record PoolReconciler(
+        RaftClusterStateStore stateStore, PoolMap.Placer placer, Census census, Absences absences) {
     private static final Logger LOG = LoggerFactory.getLogger(PoolReconciler.class);
 
     /** Queries the rebalancing status of a pool's members. */
@@ -49,22 +50,6 @@ public final class PoolReconciler {
                 PoolResource pool,
                 List<PoolMap.Member> configured)
                 throws IOException, InterruptedException;
-    }
-
-    private final RaftClusterStateStore stateStore;
-    private final Absences absences;
-    private final PoolMap.Placer placer;
-    private final Census census;
-
-    public PoolReconciler(
-            RaftClusterStateStore stateStore,
-            PoolMap.Placer placer,
-            Census census,
-            Absences absences) {
-        this.absences = absences;
-        this.stateStore = stateStore;
-        this.placer = placer;
-        this.census = census;
     }
 
     /**

@@ -49,17 +49,9 @@ import java.util.stream.Stream;
  * replicated back automatically once a store responds at the old address, which takes over again when it is complete. Runs on the
  * active leader.
  */
-public final class StorageFailoverManager {
+public record StorageFailoverManager(RaftClusterStateStore stateStore, NodeRpcClients rpcClients) {
     private static final int BATCH_SIZE = 4_096;
     private static final UUID QUERY_JOB_ID = new UUID(0, 0);
-
-    private final RaftClusterStateStore stateStore;
-    private final NodeRpcClients rpcClients;
-
-    public StorageFailoverManager(RaftClusterStateStore stateStore, NodeRpcClients rpcClients) {
-        this.stateStore = stateStore;
-        this.rpcClients = rpcClients;
-    }
 
     public List<StorageView> list() {
         StateQueries queries = stateStore.queries();

@@ -29,14 +29,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /** Applies {@link WalCheckpoints} on the leader: finds the last checkpoints of unfinished jobs in a store, and lists them. Blocks. */
-final class WalCheckpointAdopter {
-    private final RaftClusterStateStore stateStore;
-    private final NodeRpcClients rpcClients;
-
-    WalCheckpointAdopter(RaftClusterStateStore stateStore, NodeRpcClients rpcClients) {
-        this.stateStore = stateStore;
-        this.rpcClients = rpcClients;
-    }
+record WalCheckpointAdopter(RaftClusterStateStore stateStore, NodeRpcClients rpcClients) {
 
     /** Adopts an interrupted job's last checkpoint from the active site's store. Idempotent. */
     void adoptInterrupted(StateQueries queries, JobRecord job) throws IOException {

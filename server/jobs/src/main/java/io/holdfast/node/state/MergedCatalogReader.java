@@ -27,21 +27,11 @@ import java.util.stream.Stream;
  * newest backups from the cluster state. Such a result may lack rows and tombstones, so it must never drive deletion. Thread-safe;
  * blocks.
  */
-public final class MergedCatalogReader {
+public record MergedCatalogReader(NodeRpcClients rpcClients, StateQueries queries, Site site) {
     /** Short, because the other site may be unreachable too. */
     private static final Duration FALLBACK_TIMEOUT = Duration.ofSeconds(5);
 
     private static final int PAGE_ROWS = 200;
-
-    private final NodeRpcClients rpcClients;
-    private final StateQueries queries;
-    private final Site site;
-
-    public MergedCatalogReader(NodeRpcClients rpcClients, StateQueries queries, Site site) {
-        this.rpcClients = rpcClients;
-        this.queries = queries;
-        this.site = site;
-    }
 
     /** Distinct rows, newest first, and the catalogs that did not respond. */
     public record Rows(List<CatalogRow> rows, List<CatalogApi.Silent> unreachable) {}
