@@ -22,24 +22,25 @@ import java.util.stream.Stream;
 /** Merges clients' keys, and adds the clients that a returned site's backups need. */
 record ClientMerge(MergePlan plan, ReturnedResources returned) {
     void mergeKeys(Resource theirs) {
-        plan.resource(theirs.id())
-                .ifPresent(ours -> {
-                    Resource merged = ClientKeyMerge.merged(plan.state(), returned, ours);
-                    if (merged.equals(ours)) {
-                        return;
-                    }
-                    if (ClientKeyMerge.isChangedOnlyByReturnedSite(returned, ours)) {
-                        // One shared note, because a rotation changes every client.
-                        plan.add(
-                                plan.putCommand(merged),
-                                "Took over the clients' keys that only that site had changed.");
-                    } else {
-                        plan.add(
-                                plan.putCommand(merged),
-                                "Both sites changed the keys of client %s. Its agents need all of them: holdfast client enrol %s"
-                                        .formatted(ours.name(), ours.name()));
-                    }
-                });
+        Resource ours = plan.resource(theirs.id()).orElse(null);
+        if (ours == null) {
+            return;
+        }
+        Resource merged = ClientKeyMerge.merged(plan.state(), returned, ours);
+        if (merged.equals(ours)) {
+            return;
+        }
+        if (ClientKeyMerge.isChangedOnlyByReturnedSite(returned, ours)) {
+            // One shared note, because a rotation changes every client.
+            plan.add(
+                    plan.putCommand(merged),
+                    "Took over the clients' keys that only that site had changed.");
+        } else {
+            plan.add(
+                    plan.putCommand(merged),
+                    "Both sites changed the keys of client %s. Its agents need all of them: holdfast client enrol %s"
+                            .formatted(ours.name(), ours.name()));
+        }
     }
 
     /** Adds a client that this site lacks: unchanged if possible, otherwise as a retired client that serves only restores. */

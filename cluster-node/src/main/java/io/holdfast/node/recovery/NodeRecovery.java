@@ -63,6 +63,7 @@ import java.util.TreeSet;
 import java.util.UUID;
 import java.util.function.BinaryOperator;
 import java.util.function.Consumer;
+import java.util.function.UnaryOperator;
 
 /** Executes a {@link RecoveryPlan}: inspects, asks the user, and writes the folders of a node and an operator. Single use. */
 final class NodeRecovery {
@@ -159,14 +160,11 @@ final class NodeRecovery {
                                     "Say which of them moves to this machine: --node ID."))
                     .id();
         }
+        UnaryOperator<String> bindHost = named.isPresent() ? BindAddressChooser::bindHost : h -> h;
         List<String> here =
                 all.stream()
-                        .filter(n ->
-                                named.map(n.id()::equals).orElse(true)
-                                        && MbrNodeBootstrap.canBind(
-                                                named.isPresent()
-                                                        ? BindAddressChooser.bindHost(n.host())
-                                                        : n.host()))
+                        .filter(n -> named.map(n.id()::equals).orElse(true))
+                        .filter(n -> MbrNodeBootstrap.canBind(bindHost.apply(n.host())))
                         .map(NodeAddress::id)
                         .toList();
         if (here.size() > 1) {
@@ -434,11 +432,8 @@ final class NodeRecovery {
                     "Recover node l1 from this store, on a machine that has that one's address.");
         }
         confirm.accept(
-                "No site answers with a majority of its nodes. Node "
-                        + nodeId
-                        + " continues from the cluster state as it was at "
-                        + from.written()
-                        + ". A site that is running but unreachable from here will be fenced.");
+                "No site answers with a majority of its nodes. Node %s continues from the cluster state as it was at %s. A site that is running but unreachable from here will be fenced."
+                        .formatted(nodeId, from.written()));
         report.addResult(summary("The cluster state of " + from.written(), state), counts(state));
         RecoveryCertIssuer issuer = newIssuer(state);
         NodeConfig config = staging.write(keys, issuer.nodeIssuer(), state, settings());

@@ -24,12 +24,11 @@ public final class NodeRunner implements ServerRunner {
         Thread hook = Thread.ofPlatform().unstarted(server::close);
         Runtime.getRuntime().addShutdownHook(hook);
         System.out.println(
-                "holdfast server "
-                        + config.node()
-                        + " ("
-                        + config.site().word()
-                        + ") listens on "
-                        + config.listen().endpointAt(config.listen().rest()));
+                "holdfast server %s (%s) listens on %s"
+                        .formatted(
+                                config.node(),
+                                config.site().word(),
+                                config.listen().endpointAt(config.listen().rest())));
         System.out.flush();
         server.join();
         return 0;

@@ -203,13 +203,11 @@ public final class PieceService implements PieceApi, CatalogApi {
     String requestGrant(StateQueries queries, CatalogRow row, Client reader) {
         ClusterState state = queries.state();
         Client own = queries.client(row.record().client().toString());
+        byte[] header = Base64.getDecoder().decode(sealedPiece(row.piece()).header());
         LendOrder order =
                 LendOrder.newBuilder()
                         .setContext(rpcClients.context())
-                        .setFrame(
-                                ByteString.copyFrom(
-                                        Base64.getDecoder()
-                                                .decode(sealedPiece(row.piece()).header())))
+                        .setFrame(ByteString.copyFrom(header))
                         .setPermit(
                                 state.resource(Resource.Type.OWNER, own.view().owner())
                                         .map(owner -> OwnerPermitCrypto.of(owner.resource()))

@@ -29,6 +29,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
+import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -82,17 +83,10 @@ public record StoreVerifyService(RaftClusterStateStore stateStore, NodeRpcClient
             List<Future<VerificationView.Store>> answers = new ArrayList<>();
             Map<Endpoint, Future<PoolTaskClient>> tasks = new HashMap<>();
             for (Store store : stores) {
-                Future<PoolTaskClient> task =
-                        tasks.computeIfAbsent(
-                                store.name(),
-                                name ->
-                                        threads.submit(() ->
-                                                rpcClients
-                                                        .poolTask(endpoints(stores, name))
-                                                        .verify(
-                                                                request.run(),
-                                                                ids,
-                                                                request.heal())));
+                List<Endpoint> pool = endpoints(stores, store.name());
+                Callable<PoolTaskClient> begin =
+                        () -> rpcClients.poolTask(pool).verify(request.run(), ids, request.heal());
+                var task = tasks.computeIfAbsent(store.name(), _ -> threads.submit(begin));
                 answers.add(threads.submit(() -> verifyStore(request, store, ids, task.get())));
             }
             for (Future<VerificationView.Store> answer : answers) {

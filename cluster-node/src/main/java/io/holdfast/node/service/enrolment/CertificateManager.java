@@ -117,7 +117,13 @@ public final class CertificateManager implements AutoCloseable {
             boolean busy,
             long nextNanos,
             @Nullable String problem,
-            boolean isReached) {}
+            boolean isReached) {
+        static final AgentPoll FIRST = new AgentPoll(null, "", true, 0, null, false);
+
+        AgentPoll asBusy() {
+            return new AgentPoll(validity, digest, true, 0, problem, isReached);
+        }
+    }
 
     /** Only the dates of an agent's certificate are kept: 10,000 parsed certificates take 50 MB. */
     private record Validity(Instant begins, Instant until) {
@@ -274,18 +280,7 @@ public final class CertificateManager implements AutoCloseable {
     }
 
     private void startPoll(Resource client, Runnable poll) {
-        lastPollByClient.compute(
-                client.id(),
-                (_, last) ->
-                        last == null
-                                ? new AgentPoll(null, "", true, 0, null, false)
-                                : new AgentPoll(
-                                        last.validity(),
-                                        last.digest(),
-                                        true,
-                                        0,
-                                        last.problem(),
-                                        last.isReached()));
+        lastPollByClient.merge(client.id(), AgentPoll.FIRST, (last, _) -> last.asBusy());
         executor.execute(poll);
     }
 
@@ -303,9 +298,7 @@ public final class CertificateManager implements AutoCloseable {
     }
 
     private void pollAgent(Resource client) {
-        AgentPoll last =
-                lastPollByClient.getOrDefault(
-                        client.id(), new AgentPoll(null, "", true, 0, null, false));
+        AgentPoll last = lastPollByClient.getOrDefault(client.id(), AgentPoll.FIRST);
         AgentPoll next;
         try {
             next = updateAgent(client);

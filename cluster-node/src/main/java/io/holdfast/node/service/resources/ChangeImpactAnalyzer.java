@@ -25,6 +25,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
+import java.util.LongSummaryStatistics;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -69,27 +70,22 @@ final class ChangeImpactAnalyzer {
             List<RetentionView.Piece> before, List<RetentionView.Piece> after) {
         Map<UUID, Set<String>> known = new HashMap<>();
         before.forEach(p -> known.put(p.piece(), expiringSites(p)));
-        Map<String, List<RetentionView.Piece>> ending = new TreeMap<>();
+        Map<String, LongSummaryStatistics> ending = new TreeMap<>();
         for (RetentionView.Piece piece : after) {
             Set<String> now = expiringSites(piece);
             now.removeAll(known.getOrDefault(piece.piece(), Set.of()));
             if (!now.isEmpty()) {
-                ending.computeIfAbsent(piece.clientName(), _ -> new ArrayList<>()).add(piece);
+                ending.computeIfAbsent(piece.clientName(), _ -> new LongSummaryStatistics())
+                        .accept(piece.backupTime().micros());
             }
         }
         return ending.entrySet().stream()
-                .map(e -> {
-                    List<Long> times =
-                            e.getValue().stream()
-                                    .map(p -> p.backupTime().micros())
-                                    .sorted()
-                                    .toList();
-                    return new ForecastView.Ending(
-                            e.getKey(),
-                            times.size(),
-                            Moment.of(times.getFirst()),
-                            Moment.of(times.getLast()));
-                })
+                .map(e ->
+                        new ForecastView.Ending(
+                                e.getKey(),
+                                (int) e.getValue().getCount(),
+                                Moment.of(e.getValue().getMin()),
+                                Moment.of(e.getValue().getMax())))
                 .toList();
     }
 

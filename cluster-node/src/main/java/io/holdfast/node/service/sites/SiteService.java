@@ -35,6 +35,7 @@ import io.holdfast.standard.Mbr;
 import io.holdfast.standard.NodeAddress;
 import io.holdfast.standard.Site;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
@@ -192,24 +193,23 @@ public record SiteService(
 
     @Override
     public Saved<ReconcileView.Setting> reconcileApply(Requests.Reapply request) {
-        return router.save(
-                "the change of item " + request.item(),
-                () -> {
-                    Optional<StateCommand> write =
-                            ReturnedChange.of(stateStore.state(), request.item())
-                                    .toCommand(request.oursVersion());
-                    if (write.isPresent()) {
-                        resources.requireAllowed(write.get());
-                        stateStore.submit(write.get());
-                        stateStore.submit(
-                                new StateCommand.AuditNote(
-                                        operator(request.operator()),
-                                        "made a change of the returned site here too",
-                                        request.item().toString()));
-                    }
-                    return ReconcileReport.setting(
-                            ReturnedChange.of(stateStore.state(), request.item()));
-                });
+        return router.save("the change of item " + request.item(), () -> reapply(request));
+    }
+
+    private ReconcileView.Setting reapply(Requests.Reapply request) {
+        Optional<StateCommand> write =
+                ReturnedChange.of(stateStore.state(), request.item())
+                        .toCommand(request.oursVersion());
+        if (write.isPresent()) {
+            resources.requireAllowed(write.get());
+            stateStore.submit(write.get());
+            stateStore.submit(
+                    new StateCommand.AuditNote(
+                            operator(request.operator()),
+                            "made a change of the returned site here too",
+                            request.item().toString()));
+        }
+        return ReconcileReport.setting(ReturnedChange.of(stateStore.state(), request.item()));
     }
 
     private static String operator(@Nullable String named) {
@@ -218,19 +218,20 @@ public record SiteService(
 
     @Override
     public Saved<ReconcileView> reconcileSign(Requests.Sign request) {
-        return router.saveBypassingPolicy(() -> {
-            if (!Boolean.TRUE.equals(request.dropRevocations())) {
-                status.reconcile().requireRevocationsApplied();
+        return router.saveBypassingPolicy(() -> sign(request));
+    }
+
+    private ReconcileView sign(Requests.Sign request) {
+        if (!Boolean.TRUE.equals(request.dropRevocations())) {
+            status.reconcile().requireRevocationsApplied();
+        }
+        String who = operator(request.operator());
+        String reason = Objects.requireNonNullElse(request.reason(), "");
+        for (DivergenceReport report : stateStore.state().divergenceReports()) {
+            if (report.isOpen()) {
+                stateStore.submit(new StateCommand.ReportSigned(report.lineage(), who, reason));
             }
-            stateStore.state().divergenceReports().stream()
-                    .filter(DivergenceReport::isOpen)
-                    .forEach(r ->
-                            stateStore.submit(
-                                    new StateCommand.ReportSigned(
-                                            r.lineage(),
-                                            operator(request.operator()),
-                                            Optional.ofNullable(request.reason()).orElse(""))));
-            return status.reconcile();
-        });
+        }
+        return status.reconcile();
     }
 }

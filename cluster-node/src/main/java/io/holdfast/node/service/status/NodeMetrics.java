@@ -388,15 +388,10 @@ public record NodeMetrics(
         }
 
         MetricsView view() {
-            return new MetricsView(
-                    metrics.entrySet().stream()
-                            .map(m ->
-                                    new MetricsView.Metric(
-                                            m.getKey(),
-                                            m.getValue().help(),
-                                            m.getValue().kind(),
-                                            m.getValue().samples()))
-                            .toList());
+            List<MetricsView.Metric> all = new ArrayList<>();
+            metrics.forEach((name, rows) ->
+                    all.add(new MetricsView.Metric(name, rows.help, rows.kind, rows.samples)));
+            return new MetricsView(all);
         }
     }
 }

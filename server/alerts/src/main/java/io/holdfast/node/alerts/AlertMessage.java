@@ -152,22 +152,21 @@ record AlertMessage(
     }
 
     private static Json items(List<AlertLine> notices) {
-        return Json.array(
-                notices.stream()
-                        .limit(MAX_JSON_ITEMS)
-                        .map(n ->
-                                Json.strings(
-                                        Map.of(
-                                                "kind",
-                                                n.kind(),
-                                                "subject",
-                                                n.subject(),
-                                                "severity",
-                                                AlertResource.word(n.severity()),
-                                                "what",
-                                                n.what(),
-                                                "next",
-                                                n.next())))
-                        .toList());
+        return Json.array(notices.stream().limit(MAX_JSON_ITEMS).map(AlertMessage::item).toList());
+    }
+
+    private static Json item(AlertLine line) {
+        return Json.strings(
+                Map.of(
+                        "kind",
+                        line.kind(),
+                        "subject",
+                        line.subject(),
+                        "severity",
+                        AlertResource.word(line.severity()),
+                        "what",
+                        line.what(),
+                        "next",
+                        line.next()));
     }
 }

@@ -215,33 +215,26 @@ record GcReporter(
                     List.of(),
                     null);
         }
+        List<GcPlanView.Group> groups = new ArrayList<>();
+        List<GcPlanView.Piece> pieces = new ArrayList<>();
+        for (ExplainReply line : lines) {
+            if (line.hasGroup()) {
+                var g = line.getGroup();
+                groups.add(
+                        new GcPlanView.Group(
+                                g.getOutcome(), g.getReason(), g.getFrames(), g.getBytes()));
+            }
+            if (line.hasPiece()) {
+                var p = line.getPiece();
+                UUID id = WireCodec.uuid(p.getPiece(), "piece");
+                String why = reasons.getOrDefault(id, p.getReason());
+                pieces.add(
+                        new GcPlanView.Piece(id, p.getStays(), why, p.getBytes(), p.getOwnBytes()));
+            }
+        }
+        ExplainTotals all = lines.getFirst().getTotals();
         return new GcPlanView.Store(
-                site,
-                storage,
-                "",
-                lines.getFirst().getTotals().getFrames(),
-                lines.getFirst().getTotals().getBytes(),
-                lines.stream()
-                        .filter(ExplainReply::hasGroup)
-                        .map(ExplainReply::getGroup)
-                        .map(g ->
-                                new GcPlanView.Group(
-                                        g.getOutcome(), g.getReason(), g.getFrames(), g.getBytes()))
-                        .toList(),
-                lines.stream()
-                        .filter(ExplainReply::hasPiece)
-                        .map(ExplainReply::getPiece)
-                        .map(p -> {
-                            UUID piece = WireCodec.uuid(p.getPiece(), "piece");
-                            return new GcPlanView.Piece(
-                                    piece,
-                                    p.getStays(),
-                                    reasons.getOrDefault(piece, p.getReason()),
-                                    p.getBytes(),
-                                    p.getOwnBytes());
-                        })
-                        .toList(),
-                cost(lines.getFirst().getTotals()));
+                site, storage, "", all.getFrames(), all.getBytes(), groups, pieces, cost(all));
     }
 
     private static GcPlanView.@Nullable Cost cost(ExplainTotals totals) {

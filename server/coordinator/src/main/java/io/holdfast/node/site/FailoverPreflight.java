@@ -93,14 +93,8 @@ record FailoverPreflight(
                         .anyMatch(n -> n.id().equals(nodeId) && n.host().equals(host));
         if (!listed) {
             return Optional.of(
-                    "The MBR does not list node "
-                            + nodeId
-                            + " at "
-                            + host
-                            + " under site "
-                            + site.word()
-                            + ": only a node whose own address is listed there may"
-                            + " take over. Correct the node's configuration, or the MBR");
+                    "The MBR does not list node %s at %s under site %s: only a node whose own address is listed there may take over. Correct the node's configuration, or the MBR"
+                            .formatted(nodeId, host, site.word()));
         }
         if (state.config().isOwnSiteLeaving()) {
             return Optional.of(
@@ -142,12 +136,8 @@ record FailoverPreflight(
         return switch (state.role()) {
             case FENCED, RECONCILING ->
                     Optional.of(
-                            "This site is "
-                                    + state.role()
-                                    + " and behind failover "
-                                    + state.promise()
-                                    + ". Let it join the active site. If that is permanently lost, --force continues from"
-                                    + " what this site has; what only the other one acknowledged is missing until it returns");
+                            "This site is %s and behind failover %s. Let it join the active site. If that is permanently lost, --force continues from what this site has; what only the other one acknowledged is missing until it returns"
+                                    .formatted(state.role(), state.promise()));
             case DRAINING ->
                     Optional.of(
                             "This site hands over to the other one. If that is lost, --force rolls the switchover back");

@@ -142,17 +142,11 @@ public record RaftMembershipManager(
                 continue;
             }
             Optional<NodeDescription> description = peer.description();
+            Optional<UUID> incarnation = description.map(NodeDescription::incarnation);
             boolean there =
-                    description.isPresent()
-                            && currentMembers.stream()
-                                    .anyMatch(m ->
-                                            m.voter()
-                                                    && m.nodeId().equals(peer.node().id())
-                                                    && m.incarnation()
-                                                            .equals(
-                                                                    description
-                                                                            .get()
-                                                                            .incarnation()));
+                    currentMembers.stream()
+                            .filter(m -> m.voter() && m.nodeId().equals(peer.node().id()))
+                            .anyMatch(m -> incarnation.equals(Optional.of(m.incarnation())));
             if (there) {
                 if (peer.reachable() && isReady(description.get(), epoch)) {
                     reopen(

@@ -177,19 +177,16 @@ public final class SiteSwitchService {
             Requests.Failover request =
                     new Requests.Failover(
                             false, waiver.get().operator(), waiver.get().reason(), null);
-            Thread.ofVirtual()
-                    .name("go-on-alone")
-                    .start(() -> {
-                        try {
-                            FailoverView done = failover(request);
-                            LOG.warn(
-                                    "Continues alone in epoch {}: {}",
-                                    done.epoch(),
-                                    request.reason());
-                        } catch (ApiException e) {
-                            LOG.info("Does not continue alone yet: {}", e.getMessage());
-                        }
-                    });
+            Thread.ofVirtual().name("go-on-alone").start(() -> continueAlone(request));
+        }
+    }
+
+    private void continueAlone(Requests.Failover request) {
+        try {
+            FailoverView done = failover(request);
+            LOG.warn("Continues alone in epoch {}: {}", done.epoch(), request.reason());
+        } catch (ApiException e) {
+            LOG.info("Does not continue alone yet: {}", e.getMessage());
         }
     }
 

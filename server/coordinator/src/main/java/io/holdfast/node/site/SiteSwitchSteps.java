@@ -482,17 +482,11 @@ public final class SiteSwitchSteps implements SiteDependencies.Steps {
         if (tail.isEmpty() && raft.isOpen(lineage) && isSeeded(raft, lineage, epoch)) {
             return raft.state(lineage);
         }
+        if (tail.isEmpty()) {
+            throw new IllegalStateException("no tail was read for " + epoch);
+        }
         ClusterState seeded =
-                seed(
-                        raft,
-                        tail.orElseThrow(
-                                () -> new IllegalStateException("no tail was read for " + epoch)),
-                        lineage,
-                        epoch,
-                        kind,
-                        reason,
-                        operator,
-                        lastContactMicros);
+                seed(raft, tail.get(), lineage, epoch, kind, reason, operator, lastContactMicros);
         clearTails(); // the lineage has it now
         return seeded;
     }

@@ -10,6 +10,7 @@ import io.holdfast.node.state.NodeRpcClients;
 import io.holdfast.node.state.StateQueries;
 import io.holdfast.node.state.StateQueries.Client;
 import io.holdfast.node.view.ApiViewFactory;
+import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.Epoch;
 import io.holdfast.standard.Site;
 import java.time.Duration;
@@ -116,21 +117,15 @@ public final class SurvivorMonitor implements AutoCloseable {
 
     private void probe(Client client, Epoch epoch) {
         try {
+            Endpoint at = client.view().address();
+            BooleanSupplier handshake =
+                    () -> rpcClients.isAgentReachable(at, client.id(), HANDSHAKE_TIMEOUT);
             boolean before = probes.hasAnswered(client);
             // Handshake only once, since it costs as much as fifty connects. Each job checks the
             // certificate anyway.
             boolean answers =
-                    withPermit(
-                                    connectPermits,
-                                    () -> NodeRpcClients.isListening(client.view().address()))
-                            && (before
-                                    || withPermit(
-                                            handshakePermits,
-                                            () ->
-                                                    rpcClients.isAgentReachable(
-                                                            client.view().address(),
-                                                            client.id(),
-                                                            HANDSHAKE_TIMEOUT)));
+                    withPermit(connectPermits, () -> NodeRpcClients.isListening(at))
+                            && (before || withPermit(handshakePermits, handshake));
             probes.record(client, epoch, answers, System.nanoTime());
             if (answers && !stateStore.queries().isSurvivor(client)) {
                 wakeUp.release();

@@ -25,9 +25,9 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.UUID;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
+import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.BiConsumer;
@@ -150,13 +150,9 @@ public final class SwitchoverDrain {
     private int recordCheckpointed(@Nullable RunningSiteSwitch command, Stops stops) {
         List<UUID> stopped =
                 stops.requestedJobs.stream()
-                        .filter(id ->
-                                stateStore
-                                        .state()
-                                        .job(id)
-                                        .filter(j -> j.state() == JobState.CHECKPOINTED)
-                                        .filter(JobRecord::isBackup)
-                                        .isPresent())
+                        .flatMap(id -> stateStore.state().job(id).stream())
+                        .filter(job -> job.state() == JobState.CHECKPOINTED && job.isBackup())
+                        .map(JobRecord::id)
                         .toList();
         if (command != null) {
             command.checkpointedJobs.addAll(stopped);
@@ -278,16 +274,8 @@ public final class SwitchoverDrain {
 
     /** Applies its own timeout, because a call to a stalled catalog could outlast the barrier. */
     private boolean isInSync(Duration timeout) throws InterruptedException {
-        CompletableFuture<Boolean> inSync = new CompletableFuture<>();
-        Thread.ofVirtual()
-                .name("site-level")
-                .start(() -> {
-                    try {
-                        inSync.complete(services.isInSync());
-                    } catch (RuntimeException e) {
-                        inSync.completeExceptionally(e);
-                    }
-                });
+        FutureTask<Boolean> inSync = new FutureTask<>(services::isInSync);
+        Thread.ofVirtual().name("site-level").start(inSync);
         try {
             return inSync.get(timeout.toNanos(), TimeUnit.NANOSECONDS);
         } catch (TimeoutException e) {

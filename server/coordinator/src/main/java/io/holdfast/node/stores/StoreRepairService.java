@@ -27,6 +27,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 
 /**
@@ -82,18 +83,13 @@ public final class StoreRepairService implements AutoCloseable {
                         clock);
 
         member.grid().registerScrubber(scrubber);
+        Supplier<Set<ChunkId>> recorded =
+                () -> expectedPieces(stateStore.state(), endpoint, site, store.incarnation());
         this.verifier =
                 new StoreVerifier(
                         store,
                         repairer,
-                        () ->
-                                Sets.union(
-                                        expectedPieces(
-                                                stateStore.state(),
-                                                endpoint,
-                                                site,
-                                                store.incarnation()),
-                                        rebalancer.expectedPieces()));
+                        () -> Sets.union(recorded.get(), rebalancer.expectedPieces()));
     }
 
     /** Returns the store's damage and informational notes, which are sent to the other nodes. */
@@ -184,16 +180,12 @@ public final class StoreRepairService implements AutoCloseable {
             return Set.of();
         }
         ReplicationWaitRules awaited = new ReplicationWaitRules(state);
-        return pieces(
-                state,
-                endpoint,
-                site,
-                protectedFilter(state, site)
-                        .or(job ->
-                                job.isUnprotectedPiece()
-                                        && job.epoch().site() == site
-                                        && !awaited.isLeftElsewhere(
-                                                job.row().orElseThrow(), site)));
+        Predicate<JobRecord> madeHere =
+                job ->
+                        job.isUnprotectedPiece()
+                                && job.epoch().site() == site
+                                && !awaited.isLeftElsewhere(job.row().orElseThrow(), site);
+        return pieces(state, endpoint, site, protectedFilter(state, site).or(madeHere));
     }
 
     /**
@@ -207,15 +199,9 @@ public final class StoreRepairService implements AutoCloseable {
             throw new IllegalStateException(
                     "cannot know what it should have: its node has not read the cluster state yet");
         }
-        return pieces(
-                state,
-                endpoint,
-                site,
-                protectedFilter(state, site)
-                        .or(job ->
-                                job.stored()
-                                        .filter(at -> at.incarnation().equals(store))
-                                        .isPresent()));
+        Predicate<JobRecord> storedHere =
+                job -> job.stored().filter(at -> at.incarnation().equals(store)).isPresent();
+        return pieces(state, endpoint, site, protectedFilter(state, site).or(storedHere));
     }
 
     private static Set<ChunkId> pieces(

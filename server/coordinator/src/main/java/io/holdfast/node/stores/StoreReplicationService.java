@@ -371,20 +371,15 @@ public final class StoreReplicationService implements AutoCloseable {
 
     /** Returns {@code ok}, or a description of the replication lag. */
     public String healthText() {
-        return status().map(s ->
-                        s.state() == ShipStatus.State.CAUGHT_UP
-                                ? "ok"
-                                : s.state()
-                                        + " to "
-                                        + s.peer()
-                                        + ", "
-                                        + s.lagBytes()
-                                        + " bytes behind"
-                                        + (s.lastError().isEmpty() ? "" : ": " + s.lastError()))
-                .orElse(
-                        store.isPresent() && mbr.get().has(Site.DR)
-                                ? "no peer is known yet"
-                                : "ok");
+        ShipStatus now = status().orElse(null);
+        if (now == null) {
+            return store.isPresent() && mbr.get().has(Site.DR) ? "no peer is known yet" : "ok";
+        }
+        String error = now.lastError().isEmpty() ? "" : ": " + now.lastError();
+        return now.state() == ShipStatus.State.CAUGHT_UP
+                ? "ok"
+                : "%s to %s, %s bytes behind%s"
+                        .formatted(now.state(), now.peer(), now.lagBytes(), error);
     }
 
     /** Returns the other store's catch-up progress, and this store's damage. */

@@ -26,6 +26,7 @@ import io.holdfast.transport.wire.RemoteException;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -284,17 +285,10 @@ public final class HistoryService implements HistoryApi {
         if (all.isEmpty()) {
             return Optional.empty();
         }
-        return Optional.of(
-                        CatalogResponses.queryAll(
-                                all, at -> catalogs.apply(at).piecesByClient(only)))
-                .filter(asked -> asked.failures().isEmpty())
-                .map(asked ->
-                        asked.found().stream()
-                                .collect(
-                                        Collectors.toMap(
-                                                ClientPieces::getClient,
-                                                p -> p,
-                                                HistoryService::merge)));
+        var asked = CatalogResponses.queryAll(all, at -> catalogs.apply(at).piecesByClient(only));
+        Map<String, ClientPieces> byClient = new HashMap<>();
+        asked.found().forEach(one -> byClient.merge(one.getClient(), one, HistoryService::merge));
+        return asked.failures().isEmpty() ? Optional.of(byClient) : Optional.empty();
     }
 
     /** Merges the totals of a client that has backups in two catalogs. */

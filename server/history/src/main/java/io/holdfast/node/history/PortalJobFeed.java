@@ -211,9 +211,9 @@ public final class PortalJobFeed implements FeedApi {
 
     private Optional<Run> toFeedRun(HistoryRun run, CachedRoster systems) {
         long day = BackupHistoryStore.epochDay(run.getMicros());
+        long today = BackupHistoryStore.epochDay(Micros.now(clock));
         return Optional.ofNullable(systems.byClient().get(run.getClient()))
-                .filter(system ->
-                        day >= BackupHistoryStore.epochDay(Micros.now(clock)) - system.keepDays())
+                .filter(system -> day >= today - system.keepDays())
                 .map(system ->
                         new Run(
                                 system.system(),

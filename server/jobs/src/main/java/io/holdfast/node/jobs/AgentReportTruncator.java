@@ -1,5 +1,6 @@
 package io.holdfast.node.jobs;
 
+import com.google.common.collect.Iterables;
 import io.grpc.StatusRuntimeException;
 import io.holdfast.agent.proto.v1.LogLine;
 import io.holdfast.agent.proto.v1.Outcome;
@@ -111,25 +112,18 @@ public final class AgentReportTruncator {
                 .limit(ClientResource.MOST_SOURCES)
                 .map(files -> Math.clamp(files, -2, MAX_COUNT))
                 .forEach(truncated::addSourceFiles);
-        truncated
-                .clearUpToDate()
-                .addAllUpToDate(limitLines(outcome.getUpToDateList(), Identifier.MAX_CHARS))
-                .clearMounted()
-                .addAllMounted(
-                        outcome.getMountedList().stream()
-                                .limit(MAX_MOUNT_POINTS)
-                                .filter(path -> LogSanitizer.of(path).equals(path))
-                                .toList())
-                .clearUnmounted()
-                .addAllUnmounted(
-                        outcome.getUnmountedList().stream().limit(MAX_MOUNT_POINTS).toList())
-                .clearHalfRestored()
-                .addAllHalfRestored(
-                        outcome.getHalfRestoredList().stream()
-                                .filter(path -> path.length() <= MAX_CHARS)
-                                .limit(MAX_MOUNT_POINTS)
-                                .map(LogSanitizer::of)
-                                .toList());
+        truncated.clearUpToDate().clearMounted().clearUnmounted().clearHalfRestored();
+        truncated.addAllUpToDate(limitLines(outcome.getUpToDateList(), Identifier.MAX_CHARS));
+        outcome.getMountedList().stream()
+                .limit(MAX_MOUNT_POINTS)
+                .filter(path -> LogSanitizer.of(path).equals(path))
+                .forEach(truncated::addMounted);
+        truncated.addAllUnmounted(Iterables.limit(outcome.getUnmountedList(), MAX_MOUNT_POINTS));
+        outcome.getHalfRestoredList().stream()
+                .filter(path -> path.length() <= MAX_CHARS)
+                .limit(MAX_MOUNT_POINTS)
+                .map(LogSanitizer::of)
+                .forEach(truncated::addHalfRestored);
         return truncated
                 .setMessage(message.isEmpty() ? "" : prefix + message)
                 .setReason(truncateLine(outcome.getReason()))

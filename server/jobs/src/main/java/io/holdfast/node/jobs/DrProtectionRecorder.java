@@ -1,5 +1,6 @@
 package io.holdfast.node.jobs;
 
+import io.holdfast.chunk.ChunkId;
 import io.holdfast.chunk.PieceHeader;
 import io.holdfast.node.api.ApiException;
 import io.holdfast.node.state.NodeRpcClients;
@@ -162,14 +163,9 @@ public final class DrProtectionRecorder {
             // A revocation can take a mark away; the next one is no repetition.
             int revocations = queries.state().resources(Resource.Type.REVOCATION).size();
             String operation =
-                    "protected/"
-                            + queries.mbr().revision()
-                            + "/"
-                            + revocations
-                            + "/"
-                            + job.epoch()
-                            + "/"
-                            + job.id();
+                    "protected/%s/%s/%s/%s"
+                            .formatted(
+                                    queries.mbr().revision(), revocations, job.epoch(), job.id());
             CommittedWrite written =
                     stateStore.submit(
                             new StateCommand.ProtectedMark(job.id()), StateQueries.idOf(operation));
@@ -241,14 +237,10 @@ public final class DrProtectionRecorder {
         List<JobRecord> stored = new ArrayList<>();
         byStorage.forEach((storage, asked) -> {
             try {
+                List<ChunkId> headers =
+                        asked.stream().map(job -> job.pieceHeader().orElseThrow()).toList();
                 BitSet missing =
-                        rpcClients
-                                .storage(storage)
-                                .missingPieces(
-                                        asked.getFirst().id(),
-                                        asked.stream()
-                                                .map(job -> job.pieceHeader().orElseThrow())
-                                                .toList());
+                        rpcClients.storage(storage).missingPieces(asked.getFirst().id(), headers);
                 IntStream.range(0, asked.size())
                         .filter(i -> !missing.get(i))
                         .forEach(i -> stored.add(asked.get(i)));

@@ -101,17 +101,13 @@ public final class JobDrainPlanner {
         if (job.state() != JobState.CHECKPOINTED || !job.isBackup()) {
             return job.message();
         }
-        return job.message()
-                + job.continuedBy()
-                        .map(id ->
-                                ". Continues "
-                                        + state.job(id)
-                                                .map(j -> "at " + j.epoch().site().word() + " ")
-                                                .orElse("")
-                                        + "as job "
-                                        + id)
-                        .orElse(
-                                ". Continues as another job as soon as a site is active at which its client is backed up");
+        UUID next = job.continuedBy().orElse(null);
+        if (next == null) {
+            return job.message()
+                    + ". Continues as another job as soon as a site is active at which its client is backed up";
+        }
+        String where = state.job(next).map(j -> "at " + j.epoch().site().word() + " ").orElse("");
+        return job.message() + ". Continues " + where + "as job " + next;
     }
 
     /** Returns the checkpointed backups to resume: no switchover is in progress, and the active site backs up their client. */

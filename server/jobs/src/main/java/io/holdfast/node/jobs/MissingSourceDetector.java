@@ -396,11 +396,10 @@ record MissingSourceDetector(String source, Kind kind, long previousCount, long 
                         + (others.isEmpty() ? " --source PATH" : others);
             }
             case UNMOUNTED ->
-                    "A disk was mounted at "
-                            + shellQuote(AgentReportTruncator.truncateLine(source))
-                            + " at the last good backup, and none is now: its files are not in this backup."
-                            + " Earlier good backups are kept. Mount it; if this is intended, accept it with: "
-                            + acceptCommand;
+                    "A disk was mounted at %s at the last good backup, and none is now: its files are not in this backup. Earlier good backups are kept. Mount it; if this is intended, accept it with: %s"
+                            .formatted(
+                                    shellQuote(AgentReportTruncator.truncateLine(source)),
+                                    acceptCommand);
             case HALF_RESTORED ->
                     "A restore into "
                             + shellQuote(AgentReportTruncator.truncateLine(source))

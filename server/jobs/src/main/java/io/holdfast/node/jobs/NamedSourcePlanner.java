@@ -17,6 +17,7 @@ import io.holdfast.standard.Source;
 import io.holdfast.standard.SourceKind;
 import io.holdfast.standard.WalSource;
 import io.holdfast.transport.wire.WireCodec;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
@@ -254,20 +255,15 @@ public final class NamedSourcePlanner {
 
     /** Returns the named sources listed in an input, with their addresses resolved. */
     static List<NamedSource> resolveNamedSources(StateQueries queries, Identifier input) {
-        return Source.several(input).stream()
-                .filter(Source::isNamed)
-                .map(source ->
-                        NamedSource.newBuilder()
-                                .setSource(source)
-                                .setInput(
-                                        queries.toPhysical(
-                                                        Source.input(
-                                                                input.endpoint(),
-                                                                source,
-                                                                List.of()))
-                                                .toString())
-                                .build())
-                .toList();
+        List<NamedSource> resolved = new ArrayList<>();
+        for (String source : Source.several(input)) {
+            if (Source.isNamed(source)) {
+                Identifier logical = Source.input(input.endpoint(), source, List.of());
+                String physical = queries.toPhysical(logical).toString();
+                resolved.add(NamedSource.newBuilder().setSource(source).setInput(physical).build());
+            }
+        }
+        return resolved;
     }
 
     /**

@@ -518,17 +518,13 @@ public final class MethodPushService implements MethodApi, JobRunner.Preparation
                     "See: holdfast method list");
         }
         try {
-            return (name == null
+            Map<String, MethodPusher.Result> results =
+                    name == null
                             ? pushAll(client, address, statements)
-                            : Map.of(name, push(client, address, name, statements)))
-                    .entrySet().stream()
-                            .map(one ->
-                                    toCheck(
-                                            client,
-                                            one.getKey(),
-                                            one.getValue(),
-                                            one.getValue().steps()))
-                            .toList();
+                            : Map.of(name, push(client, address, name, statements));
+            return results.entrySet().stream()
+                    .map(e -> toCheck(client, e.getKey(), e.getValue(), e.getValue().steps()))
+                    .toList();
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             throw ApiErrors.unknown("Node " + node + " is stopping", "Repeat it");

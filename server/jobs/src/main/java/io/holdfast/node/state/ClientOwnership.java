@@ -17,6 +17,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
+import java.util.function.Function;
 import java.util.stream.Collectors;
 
 /** Looks up the owners of a client, and the jobs that they have requested. Pure. */
@@ -47,39 +48,30 @@ public final class ClientOwnership {
     /** The names of the owners that each person acts for. */
     public static Map<String, List<String>> ownersByPerson(ClusterState state) {
         var owners = state.resources(Resource.Type.OWNER);
-        return owners.derived()
-                .get(
-                        OWNERS_BY_PERSON_KEY,
-                        () -> {
-                            Map<String, List<String>> all = new HashMap<>();
-                            for (VersionedResource one : owners) {
-                                OwnerResource owner = read(one);
-                                owner.people()
-                                        .forEach(person ->
-                                                all.computeIfAbsent(person, _ -> new ArrayList<>())
-                                                        .add(owner.name()));
-                            }
-                            return all;
-                        });
+        return owners.derived().get(OWNERS_BY_PERSON_KEY, () -> indexByPerson(owners));
+    }
+
+    private static Map<String, List<String>> indexByPerson(List<VersionedResource> owners) {
+        Map<String, List<String>> all = new HashMap<>();
+        for (VersionedResource one : owners) {
+            for (String person : read(one).people()) {
+                all.computeIfAbsent(person, _ -> new ArrayList<>()).add(read(one).name());
+            }
+        }
+        return all;
     }
 
     /** The clients that name an owner. */
     public static List<UUID> clientsOfOwner(ClusterState state, String owner) {
         var clients = state.resources(Resource.Type.CLIENT);
+        Function<Resource, String> ownerOf = client -> client.info().getOrDefault("owner", "");
+        var byOwner =
+                Collectors.groupingBy(
+                        ownerOf, Collectors.mapping(Resource::id, Collectors.toList()));
         return clients.derived()
                 .get(
                         CLIENTS_BY_OWNER_KEY,
-                        () ->
-                                clients.stream()
-                                        .map(VersionedResource::resource)
-                                        .collect(
-                                                Collectors.groupingBy(
-                                                        client ->
-                                                                client.info()
-                                                                        .getOrDefault("owner", ""),
-                                                        Collectors.mapping(
-                                                                Resource::id,
-                                                                Collectors.toList()))))
+                        () -> clients.stream().map(VersionedResource::resource).collect(byOwner))
                 .getOrDefault(owner, List.of());
     }
 

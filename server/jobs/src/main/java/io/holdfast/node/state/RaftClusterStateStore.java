@@ -305,16 +305,14 @@ public final class RaftClusterStateStore implements ClusterStateStore {
      */
     public void onRefusal(String source, RemoteException.Refused refusal) {
         Epoch own = epoch.get();
-        refusal.maxEpoch()
-                .ifPresent(seen -> {
-                    if (seen.mayFollow(own)) {
-                        higherEpochListener.accept(seen);
-                    } else {
-                        alarms.raise(
-                                source,
-                                SecurityAlarmSink.IMPOSSIBLE_EPOCH,
-                                "It says that it has obeyed epoch " + seen + ", here it is " + own);
-                    }
-                });
+        Epoch seen = refusal.maxEpoch().orElse(null);
+        if (seen != null && seen.mayFollow(own)) {
+            higherEpochListener.accept(seen);
+        } else if (seen != null) {
+            alarms.raise(
+                    source,
+                    SecurityAlarmSink.IMPOSSIBLE_EPOCH,
+                    "It says that it has obeyed epoch " + seen + ", here it is " + own);
+        }
     }
 }
