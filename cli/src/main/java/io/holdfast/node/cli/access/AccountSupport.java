@@ -16,6 +16,7 @@ import io.holdfast.node.init.AccountSecrets;
 import io.holdfast.node.init.ClusterFolderCreator;
 import io.holdfast.node.init.UserAccount;
 import io.holdfast.standard.Endpoint;
+import io.holdfast.standard.Resource;
 import io.holdfast.standard.TextFiles;
 import io.holdfast.transport.auth.CertificateAuthority;
 import io.holdfast.transport.join.JoinToken;
@@ -111,10 +112,7 @@ public final class AccountSupport {
         return accounts.stream()
                 .filter(a -> a.name().equals(name))
                 .findFirst()
-                .orElseThrow(() ->
-                        CliException.failed(
-                                "There is no " + kind + " " + name + ".",
-                                "See: holdfast " + kind + " list."));
+                .orElseThrow(() -> CliException.notListed(kind, name));
     }
 
     /** Refuses a name that is taken, or that people would have trouble typing. */
@@ -125,7 +123,7 @@ public final class AccountSupport {
                     "Use up to 100 lower-case letters, digits and . _ @ -");
         }
         if (!findByName(name).isEmpty()
-                || OperatorCommand.findOperator(cluster, name).isPresent()) {
+                || cluster.findResource(Resource.Type.OPERATOR, name).isPresent()) {
             throw CliException.failed(
                     "An operator, user or token named " + name + " already exists.",
                     "Choose another name. For a lost password: holdfast user set NAME --reset");
@@ -290,13 +288,10 @@ public final class AccountSupport {
     }
 
     private Saved<AccountView> put(UserAccount account, String oldChain) {
-        return cluster.write(api ->
-                api.putAccount(
-                        new PeopleApi.AccountChange(
-                                account.id(),
-                                account.name(),
-                                JoinToken.digest(oldChain),
-                                account.fields())));
+        var request =
+                new PeopleApi.AccountChange(
+                        account.id(), account.name(), JoinToken.digest(oldChain), account.fields());
+        return cluster.write(api -> api.putAccount(request));
     }
 
     /** Writes an account with a new certificate, and revokes all earlier ones. */
@@ -314,13 +309,12 @@ public final class AccountSupport {
                                     InstantSource.fixed(before))
                             .text();
             try {
-                var _ =
-                        cluster.write(api ->
-                                api.revoke(
-                                        new CertificateApi.Revoke(
-                                                signed,
-                                                cluster.context().operator(),
-                                                "replaced by a new certificate")));
+                var request =
+                        new CertificateApi.Revoke(
+                                signed,
+                                cluster.context().operator(),
+                                "replaced by a new certificate");
+                var _ = cluster.write(api -> api.revoke(request));
             } catch (ApiException e) {
                 throw new ApiException(
                         e.kind(),

@@ -177,13 +177,9 @@ public final class ApprovalCommand {
         @Override
         public int run(ClusterClient cluster, CommandOutput output) {
             Request request = findRequest(cluster);
-            confirmation.require(cluster.context().name(), describe(request).strip(), output);
-            return submitAndPrint(
-                    cluster,
-                    output,
-                    api ->
-                            api.approve(
-                                    new ApprovalApi.Verdict(request.id(), confirmation.reason())));
+            confirmation.require(cluster, describe(request).strip(), output);
+            var verdict = new ApprovalApi.Verdict(request.id(), confirmation.reason());
+            return submitAndPrint(cluster, output, api -> api.approve(verdict));
         }
     }
 

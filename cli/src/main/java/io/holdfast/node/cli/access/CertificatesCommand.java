@@ -154,7 +154,7 @@ public final class CertificatesCommand extends ApiCommand {
                 updateOperatorExpiry(cluster, own);
                 new MethodStatementClient(cluster).renewSignatures();
             }
-            if (!cluster.read(api -> api.resources(Resource.Type.ACCOUNT.word())).isEmpty()) {
+            if (!cluster.resources(Resource.Type.ACCOUNT).isEmpty()) {
                 renewed.addAll(new AccountSupport(cluster).renew(issuer, validity));
             }
             List<String> missing =
@@ -179,9 +179,7 @@ public final class CertificatesCommand extends ApiCommand {
 
         private static void updateOperatorExpiry(ClusterClient cluster, TlsMaterial own) {
             Instant until = own.chain().get(0).getNotAfter().toInstant();
-            cluster.read(api -> api.resources(Resource.Type.OPERATOR.word())).stream()
-                    .filter(r -> r.name().equals(own.identity().id()))
-                    .findFirst()
+            cluster.findResource(Resource.Type.OPERATOR, own.identity().id())
                     .ifPresent(r -> {
                         OperatorResource old = OperatorResource.of(r.toResource());
                         ResourceView renewed =
@@ -193,7 +191,7 @@ public final class CertificatesCommand extends ApiCommand {
                                                         old.rights())
                                                 .toResource(r.id()),
                                         r.version());
-                        var _ = cluster.write(api -> api.putResource(renewed));
+                        var _ = cluster.put(renewed);
                     });
         }
     }

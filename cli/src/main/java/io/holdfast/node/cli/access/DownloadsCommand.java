@@ -55,18 +55,16 @@ public final class DownloadsCommand extends ApiCommand {
             }
             for (ResourceView client :
                     allClients
-                            ? fetchClients(cluster)
+                            ? cluster.resources(Resource.Type.CLIENT)
                             : clients.stream()
                                     .distinct()
-                                    .map(name ->
-                                            ResourceLookup.requireResource(
-                                                    cluster, Resource.Type.CLIENT, name))
+                                    .map(name -> ResourceLookup.requireClient(cluster, name))
                                     .toList()) {
                 setConsent(cluster, client, state.equals("on"), output);
             }
         }
         List<String> allowed =
-                fetchClients(cluster).stream()
+                cluster.resources(Resource.Type.CLIENT).stream()
                         .filter(client -> DownloadPermit.consentOf(client.toResource()).isPresent())
                         .map(ResourceView::name)
                         .sorted()
@@ -78,10 +76,6 @@ public final class DownloadsCommand extends ApiCommand {
                         : "Downloads are on for %s. They pass through the backup server unencrypted."
                                 .formatted(String.join(", ", allowed)));
         return ExitCode.DONE;
-    }
-
-    private static List<ResourceView> fetchClients(ClusterClient cluster) {
-        return cluster.read(api -> api.resources(Resource.Type.CLIENT.word()));
     }
 
     private static void setConsent(
@@ -97,7 +91,7 @@ public final class DownloadsCommand extends ApiCommand {
                                                     old.id(), cluster.identity())
                                             : ""),
                             client.version());
-            if (cluster.write(api -> api.putResource(changed)).level() != Level.PROTECTED) {
+            if (cluster.put(changed).level() != Level.PROTECTED) {
                 output.note("The change of " + client.name() + " is saved at one site only.");
             }
         }

@@ -57,19 +57,13 @@ import picocli.CommandLine.Parameters;
         footer = {"", "Example: holdfast operator list"})
 public final class OperatorCommand {
 
-    static Optional<ResourceView> findOperator(ClusterClient cluster, String name) {
-        return cluster.read(api -> api.resources(Resource.Type.OPERATOR.word())).stream()
-                .filter(r -> r.name().equals(name))
-                .findFirst();
-    }
-
     /** Warns about scopes that match no client, since a typo would otherwise go unnoticed until access is needed. */
     static void warnOfEmptyScopes(ClusterClient cluster, Rights rights, CommandOutput output) {
         for (Rights.Held held : rights.roles()) {
             Rights alone = new Rights(List.of(held));
             if (!alone.may(Permission.VIEW)
                     && !alone.isOwner()
-                    && cluster.read(api -> api.resources(Resource.Type.CLIENT.word())).stream()
+                    && cluster.resources(Resource.Type.CLIENT).stream()
                             .noneMatch(c -> alone.may(Permission.VIEW, c.toResource()))) {
                 output.note("! No client is in the scope of a " + held.title() + " yet.");
             }
@@ -115,7 +109,7 @@ public final class OperatorCommand {
                     roles.isEmpty() ? Rights.ADMINISTRATOR : Rights.parse(String.join(",", roles));
             warnOfEmptyScopes(cluster, rights, output);
             OperatorContext context = cluster.context();
-            Optional<ResourceView> before = findOperator(cluster, name);
+            Optional<ResourceView> before = cluster.findResource(Resource.Type.OPERATOR, name);
             RevocationLookup revocations = RevokeSupport.fetchRevocations(cluster);
             String subject = PeerIdentity.OPERATOR + "/" + name;
             InvitationIssuer invitations = new InvitationIssuer(cluster, validity);
@@ -127,8 +121,7 @@ public final class OperatorCommand {
                         "Choose another name, or revoke that one first: holdfast operator revoke "
                                 + name);
             }
-            if (cluster.read(api -> api.resources(Resource.Type.ACCOUNT.word())).stream()
-                    .anyMatch(account -> account.name().equals(name))) {
+            if (cluster.findResource(Resource.Type.ACCOUNT, name).isPresent()) {
                 throw CliException.failed(
                         "A user or token named " + name + " already exists.",
                         "Choose another name.");
@@ -191,9 +184,8 @@ public final class OperatorCommand {
 
         @Override
         public int run(ClusterClient cluster, CommandOutput output) {
-            if (findOperator(cluster, name).isEmpty()) {
-                throw CliException.failed(
-                        "There is no operator " + name + ".", "See: holdfast operator list.");
+            if (cluster.findResource(Resource.Type.OPERATOR, name).isEmpty()) {
+                throw CliException.notListed("operator", name);
             }
             return RevokeSupport.confirmAndRevoke(
                     cluster,
@@ -220,7 +212,7 @@ public final class OperatorCommand {
                             .filter(c -> c.identity().startsWith(PeerIdentity.OPERATOR + "/"))
                             .toList();
             Map<String, String> rights = new HashMap<>();
-            cluster.read(api -> api.resources(Resource.Type.OPERATOR.word()))
+            cluster.resources(Resource.Type.OPERATOR)
                     .forEach(r ->
                             rights.put(
                                     r.name(),

@@ -19,14 +19,12 @@ import io.holdfast.node.init.OperatorContext;
 import io.holdfast.node.init.OperatorFolder;
 import io.holdfast.standard.DomainKeyResource;
 import io.holdfast.standard.Resource;
-import io.holdfast.transport.auth.CertificateAuthority;
 import io.holdfast.transport.pki.MemberCredentials;
 import io.holdfast.transport.tls.PeerIdentity;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
-import java.time.InstantSource;
 import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.Callable;
@@ -99,13 +97,7 @@ final class OperatorRecoverCommand implements Callable<Integer> {
     private void recover(
             EmergencyAccess access, ClusterClient cluster, char[] passphrase, CommandOutput output)
             throws IOException {
-        Instant begin =
-                RevokeSupport.fetchRevocations(cluster)
-                        .earliestNotBefore(
-                                PeerIdentity.OPERATOR + "/" + name,
-                                InstantSource.system()
-                                        .instant()
-                                        .minus(CertificateAuthority.BACKDATE));
+        Instant begin = RevokeSupport.validityStart(cluster, PeerIdentity.OPERATOR + "/" + name);
         MemberCredentials temporary =
                 access.memberCa()
                         .enrol(
@@ -124,9 +116,8 @@ final class OperatorRecoverCommand implements Callable<Integer> {
                         EscrowedFiles.readMemberCa(access.home()));
         Path identity = OperatorContext.read(context).identity();
         DomainKeyOpener keys = DomainKeySupport.opener(cluster, passphrase);
-        for (ResourceView view :
-                cluster.read(api -> api.resources(Resource.Type.DOMAIN_KEY.word()))) {
-            DomainKeyResource key = DomainKeyResource.of(view.toResource());
+        for (DomainKeyResource key :
+                cluster.resources(Resource.Type.DOMAIN_KEY, DomainKeyResource::of)) {
             DomainEnrolmentKey.of(key.domain(), DomainKeySupport.unlock(key, keys)).save(identity);
         }
         MemberCredentials full =
@@ -161,7 +152,7 @@ final class OperatorRecoverCommand implements Callable<Integer> {
             var _ =
                     OperatorRegistration.register(
                             cluster,
-                            OperatorCommand.findOperator(cluster, name)
+                            cluster.findResource(Resource.Type.OPERATOR, name)
                                     .map(ResourceView::id)
                                     .orElseGet(JobCommandSupport::newId),
                             name,

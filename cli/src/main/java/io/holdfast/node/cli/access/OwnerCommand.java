@@ -234,13 +234,13 @@ public final class OwnerCommand {
                 throw CliException.usage("Missing owner.", "Name an owner, or give --all.");
             }
             Map<String, List<Resource>> clients =
-                    cluster.read(api -> api.resources(Resource.Type.CLIENT.word())).stream()
+                    cluster.resources(Resource.Type.CLIENT).stream()
                             .map(ResourceView::toResource)
                             .collect(
                                     Collectors.groupingBy(
                                             client -> client.info().getOrDefault("owner", "")));
             List<ResourceView> owners =
-                    cluster.read(api -> api.resources(Resource.Type.OWNER.word())).stream()
+                    cluster.resources(Resource.Type.OWNER).stream()
                             .filter(owner ->
                                     allOwners
                                             ? hasPermit(owner)
@@ -310,13 +310,7 @@ public final class OwnerCommand {
             }
             String permit = "";
             if (issuer != null) {
-                Instant begin =
-                        RevokeSupport.fetchRevocations(cluster)
-                                .earliestNotBefore(
-                                        subject,
-                                        InstantSource.system()
-                                                .instant()
-                                                .minus(CertificateAuthority.BACKDATE));
+                Instant begin = RevokeSupport.validityStart(cluster, subject);
                 // The key is thrown away: it signs nothing else.
                 MemberCredentials key =
                         issuer.enrol(
@@ -338,7 +332,7 @@ public final class OwnerCommand {
                     ResourceView.of(
                             owner.toResource().withOptional(OwnerResource.PERMIT, permit),
                             owner.version());
-            return cluster.write(api -> api.putResource(next));
+            return cluster.put(next);
         }
     }
 }

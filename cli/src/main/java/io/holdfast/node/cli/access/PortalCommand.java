@@ -21,14 +21,12 @@ import io.holdfast.node.init.ClusterFolderLayout;
 import io.holdfast.node.init.OperatorContext;
 import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.Resource;
-import io.holdfast.transport.auth.CertificateAuthority;
 import io.holdfast.transport.pki.LegacyIdentityDetector;
 import io.holdfast.transport.pki.MemberCredentials;
 import io.holdfast.transport.tls.PeerIdentity;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
-import java.time.InstantSource;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -82,21 +80,17 @@ public final class PortalCommand implements Callable<Integer> {
         return ExitCode.DONE;
     }
 
-    private static List<ResourceView> fetchPortals(ClusterClient cluster) {
-        return cluster.read(api -> api.resources(Resource.Type.PORTAL.word()));
-    }
-
     private static String urlOf(ResourceView portal) {
         return "https://" + portal.info().get(ADDRESS_KEY);
     }
 
     static List<String> urls(ClusterClient cluster) {
-        return fetchPortals(cluster).stream().map(PortalCommand::urlOf).toList();
+        return cluster.resources(Resource.Type.PORTAL).stream().map(PortalCommand::urlOf).toList();
     }
 
     /** Returns the URL given to data owners: that of the first portal by name. */
     static String defaultUrl(ClusterClient cluster) {
-        return fetchPortals(cluster).stream()
+        return cluster.resources(Resource.Type.PORTAL).stream()
                 .findFirst()
                 .map(PortalCommand::urlOf)
                 .orElseThrow(() ->
@@ -157,13 +151,9 @@ public final class PortalCommand implements Callable<Integer> {
                                 + " is a node's host: browsers would send this portal the cookies of that node's console.",
                         "Give the portal a name or an address of its own.");
             }
-            Optional<ResourceView> old =
-                    fetchPortals(cluster).stream()
-                            .filter(portal -> portal.name().equals(name))
-                            .findFirst();
+            Optional<ResourceView> old = cluster.findResource(Resource.Type.PORTAL, name);
             if (old.isEmpty() && renew) {
-                throw CliException.failed(
-                        "There is no portal " + name + ".", "See: holdfast portal list.");
+                throw CliException.notListed("portal", name);
             }
             if (old.isPresent() && !renew) {
                 throw CliException.failed(
@@ -180,12 +170,8 @@ public final class PortalCommand implements Callable<Integer> {
                             .enrol(
                                     PeerIdentity.PORTAL,
                                     name,
-                                    RevokeSupport.fetchRevocations(cluster)
-                                            .earliestNotBefore(
-                                                    PeerIdentity.PORTAL + "/" + name,
-                                                    InstantSource.system()
-                                                            .instant()
-                                                            .minus(CertificateAuthority.BACKDATE)),
+                                    RevokeSupport.validityStart(
+                                            cluster, PeerIdentity.PORTAL + "/" + name),
                                     ClusterFolderCreator.MEMBER_VALIDITY,
                                     List.of(at.host()));
             Map<String, String> info =
@@ -206,7 +192,7 @@ public final class PortalCommand implements Callable<Integer> {
                             null,
                             Map.of());
             // Register the portal before writing its key, so that it can always be revoked.
-            Saved<ResourceView> saved = cluster.write(api -> api.putResource(listed));
+            Saved<ResourceView> saved = cluster.put(listed);
             Path file = home.resolve("portal.yml");
             own.save(home.resolve("identity"));
             DurableFile.write(
@@ -243,7 +229,7 @@ public final class PortalCommand implements Callable<Integer> {
     static final class Listing extends ApiCommand {
         @Override
         public int run(ClusterClient cluster, CommandOutput output) {
-            List<ResourceView> all = fetchPortals(cluster);
+            List<ResourceView> all = cluster.resources(Resource.Type.PORTAL);
             CliFormat.Table table = new CliFormat.Table("PORTAL", "ADDRESS", "CERTIFICATE UNTIL");
             all.forEach(p -> table.row(p.name(), urlOf(p), p.info().getOrDefault(EXPIRY_KEY, "-")));
             output.result(all, all.isEmpty() ? "None yet." : table.toString());
@@ -268,17 +254,10 @@ public final class PortalCommand implements Callable<Integer> {
         @Override
         public int run(ClusterClient cluster, CommandOutput output) {
             ResourceView portal =
-                    fetchPortals(cluster).stream()
-                            .filter(p -> p.name().equals(name))
-                            .findFirst()
-                            .orElseThrow(() ->
-                                    CliException.failed(
-                                            "There is no portal " + name + ".",
-                                            "See: holdfast portal list."));
+                    cluster.findResource(Resource.Type.PORTAL, name)
+                            .orElseThrow(() -> CliException.notListed("portal", name));
             confirmation.require(
-                    cluster.context().name(),
-                    "Portal " + name + " will be refused by every node, forever.",
-                    output);
+                    cluster, "Portal " + name + " will be refused by every node, forever.", output);
             var _ =
                     RevokeSupport.revoke(
                             cluster,

@@ -42,9 +42,7 @@ public final class SsoCommand {
     }
 
     private static Optional<ResourceView> findConfig(ClusterClient cluster, boolean portal) {
-        return cluster.read(api -> api.resources(Resource.Type.SIGN_ON.word())).stream()
-                .filter(r -> r.name().equals(SsoConfig.resourceName(portal)))
-                .findFirst();
+        return cluster.findResource(Resource.Type.SIGN_ON, SsoConfig.resourceName(portal));
     }
 
     static ResourceView requireConfig(ClusterClient cluster, boolean portal) {
@@ -157,7 +155,7 @@ public final class SsoCommand {
                                     old.map(ResourceView::id).orElseGet(JobCommandSupport::newId),
                                     audience.portal),
                             -1);
-            Saved<ResourceView> saved = cluster.write(api -> api.putResource(view));
+            Saved<ResourceView> saved = cluster.put(view);
             boolean another =
                     old.filter(o ->
                                     !SsoConfig.of(o.info())

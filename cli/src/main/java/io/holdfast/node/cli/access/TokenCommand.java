@@ -153,9 +153,7 @@ public final class TokenCommand {
             AccountView token =
                     AccountSupport.requireNamed(accounts.tokens(), "token", accountName(name));
             confirmation.require(
-                    cluster.context().name(),
-                    "Scripts that use " + token.name() + " will be refused.",
-                    output);
+                    cluster, "Scripts that use " + token.name() + " will be refused.", output);
             output.printSaved(
                     accounts.remove(token, confirmation.reason()), "Revoked " + token.name() + ".");
             return ExitCode.DONE;

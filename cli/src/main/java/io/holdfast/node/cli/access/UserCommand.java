@@ -311,9 +311,7 @@ public final class UserCommand {
             AccountSupport accounts = new AccountSupport(cluster);
             AccountView user = AccountSupport.requireNamed(accounts.users(), "user", name);
             confirmation.require(
-                    cluster.context().name(),
-                    "User " + name + " will be signed out and removed.",
-                    output);
+                    cluster, "User " + name + " will be signed out and removed.", output);
             List<String> createdByUser =
                     Stream.concat(accounts.users().stream(), accounts.tokens().stream())
                             .filter(a -> a.by().equals(name) && !a.equals(user))

@@ -94,7 +94,7 @@ public final class BackupsCommand extends ApiCommand {
                     piece.facts().machineName(),
                     formatSources(piece));
         }
-        output.result(pieces, table.isEmpty() ? "The store has no backups." : table.toString());
+        output.result(pieces, table.toStringOr("The store has no backups."));
         output.note(
                 "A store may also have backups that have expired."
                         + (passphraseFile == null

@@ -172,9 +172,7 @@ public final class BootstrapCommand {
         private ClientCommand.ClientWithKeys existingClient(ClusterClient cluster)
                 throws IOException {
             ResourceView view =
-                    cluster.read(api -> api.resources(Resource.Type.CLIENT.word())).stream()
-                            .filter(client -> client.name().equals(name))
-                            .findFirst()
+                    cluster.findResource(Resource.Type.CLIENT, name)
                             .orElseThrow(() ->
                                     CliException.failed(
                                             "There is no client " + name + ".",

@@ -22,19 +22,14 @@ import io.holdfast.node.cli.support.ResourceFieldOptions;
 import io.holdfast.node.cli.support.ResourceLookup;
 import io.holdfast.node.cli.support.RevokeSupport;
 import io.holdfast.node.init.ClusterFolderCreator;
-import io.holdfast.node.resourcefile.ApplyPlan;
 import io.holdfast.node.resourcefile.EditableResourceType;
-import io.holdfast.node.resourcefile.ResourceYamlFile;
 import io.holdfast.standard.ClientResource;
 import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.Resource;
 import io.holdfast.standard.Site;
-import io.holdfast.standard.Uuid7;
 import io.holdfast.transport.tls.PeerIdentity;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.security.SecureRandom;
-import java.time.InstantSource;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
@@ -222,12 +217,7 @@ public final class ClientCommand {
                 DedupDomainAssigner.putPrivateKeyField(fields, name);
             }
             return ClientResource.of(
-                    ApplyPlan.diff(
-                                    new ResourceYamlFile.Entry(
-                                            EditableResourceType.CLIENT, name, fields, "", 1),
-                                    Optional.empty(),
-                                    JobCommandSupport::newId)
-                            .orElseThrow()
+                    ResourceFieldOptions.addition(EditableResourceType.CLIENT, name, fields)
                             .resource()
                             .toResource());
         }
@@ -244,8 +234,7 @@ public final class ClientCommand {
             ClientResource client = clientFromOptions(cluster, spec, name, isPrivate);
             String group = client.group();
 
-            List<ResourceView> others =
-                    cluster.read(api -> api.resources(Resource.Type.CLIENT.word()));
+            List<ResourceView> others = cluster.resources(Resource.Type.CLIENT);
             if (others.stream().anyMatch(r -> r.name().equals(name))) {
                 throw CliException.failed(
                         "Client " + name + " already exists.",
@@ -254,7 +243,7 @@ public final class ClientCommand {
             }
             others.forEach(other -> requireDistinctAddresses(client, other));
             List<String> groups =
-                    cluster.read(api -> api.resources(Resource.Type.GROUP.word())).stream()
+                    cluster.resources(Resource.Type.GROUP).stream()
                             .map(ResourceView::name)
                             .sorted()
                             .toList();
@@ -271,7 +260,7 @@ public final class ClientCommand {
                 domains.createPrivateKey(name);
             }
             Resource key = domains.requireKey(client.domainKey());
-            UUID id = Uuid7.of(InstantSource.system().millis(), new SecureRandom());
+            UUID id = JobCommandSupport.newId();
             Resource resource = client.toResource(id);
             return new ClientWithKeys(
                     ResourceView.of(resource, 0),
@@ -438,7 +427,7 @@ public final class ClientCommand {
 
         @Override
         public int run(ClusterClient cluster, CommandOutput output) throws Exception {
-            ResourceView read = ResourceLookup.requireResource(cluster, Resource.Type.CLIENT, name);
+            ResourceView read = ResourceLookup.requireClient(cluster, name);
             if (drAddress != null) {
                 read = read.with("drAddress", EditableResourceType.withAgentPort(drAddress));
             }
@@ -487,8 +476,7 @@ public final class ClientCommand {
 
         @Override
         public int run(ClusterClient cluster, CommandOutput output) {
-            ResourceView client =
-                    ResourceLookup.requireResource(cluster, Resource.Type.CLIENT, name);
+            ResourceView client = ResourceLookup.requireClient(cluster, name);
             return RevokeSupport.confirmAndRevoke(
                     cluster,
                     output,
@@ -514,13 +502,9 @@ public final class ClientCommand {
 
         @Override
         public int run(ClusterClient cluster, CommandOutput output) {
-            ResourceView old =
-                    cluster.read(api -> api.resources(Resource.Type.CLIENT.word())).stream()
-                            .filter(r -> r.name().equals(name) || r.id().toString().equals(name))
-                            .findFirst()
-                            .orElseThrow(() -> ResourceLookup.notFound(Resource.Type.CLIENT, name));
+            ResourceView old = ResourceLookup.requireClient(cluster, name);
             ResourceView changed = undo ? old.without("retired") : old.with("retired", "true");
-            Saved<ResourceView> stored = cluster.write(api -> api.putResource(changed));
+            Saved<ResourceView> stored = cluster.put(changed);
             output.printSaved(
                     stored,
                     "Client "
@@ -615,7 +599,7 @@ public final class ClientCommand {
             Map<UUID, ClientView> backups = new HashMap<>();
             all.forEach(c -> backups.put(c.id(), c));
             List<Listed> clients =
-                    cluster.read(api -> api.resources(Resource.Type.CLIENT.word())).stream()
+                    cluster.resources(Resource.Type.CLIENT).stream()
                             .map(r -> Listed.of(r, Optional.ofNullable(backups.get(r.id()))))
                             .toList();
             output.result(
@@ -664,9 +648,7 @@ public final class ClientCommand {
                         client.critical() ? "critical" : "non-critical",
                         client.owner());
             }
-            return table.isEmpty()
-                    ? "No clients yet. Add one: holdfast client add --help"
-                    : table.toString();
+            return table.toStringOr("No clients yet. Add one: holdfast client add --help");
         }
     }
 

@@ -75,11 +75,8 @@ final class ClientConfirmCommand extends ApiCommand {
             return ExitCode.DONE;
         }
         UUID id = JobCommandSupport.newId();
-        JobView started =
-                JobCommandSupport.start(
-                        cluster,
-                        id,
-                        api -> api.startBackup(new Requests.Backup(name, null, "incremental", id)));
+        var backup = new Requests.Backup(name, null, "incremental", id);
+        JobView started = JobCommandSupport.start(cluster, id, api -> api.startBackup(backup));
         JobView ended = JobCommandSupport.await(cluster, started, output);
         JobCommandSupport.formatDetails(ended).lines().forEach(output::note);
         return JobCommandSupport.exitCode(ended);

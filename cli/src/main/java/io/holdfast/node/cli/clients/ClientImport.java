@@ -1,5 +1,6 @@
 package io.holdfast.node.cli.clients;
 
+import com.google.common.collect.Lists;
 import io.holdfast.chunk.ClientKeys;
 import io.holdfast.common.InputFiles;
 import io.holdfast.common.config.ConfigException;
@@ -118,7 +119,7 @@ final class ClientImport {
                             + " already present; nothing was changed.");
             return ExitCode.DONE;
         }
-        for (List<ResourceView> batch : batches(clients, Requests.MOST_CHANGES / 10)) {
+        for (List<ResourceView> batch : Lists.partition(clients, Requests.MOST_CHANGES / 10)) {
             ChangeImpactPrinter impact =
                     ChangeImpactPrinter.of(cluster, new Requests.Changes(batch, List.of()));
             if (!impact.forecast().refused().isEmpty()) {
@@ -267,7 +268,7 @@ final class ClientImport {
             throws IOException {
         Saved<?> saved = null;
         try (CommandOutput.Progress progress = output.progress()) {
-            for (List<ResourceView> batch : batches(clients, BATCH_SIZE)) {
+            for (List<ResourceView> batch : Lists.partition(clients, BATCH_SIZE)) {
                 progress.show(
                         "Added "
                                 + CliFormat.count(result.added().size())
@@ -311,7 +312,7 @@ final class ClientImport {
             writes.addAll(draft.writes());
             lines.addAll(draft.lines());
         }
-        Saved<?> saved = cluster.write(api -> api.change(new Requests.Changes(writes, List.of())));
+        Saved<?> saved = cluster.putAll(writes);
         printCsv(
                 progress,
                 "invitation,line",
@@ -343,7 +344,7 @@ final class ClientImport {
                 all.getLast().saveClientKeys(Objects.requireNonNull(keys.get(client.id())));
                 writes.add(ResourceView.of(all.getLast().addKeysTo(client.toResource(), now), 0));
             }
-            saved = cluster.write(api -> api.change(new Requests.Changes(writes, List.of())));
+            saved = cluster.putAll(writes);
         } catch (ApiException | IOException e) {
             // The folders are useless without certificates; 'client enrol' creates new ones.
             for (AgentFolderCreator.Agents agents : all) {
@@ -391,9 +392,5 @@ final class ClientImport {
 
     private static String quoted(String cell) {
         return '"' + cell.replace("\"", "\"\"") + '"';
-    }
-
-    private static <T> List<List<T>> batches(List<T> all, int size) {
-        return all.stream().gather(Gatherers.windowFixed(size)).toList();
     }
 }

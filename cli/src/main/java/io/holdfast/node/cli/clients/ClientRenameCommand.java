@@ -7,7 +7,6 @@ import io.holdfast.node.cli.support.ClusterClient;
 import io.holdfast.node.cli.support.CommandOutput;
 import io.holdfast.node.cli.support.ExitCode;
 import io.holdfast.node.cli.support.ResourceLookup;
-import io.holdfast.standard.Resource;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
 
@@ -30,7 +29,7 @@ final class ClientRenameCommand extends ApiCommand {
     @Override
     public int run(ClusterClient cluster, CommandOutput output) {
         ClientCommand.requireValidName(newName);
-        ResourceView old = ResourceLookup.requireResource(cluster, Resource.Type.CLIENT, name);
+        ResourceView old = ResourceLookup.requireClient(cluster, name);
         if (old.name().equals(newName)) {
             output.result(old, "Nothing to change: client " + newName + ".");
             return ExitCode.DONE;
@@ -46,7 +45,7 @@ final class ClientRenameCommand extends ApiCommand {
                         old.info(),
                         old.catalog(),
                         old.optional());
-        Saved<ResourceView> saved = cluster.write(api -> api.putResource(renamed));
+        Saved<ResourceView> saved = cluster.put(renamed);
         output.printSaved(
                 saved,
                 "Client %s is now %s, with all its backups. Change the name in your scripts and configuration files too."

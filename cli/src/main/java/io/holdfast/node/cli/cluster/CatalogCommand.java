@@ -48,8 +48,7 @@ public final class CatalogCommand {
             if (node == null) {
                 return;
             }
-            StatusView.Member member =
-                    NodeCommand.requireMember(cluster.read(api -> api.status()), node);
+            StatusView.Member member = NodeCommand.requireMember(cluster.status(), node);
             if (fields.containsKey("address") || !member.site().equals(Site.LOCAL.word())) {
                 throw CliException.usage(
                         fields.containsKey("address")
@@ -68,15 +67,13 @@ public final class CatalogCommand {
                 ResourceView written, ClusterClient cluster) {
             CatalogResource catalog = CatalogResource.of(written.toResource());
             if (catalog.combined()
-                    || cluster.read(api -> api.resources(Resource.Type.REPLICATION.word())).stream()
-                            .anyMatch(row ->
-                                    ReplicationResource.of(row.toResource())
-                                            .local()
-                                            .equals(catalog.address()))) {
+                    || cluster
+                            .resources(Resource.Type.REPLICATION, ReplicationResource::of)
+                            .stream()
+                            .anyMatch(row -> row.local().equals(catalog.address()))) {
                 return Optional.empty();
             }
-            return cluster.read(api -> api.resources(Resource.Type.CATALOG.word())).stream()
-                    .map(other -> CatalogResource.of(other.toResource()))
+            return cluster.resources(Resource.Type.CATALOG, CatalogResource::of).stream()
                     .filter(other -> other.combined() && !other.address().equals(catalog.address()))
                     .findFirst()
                     .map(dr ->
@@ -143,9 +140,9 @@ public final class CatalogCommand {
 
         @Override
         public int run(ClusterClient cluster, CommandOutput output) {
-            StatusView status = cluster.read(api -> api.status());
+            StatusView status = cluster.status();
             Map<String, Long> clients =
-                    cluster.read(api -> api.resources(Resource.Type.CLIENT.word())).stream()
+                    cluster.resources(Resource.Type.CLIENT).stream()
                             .collect(
                                     Collectors.groupingBy(
                                             client ->
@@ -159,8 +156,7 @@ public final class CatalogCommand {
                     new CliFormat.Table(
                             "CATALOG", "NODE", "ADDRESS", ">CLIENTS", ">BACKUPS", "STATE");
             List<Listed> all = new ArrayList<>();
-            for (ResourceView view :
-                    cluster.read(api -> api.resources(Resource.Type.CATALOG.word()))) {
+            for (ResourceView view : cluster.resources(Resource.Type.CATALOG)) {
                 CatalogResource catalog = CatalogResource.of(view.toResource());
                 Endpoint at = cluster.currentAddress(catalog.address());
                 Listed listed =
@@ -178,7 +174,7 @@ public final class CatalogCommand {
                         listed.pieces() == null ? "-" : CliFormat.count(listed.pieces()),
                         listed.pieces() == null ? "NO ANSWER" : "answers");
             }
-            output.result(all, table.isEmpty() ? "None yet." : table.toString());
+            output.result(all, table.toStringOr("None yet."));
             return ExitCode.DONE;
         }
 

@@ -51,13 +51,7 @@ public final class NodeCommand {
         return status.members().stream()
                 .filter(m -> m.node().equals(node))
                 .findFirst()
-                .orElseThrow(() ->
-                        CliException.failed(
-                                "There is no node " + node + ".", "See: holdfast node list."));
-    }
-
-    private static void requireKnown(ClusterClient cluster, String node) {
-        var _ = requireMember(cluster.read(api -> api.status()), node);
+                .orElseThrow(() -> CliException.notListed("node", node));
     }
 
     public static CliFormat.Table toTable(List<StatusView.Member> members) {
@@ -85,7 +79,7 @@ public final class NodeCommand {
     static final class Listing extends ApiCommand {
         @Override
         public int run(ClusterClient cluster, CommandOutput output) {
-            List<StatusView.Member> members = cluster.read(api -> api.status()).members();
+            List<StatusView.Member> members = cluster.status().members();
             output.result(members, toTable(members).toString());
             return ExitCode.DONE;
         }
@@ -107,7 +101,7 @@ public final class NodeCommand {
 
         @Override
         public int run(ClusterClient cluster, CommandOutput output) {
-            StatusView status = cluster.read(api -> api.status());
+            StatusView status = cluster.status();
             Shown shown =
                     new Shown(
                             requireMember(status, node),
@@ -146,7 +140,7 @@ public final class NodeCommand {
 
         @Override
         public int run(ClusterClient cluster, CommandOutput output) {
-            requireKnown(cluster, node);
+            var _ = requireMember(cluster.status(), node);
             return RevokeSupport.confirmAndRevoke(
                     cluster,
                     output,
@@ -178,7 +172,7 @@ public final class NodeCommand {
 
         @Override
         public int run(ClusterClient cluster, CommandOutput output) throws Exception {
-            StatusView.Member member = requireMember(cluster.read(api -> api.status()), node);
+            StatusView.Member member = requireMember(cluster.status(), node);
             Path dir = cluster.context().clusterDir();
             if (!writeFolder) {
                 InvitationIssuer issuer = new InvitationIssuer(cluster, validity);

@@ -190,14 +190,14 @@ public final class SiteCommand {
             Site removed = Site.ofWord(site);
             if (removed != Site.LOCAL) {
                 confirmation.require(
-                        cluster.context().name(),
+                        cluster,
                         removed == Site.WITNESS
                                 ? "Without a witness DR takes over only on command."
                                 : "Without site dr every backup is UNPROTECTED; if it is lost, so are the backups that only it kept.",
                         output);
             }
             List<String> listed =
-                    cluster.read(api -> api.status()).members().stream()
+                    cluster.status().members().stream()
                             .filter(member -> member.site().equals(removed.word()))
                             .map(StatusView.Member::node)
                             .toList();
@@ -249,17 +249,14 @@ public final class SiteCommand {
         public int run(ClusterClient cluster, CommandOutput output) {
             Site lost = Site.ofWord(site);
             confirmation.require(
-                    cluster.context().name(),
+                    cluster,
                     "Data that only site %s may still reference will no longer be kept."
                             .formatted(lost.word()),
                     output);
-            Saved<GcView> saved =
-                    cluster.write(api ->
-                            api.abandonSite(
-                                    new Requests.Abandon(
-                                            lost.word(),
-                                            cluster.context().operator(),
-                                            confirmation.reason())));
+            var request =
+                    new Requests.Abandon(
+                            lost.word(), cluster.context().operator(), confirmation.reason());
+            Saved<GcView> saved = cluster.write(api -> api.abandonSite(request));
             output.printSaved(saved, GcCommand.format(saved.result()));
             return ExitCode.DONE;
         }

@@ -128,10 +128,8 @@ final class StorageNodeCommands {
 
         @Override
         public int run(ClusterClient cluster, CommandOutput output) {
-            StatusView.Member member =
-                    NodeCommand.requireMember(cluster.read(api -> api.status()), node);
-            confirmation.require(
-                    cluster.context().name(), "Node " + node + " is refused from then on.", output);
+            StatusView.Member member = NodeCommand.requireMember(cluster.status(), node);
+            confirmation.require(cluster, "Node " + node + " is refused from then on.", output);
             Saved<?> saved =
                     SiteCommand.applyChange(
                             cluster, new SiteApi.SiteChange(member.site(), List.of(), node));

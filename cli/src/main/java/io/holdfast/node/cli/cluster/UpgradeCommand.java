@@ -39,7 +39,7 @@ public final class UpgradeCommand extends ApiCommand {
                     "Holdfast does not replace its own programs: install the new package on each node.",
                     "Which one is next: holdfast upgrade --check");
         }
-        StatusView status = cluster.read(api -> api.status());
+        StatusView status = cluster.status();
         UpgradePlan plan =
                 UpgradePlan.of(
                         Release.CURRENT,

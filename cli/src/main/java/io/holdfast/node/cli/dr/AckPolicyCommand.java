@@ -48,15 +48,13 @@ public final class AckPolicyCommand extends ApiCommand {
     public int run(ClusterClient cluster, CommandOutput output) {
         Policy chosen = policy;
         if (chosen == null) {
-            StatusView status = cluster.read(api -> api.status());
+            StatusView status = cluster.status();
             output.result(status, AckPolicyCommand.formatAckPolicy(status));
             return ExitCode.DONE;
         }
-        Saved<StatusView> saved =
-                cluster.write(api ->
-                        api.ackPolicy(
-                                new Requests.ChooseAckPolicy(
-                                        chosen.name(), cluster.context().operator(), reason)));
+        var request =
+                new Requests.ChooseAckPolicy(chosen.name(), cluster.context().operator(), reason);
+        Saved<StatusView> saved = cluster.write(api -> api.ackPolicy(request));
         output.printSaved(saved, AckPolicyCommand.formatAckPolicy(saved.result()));
         return ExitCode.DONE;
     }

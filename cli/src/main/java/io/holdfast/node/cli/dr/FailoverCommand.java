@@ -132,10 +132,7 @@ public final class FailoverCommand extends ApiCommand {
                     preflight.role(),
                     null);
         }
-        confirmation.require(
-                cluster.context().name(),
-                "Site " + to.word() + " becomes the active site.",
-                output);
+        confirmation.require(cluster, "Site " + to.word() + " becomes the active site.", output);
         UUID operation = JobCommandSupport.newId();
         Requests.Failover request =
                 new Requests.Failover(

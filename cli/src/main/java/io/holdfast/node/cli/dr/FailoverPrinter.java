@@ -1,5 +1,6 @@
 package io.holdfast.node.cli.dr;
 
+import io.holdfast.node.api.Counts;
 import io.holdfast.node.api.FailoverView;
 import io.holdfast.node.api.IdentifierView;
 import io.holdfast.node.api.LossLedgerView;
@@ -84,8 +85,7 @@ final class FailoverPrinter {
         if (view.epoch() != null && Verbose.isOn()) {
             text.append(" of epoch ").append(view.epoch());
         }
-        text.append(": ").append(view.entries().size());
-        text.append(view.entries().size() == 1 ? " job" : " jobs");
+        text.append(": ").append(Counts.of(view.entries().size(), "job"));
         text.append(
                 view.complete()
                         ? ", complete: the other site has returned\n"
@@ -118,7 +118,7 @@ final class FailoverPrinter {
                     Objects.requireNonNullElse(e.resolution(), "-"),
                     e.note());
         }
-        return text.append(table.isEmpty() ? "" : table.toString()).toString();
+        return text.append(table.toStringOr("")).toString();
     }
 
     static String format(ReconcileView view) {
@@ -155,7 +155,7 @@ final class FailoverPrinter {
                     JobCommandSupport.formatProtection(m.protection()),
                     m.dataPiece());
         }
-        text.append(merged.isEmpty() ? "" : merged.toString());
+        text.append(merged.toStringOr(""));
         view.aborted().forEach(j -> text.append("  aborted there: job ").append(j).append('\n'));
         view.corrupt()
                 .forEach(c ->
@@ -203,7 +203,7 @@ final class FailoverPrinter {
                                 + d.ours());
             }
         }
-        return table.isEmpty() ? "" : table.toString();
+        return table.toStringOr("");
     }
 
     private static void appendSteps(StringBuilder text, List<StepView> steps) {

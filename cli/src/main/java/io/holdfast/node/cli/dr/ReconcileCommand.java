@@ -79,13 +79,9 @@ public final class ReconcileCommand extends ApiCommand {
             List<Saved<ReconcileView.Setting>> done = new ArrayList<>();
             for (ReconcileView.Setting setting : wanted) {
                 long version = setting.ours() == null ? 0 : setting.ours().version();
-                done.add(
-                        cluster.write(api ->
-                                api.reconcileApply(
-                                        new Requests.Reapply(
-                                                setting.item(),
-                                                version,
-                                                cluster.context().operator()))));
+                var request =
+                        new Requests.Reapply(setting.item(), version, cluster.context().operator());
+                done.add(cluster.write(api -> api.reconcileApply(request)));
             }
             if (done.isEmpty()) {
                 output.result(List.of(), "No new resources to apply; nothing was changed.");
@@ -149,16 +145,13 @@ public final class ReconcileCommand extends ApiCommand {
                 before.requireRevocationsApplied(); // fail before prompting; the leader checks too
             }
             confirmation.require(
-                    cluster.context().name(),
-                    "Changes not applied above will not take effect here.",
-                    output);
-            Saved<ReconcileView> after =
-                    cluster.write(api ->
-                            api.reconcileSign(
-                                    new Requests.Sign(
-                                            cluster.context().operator(),
-                                            confirmation.reason(),
-                                            dropsRevocations ? true : null)));
+                    cluster, "Changes not applied above will not take effect here.", output);
+            var request =
+                    new Requests.Sign(
+                            cluster.context().operator(),
+                            confirmation.reason(),
+                            dropsRevocations ? true : null);
+            Saved<ReconcileView> after = cluster.write(api -> api.reconcileSign(request));
             output.printSaved(
                     after, "Signed. You can now fail back: holdfast switchover --to SITE");
             return ExitCode.DONE;

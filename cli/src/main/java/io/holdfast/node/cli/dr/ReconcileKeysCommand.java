@@ -1,7 +1,6 @@
 package io.holdfast.node.cli.dr;
 
 import io.holdfast.chunk.WrongPassphrase;
-import io.holdfast.node.api.Requests;
 import io.holdfast.node.api.ResourceView;
 import io.holdfast.node.cli.keys.KeyCommand;
 import io.holdfast.node.cli.support.CliException;
@@ -49,7 +48,7 @@ final class ReconcileKeysCommand extends KeyCommand.WithPassphrase {
     public void run(
             ClusterClient cluster, CommandOutput output, List<String> keys, DomainKeyOpener opener)
             throws IOException {
-        List<ResourceView> currentKeys = DomainKeySupport.fetchKeys(cluster);
+        List<ResourceView> currentKeys = cluster.resources(Resource.Type.DOMAIN_KEY);
         List<ResourceView> returnedKeys =
                 cluster.read(api -> api.reconcileReport()).settings().stream()
                         .filter(setting -> setting.type().equals(Resource.Type.DOMAIN_KEY.word()))
@@ -97,8 +96,7 @@ final class ReconcileKeysCommand extends KeyCommand.WithPassphrase {
         }
         List<String> names = missing.stream().map(Resource::name).toList();
         output.printSaved(
-                cluster.write(api -> api.change(new Requests.Changes(resealed, List.of())))
-                        .with(names),
+                cluster.putAll(resealed).with(names),
                 "Added: %s. Now apply the clients in the report, for their secrets: holdfast reconcile"
                         .formatted(String.join(", ", names)));
     }

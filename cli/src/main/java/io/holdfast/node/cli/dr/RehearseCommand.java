@@ -78,7 +78,7 @@ public final class RehearseCommand extends ApiCommand {
     }
 
     private static List<ResourceView> fetchReports(ClusterClient cluster) {
-        return cluster.read(api -> api.resources(Resource.Type.REHEARSAL.word())).stream()
+        return cluster.resources(Resource.Type.REHEARSAL).stream()
                 .sorted(Comparator.comparing(ResourceView::name).reversed())
                 .toList();
     }
@@ -110,9 +110,7 @@ public final class RehearseCommand extends ApiCommand {
             all.forEach(r -> table.row(r.id().toString(), toReport(r).verdict(), r.name()));
             output.result(
                     all.stream().map(r -> toJson(toReport(r))).toList(),
-                    table.isEmpty()
-                            ? "No rehearsal yet. Run one: holdfast rehearse"
-                            : table.toString());
+                    table.toStringOr("No rehearsal yet. Run one: holdfast rehearse"));
             return ExitCode.DONE;
         }
     }
@@ -181,10 +179,7 @@ public final class RehearseCommand extends ApiCommand {
                             CronSchedule.parse(cron),
                             parseZone(),
                             ScheduleResource.REHEARSAL);
-            Optional<ResourceView> old =
-                    cluster.read(api -> api.resources(Resource.Type.SCHEDULE.word())).stream()
-                            .filter(r -> r.name().equals(name))
-                            .findFirst();
+            Optional<ResourceView> old = cluster.findResource(Resource.Type.SCHEDULE, name);
             if (old.isPresent() && !ScheduleResource.of(old.get().toResource()).isOfRehearsals()) {
                 throw CliException.failed(
                         "Schedule '" + name + "' starts backups; nothing was changed.",
@@ -192,11 +187,10 @@ public final class RehearseCommand extends ApiCommand {
             }
             UUID id = old.map(ResourceView::id).orElseGet(JobCommandSupport::newId);
             Saved<ResourceView> stored =
-                    cluster.write(api ->
-                            api.putResource(
-                                    ResourceView.of(
-                                            schedule.toResource(id),
-                                            old.map(ResourceView::version).orElse(-1L))));
+                    cluster.put(
+                            ResourceView.of(
+                                    schedule.toResource(id),
+                                    old.map(ResourceView::version).orElse(-1L)));
             output.printSaved(
                     stored,
                     "Rehearsals start at '%s' (%s). See: holdfast rehearse list"

@@ -8,12 +8,10 @@ import io.holdfast.node.cli.support.CliFormat;
 import io.holdfast.node.cli.support.ClusterClient;
 import io.holdfast.node.cli.support.CommandOutput;
 import io.holdfast.node.cli.support.ExitCode;
+import io.holdfast.node.cli.support.JobCommandSupport;
 import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.ReplicationResource;
 import io.holdfast.standard.Resource;
-import io.holdfast.standard.Uuid7;
-import java.security.SecureRandom;
-import java.time.InstantSource;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
@@ -52,9 +50,7 @@ public final class ReplicationCommand {
             ReplicationResource row =
                     new ReplicationResource(Endpoint.parse(local), Endpoint.parse(remote));
             Optional<ResourceView> old =
-                    cluster.read(api -> api.resources(Resource.Type.REPLICATION.word())).stream()
-                            .filter(r -> r.name().equals(row.local().toString()))
-                            .findFirst();
+                    cluster.findResource(Resource.Type.REPLICATION, row.local().toString());
             if (old.isPresent()
                     && !ReplicationResource.of(old.get().toResource()).equals(row)
                     && !replace) {
@@ -64,14 +60,9 @@ public final class ReplicationCommand {
                                 + " already exists; nothing was changed.",
                         "Repeat with --replace if this one is right.");
             }
-            UUID id =
-                    old.map(ResourceView::id)
-                            .orElseGet(() ->
-                                    Uuid7.of(InstantSource.system().millis(), new SecureRandom()));
+            UUID id = old.map(ResourceView::id).orElseGet(JobCommandSupport::newId);
             long version = old.map(ResourceView::version).orElse(-1L);
-            Saved<ResourceView> stored =
-                    cluster.write(
-                            api -> api.putResource(ResourceView.of(row.toResource(id), version)));
+            Saved<ResourceView> stored = cluster.put(ResourceView.of(row.toResource(id), version));
             output.printSaved(
                     stored, "Replication row " + formatRow(row) + " is in the configuration.");
             return ExitCode.DONE;
@@ -86,8 +77,7 @@ public final class ReplicationCommand {
     static final class Listing extends ApiCommand {
         @Override
         public int run(ClusterClient cluster, CommandOutput output) {
-            List<ResourceView> rows =
-                    cluster.read(api -> api.resources(Resource.Type.REPLICATION.word()));
+            List<ResourceView> rows = cluster.resources(Resource.Type.REPLICATION);
             CliFormat.Table table = new CliFormat.Table("LOCAL", "REMOTE");
             for (ResourceView view : rows) {
                 ReplicationResource row = ReplicationResource.of(view.toResource());
@@ -95,10 +85,9 @@ public final class ReplicationCommand {
             }
             output.result(
                     rows,
-                    table.isEmpty()
-                            ? "No rows: no address could be resolved after a"
-                                    + " failover. Add one: holdfast replication add --help"
-                            : table.toString());
+                    table.toStringOr(
+                            "No rows: no address could be resolved after a"
+                                    + " failover. Add one: holdfast replication add --help"));
             return ExitCode.DONE;
         }
     }

@@ -80,7 +80,7 @@ public final class SwitchoverCommand extends ApiCommand {
                 new Requests.Switchover(
                         site.word(), "", "", operation, drainSeconds, barrierSeconds);
         confirmation.require(
-                cluster.context().name(),
+                cluster,
                 "Site %s becomes the active one; jobs that run longer than %s s are checkpointed."
                         .formatted(site.word(), drainSeconds),
                 output);

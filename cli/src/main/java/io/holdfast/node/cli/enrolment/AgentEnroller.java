@@ -133,9 +133,8 @@ public final class AgentEnroller {
         try {
             DomainKeyOpener keys = DomainKeySupport.opener(cluster, passphrase);
             List<RecoveryKey> former = new ArrayList<>();
-            for (ResourceView view :
-                    cluster.read(api -> api.resources(Resource.Type.DOMAIN_KEY.word()))) {
-                DomainKeyResource other = DomainKeyResource.of(view.toResource());
+            for (DomainKeyResource other :
+                    cluster.resources(Resource.Type.DOMAIN_KEY, DomainKeyResource::of)) {
                 if (DedupDomainMoveFields.hasLeft(client, other.domain())) {
                     former.add(keys.open(other).recoveryKey());
                 }
@@ -176,10 +175,10 @@ public final class AgentEnroller {
         try {
             agents.saveClientKeys(keys);
             isNew =
-                    cluster.read(api -> api.resources(Resource.Type.CLIENT.word())).stream()
+                    cluster.resources(Resource.Type.CLIENT).stream()
                             .noneMatch(r -> r.id().equals(client.id()));
             ResourceView view = ResourceView.of(agents.addKeysTo(client, since), current.version());
-            Saved<ResourceView> stored = cluster.write(api -> api.putResource(view));
+            Saved<ResourceView> stored = cluster.put(view);
             agents.certify((id, site) ->
                     Pem.certificates(
                             cluster.write(api ->

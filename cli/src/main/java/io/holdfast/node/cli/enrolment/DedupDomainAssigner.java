@@ -4,6 +4,7 @@ import io.holdfast.agent.orders.DomainMoveOrderCrypto;
 import io.holdfast.common.TerminalEscaper;
 import io.holdfast.node.api.ResourceView;
 import io.holdfast.node.cli.support.CliException;
+import io.holdfast.node.cli.support.CliFormat;
 import io.holdfast.node.cli.support.ClusterClient;
 import io.holdfast.node.cli.support.DomainKeySupport;
 import io.holdfast.node.cli.support.PassphraseReader;
@@ -33,7 +34,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Mixin;
@@ -71,9 +71,7 @@ public final class DedupDomainAssigner {
     }
 
     private List<Resource> fetchResources(Resource.Type type) {
-        return cluster.read(api -> api.resources(type.word())).stream()
-                .map(ResourceView::toResource)
-                .toList();
+        return cluster.resources(type).stream().map(ResourceView::toResource).toList();
     }
 
     /** @throws CliException when there is no such key, or a rotation has retired it */
@@ -82,20 +80,15 @@ public final class DedupDomainAssigner {
                 fetchResources(Resource.Type.DOMAIN_KEY).stream()
                         .filter(key -> !RetiredDomainKeys.isRetired(key))
                         .toList();
-        return keys.stream()
-                .filter(key -> key.name().equals(name))
-                .findFirst()
-                .orElseThrow(() ->
-                        CliException.failed(
-                                "There is no domain key " + name + ".",
-                                "Available: "
-                                        + keys.stream()
-                                                .map(Resource::name)
-                                                .limit(12)
-                                                .collect(Collectors.joining(", "))
-                                        + (keys.size() > 12 ? ", ..." : ".")
-                                        + " To create it: holdfast key add "
-                                        + TerminalEscaper.shellQuote(name)));
+        List<String> names = keys.stream().map(Resource::name).toList();
+        if (!names.contains(name)) {
+            throw CliException.failed(
+                    "There is no domain key " + name + ".",
+                    CliFormat.available(names)
+                            + " To create it: holdfast key add "
+                            + TerminalEscaper.shellQuote(name));
+        }
+        return keys.get(names.indexOf(name));
     }
 
     /** Sets the {@code domainKey} field to the name of the client's private domain key. */

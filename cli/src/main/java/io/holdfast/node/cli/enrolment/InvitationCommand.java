@@ -24,9 +24,6 @@ import picocli.CommandLine.Parameters;
         subcommands = {InvitationCommand.Listing.class, InvitationCommand.Withdraw.class},
         footer = {"", "Example: holdfast invitation list"})
 public final class InvitationCommand {
-    private static List<ResourceView> fetchInvitations(ClusterClient cluster) {
-        return cluster.read(api -> api.resources(Resource.Type.INVITATION.word()));
-    }
 
     /** Lists invitations. */
     @Command(
@@ -41,7 +38,7 @@ public final class InvitationCommand {
             RevocationLookup revocations = RevokeSupport.fetchRevocations(cluster);
             Instant now = InstantSource.system().instant();
             List<Shown> shown =
-                    fetchInvitations(cluster).stream()
+                    cluster.resources(Resource.Type.INVITATION).stream()
                             .map(r -> Invitation.of(r.toResource()))
                             .map(i ->
                                     new Shown(
@@ -55,7 +52,7 @@ public final class InvitationCommand {
                             .toList();
             CliFormat.Table table = new CliFormat.Table("INVITATION", "BY", "UNTIL", "STATE");
             shown.forEach(s -> table.row(s.invitation(), s.by(), s.until(), s.state()));
-            output.result(shown, table.isEmpty() ? "No open invitations." : table.toString());
+            output.result(shown, table.toStringOr("No open invitations."));
             return ExitCode.DONE;
         }
     }
@@ -75,9 +72,7 @@ public final class InvitationCommand {
         @Override
         public int run(ClusterClient cluster, CommandOutput output) {
             ResourceView found =
-                    fetchInvitations(cluster).stream()
-                            .filter(r -> r.name().equals(name))
-                            .findFirst()
+                    cluster.findResource(Resource.Type.INVITATION, name)
                             .orElseThrow(() ->
                                     CliException.failed(
                                             "There is no invitation " + name + ".",

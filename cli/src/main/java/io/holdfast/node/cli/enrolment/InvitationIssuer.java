@@ -2,7 +2,6 @@ package io.holdfast.node.cli.enrolment;
 
 import io.holdfast.agent.join.AgentJoinCommand;
 import io.holdfast.chunk.ClientKeys;
-import io.holdfast.node.api.Requests;
 import io.holdfast.node.api.ResourceView;
 import io.holdfast.node.api.Saved;
 import io.holdfast.node.cli.support.CliException;
@@ -64,7 +63,7 @@ public final class InvitationIssuer {
         this.cluster = cluster;
         this.validFor = validity.duration();
         this.revocations = RevokeSupport.fetchRevocations(cluster);
-        cluster.read(api -> api.resources(Resource.Type.INVITATION.word()))
+        cluster.resources(Resource.Type.INVITATION)
                 .forEach(one -> invitationsByName.put(one.name(), one));
     }
 
@@ -146,8 +145,7 @@ public final class InvitationIssuer {
     public Saved<Agents> inviteAgents(ResourceView current, ClientKeys keys, List<Site> sites)
             throws IOException {
         Draft draft = draft(current, keys, sites);
-        Saved<List<ResourceView>> saved =
-                cluster.write(api -> api.change(new Requests.Changes(draft.writes(), List.of())));
+        Saved<List<ResourceView>> saved = cluster.putAll(draft.writes());
         return saved.with(new Agents(saved.result().getFirst(), draft.lines()));
     }
 
@@ -336,7 +334,7 @@ public final class InvitationIssuer {
 
     private Saved<JoinShellSnippet> saveInvitation(
             Invitation invitation, JoinToken token, String where) {
-        return cluster.write(api -> api.putResource(toResourceView(invitation, token)))
+        return cluster.put(toResourceView(invitation, token))
                 .with(joinCommand(invitation, token, where));
     }
 }

@@ -23,6 +23,6 @@ public final class OperatorRegistration {
                                 cluster.context().operator(),
                                 CertifiedRights.ofOrNone(certificate))
                         .toResource(id);
-        return cluster.write(api -> api.putResource(ResourceView.of(resource, -1)));
+        return cluster.put(ResourceView.of(resource, -1));
     }
 }

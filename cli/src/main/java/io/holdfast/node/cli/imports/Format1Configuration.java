@@ -82,7 +82,7 @@ final class Format1Configuration {
         newNames.put(old.type().word() + " " + old.name(), name);
         if (findByName(old.type(), name).isEmpty()) {
             ResourceView view = ResourceView.of(translate(old, name), 0);
-            var _ = cluster.write(api -> api.putResource(view));
+            var _ = cluster.put(view);
             output.note(
                     "Added "
                             + type.qualifiedName(name)
@@ -106,7 +106,7 @@ final class Format1Configuration {
                                             "no backup was imported")),
                             0);
             try {
-                client = cluster.write(api -> api.putResource(view)).result().toResource();
+                client = cluster.put(view).result().toResource();
             } catch (ApiException e) {
                 if (e.kind() != ApiException.Kind.USAGE && e.kind() != ApiException.Kind.REFUSED) {
                     throw e;
@@ -167,8 +167,7 @@ final class Format1Configuration {
     }
 
     private Stream<Resource> fetchResources(Resource.Type type) {
-        return cluster.read(api -> api.resources(type.word())).stream()
-                .map(ResourceView::toResource);
+        return cluster.resources(type).stream().map(ResourceView::toResource);
     }
 
     /** Returns this cluster's client for an old one. A client that the old cluster had removed is looked up by name. */

@@ -122,9 +122,7 @@ public final class ImportCommand {
         @Override
         final int run(ClusterClient cluster, char[] passphrase, CommandOutput output)
                 throws IOException, InterruptedException {
-            Resource owner =
-                    ResourceLookup.requireResource(cluster, Resource.Type.CLIENT, client)
-                            .toResource();
+            Resource owner = ResourceLookup.requireClient(cluster, client).toResource();
             BackupImporter importer = new BackupImporter(cluster, output, passphrase);
             for (ForeignBackup backup : backups()) {
                 var _ = importer.importBackup(owner, backup, Duration.ofDays(keepDays), null);
@@ -163,12 +161,7 @@ public final class ImportCommand {
         final Map<String, String> passwordEnvironment(String variable, String prefix)
                 throws IOException {
             if (passwordFile != null) {
-                return Map.of(
-                        variable,
-                        TextFiles.decode(InputFiles.read(passwordFile))
-                                .lines()
-                                .findFirst()
-                                .orElse(""));
+                return Map.of(variable, TextFiles.firstLine(InputFiles.read(passwordFile)));
             }
             if (System.getenv().keySet().stream().anyMatch(name -> name.startsWith(prefix))) {
                 return Map.of();

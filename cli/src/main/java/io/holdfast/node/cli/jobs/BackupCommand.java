@@ -60,17 +60,8 @@ public final class BackupCommand extends ApiCommand {
     public int run(ClusterClient cluster, CommandOutput output) {
         GreenAt wanted = waitLevel == null ? null : GreenAt.ofWord(waitLevel);
         UUID id = JobCommandSupport.newId();
-        JobView job =
-                JobCommandSupport.start(
-                        cluster,
-                        id,
-                        api ->
-                                api.startBackup(
-                                        new Requests.Backup(
-                                                client,
-                                                source,
-                                                full ? "full" : "incremental",
-                                                id)));
+        var request = new Requests.Backup(client, source, full ? "full" : "incremental", id);
+        JobView job = JobCommandSupport.start(cluster, id, api -> api.startBackup(request));
         if (shouldWait) {
             job =
                     JobCommandSupport.awaitGreen(

@@ -1,10 +1,10 @@
 package io.holdfast.node.cli.jobs;
 
+import com.google.common.collect.Lists;
 import io.holdfast.node.api.Counts;
 import io.holdfast.node.api.GroupRestoreApi.DeviceResult;
 import io.holdfast.node.api.GroupRestoreApi.GroupDevice;
 import io.holdfast.node.api.GroupRestoreApi.GroupRestore;
-import io.holdfast.node.api.Requests;
 import io.holdfast.node.api.ResourceView;
 import io.holdfast.node.api.Saved;
 import io.holdfast.node.cli.support.CliException;
@@ -20,10 +20,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.TreeMap;
 import java.util.UUID;
 import java.util.stream.Collectors;
-import java.util.stream.Gatherers;
 
 /**
  * Records the tags that devices have reported in one group restore. Devices are not queried again, so the recorded tags are exactly
@@ -40,9 +38,7 @@ final class DeviceTypeTagRecorder {
             GroupRestore job,
             ConfirmationOptions confirmation,
             CommandOutput output) {
-        List<ResourceView> tagged =
-                withReportedTags(
-                        job, cluster.read(api -> api.resources(Resource.Type.CLIENT.word())));
+        List<ResourceView> tagged = withReportedTags(job, cluster.resources(Resource.Type.CLIENT));
         if (tagged.isEmpty()) {
             output.result(
                     tagged,
@@ -56,15 +52,14 @@ final class DeviceTypeTagRecorder {
         output.note(table.toString());
         String devices = Counts.of(tagged.size(), "device");
         confirmation.require(
-                cluster.context().name(),
+                cluster,
                 "From now on "
                         + devices
                         + " would get, and could read, the settings for these tags. A compromised device may have reported a false tag.",
                 output);
         List<Saved<?>> saved = new ArrayList<>();
-        for (List<ResourceView> batch :
-                tagged.stream().gather(Gatherers.windowFixed(CLIENTS_PER_REQUEST)).toList()) {
-            saved.add(cluster.write(api -> api.change(new Requests.Changes(batch, List.of()))));
+        for (List<ResourceView> batch : Lists.partition(tagged, CLIENTS_PER_REQUEST)) {
+            saved.add(cluster.putAll(batch));
         }
         output.printSaved(saved.getLast().with(tagged), "Recorded the tags of " + devices + ".");
         return ExitCode.DONE;
@@ -91,24 +86,10 @@ final class DeviceTypeTagRecorder {
     }
 
     private static Optional<ResourceView> withTag(ResourceView stored, String tag, String group) {
-        Resource old = stored.toResource();
-        ClientResource client = ClientResource.of(old);
+        ClientResource client = ClientResource.of(stored.toResource());
         if (!client.isDevice() || client.tag().isPresent() || !client.group().equals(group)) {
             return Optional.empty();
         }
-        Map<String, String> info = new TreeMap<>(old.info());
-        info.put(TagRule.FIELD, tag);
-        return Optional.of(
-                ResourceView.of(
-                        new Resource(
-                                old.id(),
-                                old.domain(),
-                                old.category(),
-                                old.name(),
-                                old.type(),
-                                info,
-                                old.catalog(),
-                                old.optional()),
-                        stored.version()));
+        return Optional.of(stored.with(TagRule.FIELD, tag));
     }
 }

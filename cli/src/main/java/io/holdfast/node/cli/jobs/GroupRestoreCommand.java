@@ -150,8 +150,7 @@ public final class GroupRestoreCommand extends ApiCommand {
     public int run(ClusterClient cluster, CommandOutput output) throws Exception {
         long retrySeconds =
                 TimeSpan.parse(retryFor != null ? retryFor : dryRun ? "0s" : "10m").toSeconds();
-        List<ResourceView> clients =
-                cluster.read(api -> api.resources(Resource.Type.CLIENT.word()));
+        List<ResourceView> clients = cluster.resources(Resource.Type.CLIENT);
         List<Resource> referenceDevices =
                 devicesInGroup(clients, referenceGroup, TagRule.MOST_REFERENCES);
         List<Resource> devices = devicesInGroup(clients, targetGroup, GroupPlan.MOST_DEVICES);

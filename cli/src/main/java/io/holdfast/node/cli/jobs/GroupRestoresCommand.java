@@ -116,11 +116,7 @@ public final class GroupRestoresCommand extends ApiCommand {
                     job.state() + (job.dryRun() ? ", dry run" : ""),
                     job.summary());
         }
-        output.result(
-                jobs,
-                table.isEmpty()
-                        ? "None yet. See: holdfast group restore --help"
-                        : table.toString());
+        output.result(jobs, table.toStringOr("None yet. See: holdfast group restore --help"));
         return ExitCode.DONE;
     }
 

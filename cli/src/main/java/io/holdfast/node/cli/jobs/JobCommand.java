@@ -111,15 +111,15 @@ public final class JobCommand {
                 requireSupportedParams(input, view);
             }
             String source = named.isPresent() ? named.get().toString() : source(input, view);
-            return api ->
-                    api.startBackup(
-                            new Requests.Backup(
-                                    client.id().toString(),
-                                    source,
-                                    full ? "full" : "incremental",
-                                    id,
-                                    named.isEmpty() && input.has("snap"),
-                                    target.toString()));
+            var request =
+                    new Requests.Backup(
+                            client.id().toString(),
+                            source,
+                            full ? "full" : "incremental",
+                            id,
+                            named.isEmpty() && input.has("snap"),
+                            target.toString());
+            return api -> api.startBackup(request);
         }
 
         /** Rejects identifier parameters that the backup would ignore. */
@@ -189,19 +189,19 @@ public final class JobCommand {
                             .orElse(null);
             String grant =
                     ReadGrantIssuer.issue(cluster, piece.piece(), client, passphraseFile, output);
-            return api ->
-                    api.startRestore(
-                            new Requests.Restore(
-                                    piece.piece(),
-                                    client,
-                                    Source.place(place),
-                                    from,
-                                    paramValues(target, "include"),
-                                    Overwrite.of(target).word(),
-                                    target.has("dry-run"),
-                                    target.has("numeric-owners"),
-                                    id,
-                                    grant));
+            var request =
+                    new Requests.Restore(
+                            piece.piece(),
+                            client,
+                            Source.place(place),
+                            from,
+                            paramValues(target, "include"),
+                            Overwrite.of(target).word(),
+                            target.has("dry-run"),
+                            target.has("numeric-owners"),
+                            id,
+                            grant);
+            return api -> api.startRestore(request);
         }
 
         private static void requireStoredAt(PieceView piece, Identifier input) {
@@ -237,13 +237,8 @@ public final class JobCommand {
             return param instanceof KeyValue(String key, _) ? key + ":" : param.value();
         }
 
-        private static List<ResourceView> fetchResources(
-                ClusterClient cluster, Resource.Type type) {
-            return cluster.read(api -> api.resources(type.word()));
-        }
-
         private static ResourceView clientAt(ClusterClient cluster, Endpoint address) {
-            return fetchResources(cluster, Resource.Type.CLIENT).stream()
+            return cluster.resources(Resource.Type.CLIENT).stream()
                     .filter(r -> ClientResource.of(r.toResource()).address().equals(address))
                     .findFirst()
                     .orElseThrow(() ->

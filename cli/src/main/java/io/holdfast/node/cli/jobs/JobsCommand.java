@@ -96,11 +96,7 @@ public final class JobsCommand extends ApiCommand {
                     JobCommandSupport.formatProtection(job.protection()),
                     job.safety().level().name());
         }
-        output.result(
-                jobs,
-                table.isEmpty()
-                        ? "No jobs yet. Start one: holdfast backup CLIENT"
-                        : table.toString());
+        output.result(jobs, table.toStringOr("No jobs yet. Start one: holdfast backup CLIENT"));
         return ExitCode.DONE;
     }
 }

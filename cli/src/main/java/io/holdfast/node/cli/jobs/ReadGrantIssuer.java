@@ -7,7 +7,6 @@ import io.holdfast.node.cli.support.PassphraseReader;
 import io.holdfast.node.cli.support.ResourceLookup;
 import io.holdfast.node.cli.support.RevokeSupport;
 import io.holdfast.node.init.ReadGrantInputs;
-import io.holdfast.standard.Resource;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Optional;
@@ -39,9 +38,7 @@ public final class ReadGrantIssuer {
                 cluster.read(api -> ReadGrantInputs.fetch(api, piece, reader));
         if (needed.isPresent()
                 && RevokeSupport.isRevoked(
-                        cluster,
-                        ResourceLookup.requireResource(cluster, Resource.Type.CLIENT, reader)
-                                .toResource())) {
+                        cluster, ResourceLookup.requireClient(cluster, reader).toResource())) {
             throw CliException.refused(
                     "Client " + reader + " is revoked, and gets no key to another's backup.",
                     "Name another client, or let its new machine join first.");

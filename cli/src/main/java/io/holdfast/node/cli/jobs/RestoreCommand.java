@@ -194,23 +194,19 @@ public final class RestoreCommand extends ApiCommand {
                         ? null
                         : ReadGrantIssuer.issue(cluster, piece, client, passphraseFile, output);
         UUID id = JobCommandSupport.newId();
-        JobView job =
-                JobCommandSupport.start(
-                        cluster,
+        var request =
+                new Requests.Restore(
+                        piece,
+                        client,
+                        into,
+                        choice.path(),
+                        paths,
+                        overwrite,
+                        dryRun,
+                        numericOwners,
                         id,
-                        api ->
-                                api.startRestore(
-                                        new Requests.Restore(
-                                                piece,
-                                                client,
-                                                into,
-                                                choice.path(),
-                                                paths,
-                                                overwrite,
-                                                dryRun,
-                                                numericOwners,
-                                                id,
-                                                grant)));
+                        grant);
+        JobView job = JobCommandSupport.start(cluster, id, api -> api.startRestore(request));
         if (shouldWait) {
             job = JobCommandSupport.await(cluster, job, output);
         }

@@ -1,7 +1,6 @@
 package io.holdfast.node.cli.keys;
 
 import com.google.common.collect.Lists;
-import io.holdfast.node.api.Requests;
 import io.holdfast.node.api.ResourceView;
 import io.holdfast.node.api.Saved;
 import io.holdfast.node.cli.enrolment.DedupDomainAssigner;
@@ -102,10 +101,7 @@ final class DomainRotation {
                 moved.add(
                         ResourceView.of(unprotected.markPending(rotated), one.client().version()));
             }
-            saved =
-                    Optional.of(
-                            cluster.write(
-                                    api -> api.change(new Requests.Changes(moved, List.of()))));
+            saved = Optional.of(cluster.putAll(moved));
         }
         return new Moved(pending.size(), saved);
     }

@@ -167,9 +167,7 @@ final class IssuerRotation {
     }
 
     private List<String> subjects(Resource.Type type, String role) {
-        return cluster.read(api -> api.resources(type.word())).stream()
-                .map(view -> role + "/" + view.name())
-                .toList();
+        return cluster.resources(type).stream().map(view -> role + "/" + view.name()).toList();
     }
 
     private void recertifyNodes(CertificateAuthority memberCa, List<String> former)

@@ -57,20 +57,13 @@ public final class KeyCommand {
             String name, UUID domain, List<String> clients, boolean share, boolean retired) {}
 
     private static ResourceView requireKey(ClusterClient cluster, String name) {
-        return DomainKeySupport.fetchKeys(cluster).stream()
-                .filter(r -> r.name().equals(name))
-                .findFirst()
-                .orElseThrow(() ->
-                        CliException.failed(
-                                "There is no key " + name + ".", "See: holdfast key list."));
+        return cluster.findResource(Resource.Type.DOMAIN_KEY, name)
+                .orElseThrow(() -> CliException.notListed("key", name));
     }
 
     private static List<Shown> summarize(ClusterClient cluster, List<ResourceView> keys)
             throws IOException {
-        List<ClientResource> clients =
-                cluster.read(api -> api.resources(Resource.Type.CLIENT.word())).stream()
-                        .map(r -> ClientResource.of(r.toResource()))
-                        .toList();
+        List<ClientResource> clients = cluster.resources(Resource.Type.CLIENT, ClientResource::of);
         List<Shown> shown = new ArrayList<>();
         for (ResourceView key : keys) {
             UUID domain = DomainKeyResource.of(key.toResource()).domain();
@@ -113,7 +106,7 @@ public final class KeyCommand {
         public final int run(ClusterClient cluster, CommandOutput output) throws IOException {
             char[] passphrase = PassphraseReader.read(passphraseFile, false);
             try {
-                List<ResourceView> keys = DomainKeySupport.fetchKeys(cluster);
+                List<ResourceView> keys = cluster.resources(Resource.Type.DOMAIN_KEY);
                 DomainKeyOpener opener =
                         DomainKeyOpener.of(DomainKeySupport.toDomainKeys(keys), passphrase);
                 for (DomainKeyResource key : DomainKeySupport.toDomainKeys(keys)) {
@@ -176,7 +169,7 @@ public final class KeyCommand {
     static final class Listing extends ApiCommand {
         @Override
         public int run(ClusterClient cluster, CommandOutput output) throws IOException {
-            List<Shown> keys = summarize(cluster, DomainKeySupport.fetchKeys(cluster));
+            List<Shown> keys = summarize(cluster, cluster.resources(Resource.Type.DOMAIN_KEY));
             output.result(keys, formatTable(keys));
             return ExitCode.DONE;
         }

@@ -2,7 +2,6 @@ package io.holdfast.node.cli.keys;
 
 import com.google.common.collect.Lists;
 import io.holdfast.node.api.Counts;
-import io.holdfast.node.api.Requests;
 import io.holdfast.node.api.ResourceView;
 import io.holdfast.node.api.Saved;
 import io.holdfast.node.cli.enrolment.UnprotectedKeyOption;
@@ -70,11 +69,10 @@ public final class KeyReleaseCommand extends ApiCommand {
         String what =
                 "The agents of %s get keys that DR may lack."
                         .formatted(Counts.of(names.size(), "client"));
-        confirmation.require(
-                cluster.context().name(), what + " " + UnprotectedKeyOption.RISK_WARNING, output);
+        confirmation.require(cluster, what + " " + UnprotectedKeyOption.RISK_WARNING, output);
         List<Saved<?>> saved = new ArrayList<>();
         for (List<ResourceView> batch : Lists.partition(released, BATCH_SIZE)) {
-            saved.add(cluster.write(api -> api.change(new Requests.Changes(batch, List.of()))));
+            saved.add(cluster.putAll(batch));
         }
         output.printSaved(saved.getLast().with(names), what);
         return ExitCode.DONE;

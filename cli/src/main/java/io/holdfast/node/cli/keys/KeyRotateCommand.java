@@ -206,7 +206,7 @@ final class KeyRotateCommand extends ApiCommand {
         try {
             editor.requireUnused(fresh);
             confirmation.require(
-                    cluster.context().name(),
+                    cluster,
                     "All other passphrases will be withdrawn, and each client's next backup is sent in full."
                             + " Agents older than 0.3 make no backup until they are upgraded."
                             + (keepCa

@@ -4,7 +4,6 @@ import com.google.common.collect.Lists;
 import io.holdfast.chunk.Keyring;
 import io.holdfast.chunk.WrongPassphrase;
 import io.holdfast.node.api.HealthView;
-import io.holdfast.node.api.Requests;
 import io.holdfast.node.api.ResourceView;
 import io.holdfast.node.api.Saved;
 import io.holdfast.node.cli.support.CliException;
@@ -279,8 +278,7 @@ final class KeyringEditor {
     }
 
     private Saved<List<ResourceView>> write(List<ResourceView> views) throws IOException {
-        Saved<List<ResourceView>> saved =
-                cluster.write(api -> api.change(new Requests.Changes(views, List.of())));
+        Saved<List<ResourceView>> saved = cluster.putAll(views);
         List<ResourceView> next = new ArrayList<>(keys);
         for (ResourceView written : saved.result()) {
             next.removeIf(view -> view.id().equals(written.id()));
@@ -313,7 +311,7 @@ final class KeyringEditor {
 
     /** Returns all nodes except the witness. Uses the cluster status, because the context omits storage nodes. */
     static List<OperatorContext.Node> nodesWithKeys(ClusterClient cluster) {
-        return cluster.read(api -> api.status()).members().stream()
+        return cluster.status().members().stream()
                 .map(m ->
                         new OperatorContext.Node(
                                 m.node(), Site.ofWord(m.site()), Endpoint.parse(m.address())))

@@ -213,9 +213,8 @@ public final class MethodCommand {
                                     v.problem() == null ? "" : "trust it again: " + v.problem()));
             output.result(
                     all,
-                    (methods.isEmpty()
-                                    ? "No packages: agents use what they have built in. See: holdfast method add --help\n"
-                                    : methods.toString())
+                    (methods.toStringOr(
+                                    "No packages: agents use what they have built in. See: holdfast method add --help\n"))
                             + (vendors.isEmpty() ? "" : "\n" + vendors)
                             + all.methods().stream()
                                     .map(Shown::formatProblems)
@@ -333,8 +332,7 @@ public final class MethodCommand {
 
         @Override
         public int run(ClusterClient cluster, CommandOutput output) {
-            ResourceView view =
-                    ResourceLookup.requireResource(cluster, Resource.Type.CLIENT, client);
+            ResourceView view = ResourceLookup.requireClient(cluster, client);
             boolean standIn = ClientResource.of(view.toResource()).drAddress().isPresent();
             List<Check> checks = new ArrayList<>();
             for (Site site : standIn ? List.of(Site.LOCAL, Site.DR) : List.of(Site.LOCAL)) {

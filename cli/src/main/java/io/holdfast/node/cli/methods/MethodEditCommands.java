@@ -375,7 +375,7 @@ final class MethodEditCommands {
                 var _ = repository.requireMethod(name);
                 MethodRollout rollout = repository.rolloutOrNone(name);
                 confirmation.require(
-                        cluster.context().name(),
+                        cluster,
                         "Every agent will remove its package of "
                                 + name
                                 + ". "

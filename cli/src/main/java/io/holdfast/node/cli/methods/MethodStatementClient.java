@@ -41,7 +41,7 @@ public final class MethodStatementClient {
         this.cluster = cluster;
         cluster.identity().setRevocations(RevokeSupport.fetchRevocations(cluster));
         for (Resource.Type type : List.of(Resource.Type.VENDOR, Resource.Type.METHOD)) {
-            for (ResourceView view : cluster.read(api -> api.resources(type.word()))) {
+            for (ResourceView view : cluster.resources(type)) {
                 SignedAdminStatement one = SignedAdminStatement.of(view.toResource());
                 Optional<String> signer = Optional.empty();
                 String problem = "";
@@ -111,7 +111,7 @@ public final class MethodStatementClient {
 
     /** Returns the active clients that need a method. */
     List<ResourceView> clientsUsing(String method) {
-        return cluster.read(api -> api.resources(Resource.Type.CLIENT.word())).stream()
+        return cluster.resources(Resource.Type.CLIENT).stream()
                 .filter(view -> {
                     ClientResource client = ClientResource.of(view.toResource());
                     return !client.retired()
@@ -161,7 +161,7 @@ public final class MethodStatementClient {
                 ResourceView.of(
                         SignedAdminStatement.sign(statement, cluster.identity()).toResource(),
                         entry(statement.type(), statement.name()).map(Entry::version).orElse(0L));
-        return cluster.write(api -> api.putResource(view)).with(statement);
+        return cluster.put(view).with(statement);
     }
 
     /** Signs this operator's statements again, unchanged, since each expires with its signer's certificate. */

@@ -134,7 +134,7 @@ final class VendorCommands {
                         "There is no vendor " + name + ".", "See: holdfast method list");
             }
             confirmation.require(
-                    cluster.context().name(),
+                    cluster,
                     "Every agent will remove the packages of %s, and backups that need them will fail."
                             .formatted(name),
                     output);

@@ -43,9 +43,6 @@ import picocli.CommandLine.Parameters;
         subcommands = {AlertCommand.Listing.class, AlertCommand.SendTest.class},
         footer = {"", "Example: holdfast alert add chat --via slack --secret-file url.txt"})
 public final class AlertCommand {
-    private static List<ResourceView> fetchAlerts(ClusterClient cluster) {
-        return cluster.read(api -> api.resources(Resource.Type.ALERT.word()));
-    }
 
     /** Lists the alerts. */
     @Command(
@@ -55,7 +52,7 @@ public final class AlertCommand {
     static final class Listing extends ApiCommand {
         @Override
         public int run(ClusterClient cluster, CommandOutput output) {
-            List<ResourceView> all = fetchAlerts(cluster);
+            List<ResourceView> all = cluster.resources(Resource.Type.ALERT);
             CliFormat.Table table =
                     new CliFormat.Table(
                             "ALERT", "VIA", "TO", "SEVERITY", "OWNER", "GROUP", "SECRET");
@@ -77,9 +74,8 @@ public final class AlertCommand {
             }
             output.result(
                     all,
-                    table.isEmpty()
-                            ? "No alerts yet: nobody is notified. See: holdfast alert add --help"
-                            : table.toString());
+                    table.toStringOr(
+                            "No alerts yet: nobody is notified. See: holdfast alert add --help"));
             return ExitCode.DONE;
         }
     }
@@ -99,7 +95,9 @@ public final class AlertCommand {
             List<String> names =
                     name != null
                             ? List.of(name)
-                            : fetchAlerts(cluster).stream().map(ResourceView::name).toList();
+                            : cluster.resources(Resource.Type.ALERT).stream()
+                                    .map(ResourceView::name)
+                                    .toList();
             if (names.isEmpty()) {
                 throw CliException.failed(
                         "No alert is configured: nobody is notified.",
@@ -158,7 +156,7 @@ public final class AlertCommand {
             AlertResource alert = AlertResource.of(resource);
             alert.owner()
                     .filter(owner ->
-                            cluster.read(api -> api.resources(Resource.Type.CLIENT.word())).stream()
+                            cluster.resources(Resource.Type.CLIENT).stream()
                                     .noneMatch(c -> owner.equals(c.info().get("owner"))))
                     .ifPresent(owner ->
                             output.note(

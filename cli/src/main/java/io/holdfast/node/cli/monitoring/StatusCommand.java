@@ -1,5 +1,6 @@
 package io.holdfast.node.cli.monitoring;
 
+import io.holdfast.node.api.Counts;
 import io.holdfast.node.api.LinkView;
 import io.holdfast.node.api.StatusView;
 import io.holdfast.node.cli.cluster.NodeCommand;
@@ -42,7 +43,7 @@ public final class StatusCommand extends ApiCommand {
 
     @Override
     public int run(ClusterClient cluster, CommandOutput output) {
-        StatusView status = cluster.read(api -> api.status());
+        StatusView status = cluster.status();
         output.result(status, format(status));
         return status.needs().isEmpty() ? ExitCode.DONE : ExitCode.NEEDS_ATTENTION;
     }
@@ -137,7 +138,7 @@ public final class StatusCommand extends ApiCommand {
             text.append(
                     String.format(
                             Locale.ROOT,
-                            "Replication %s%s; RPO at risk %s; %s job%s open, %s backup%s not at the other site%n",
+                            "Replication %s%s; RPO at risk %s; %s open, %s not at the other site%n",
                             status.replication(),
                             hasProblem(status, "active-silent")
                                     ? " when site " + status.activeSite() + " was last heard"
@@ -145,10 +146,8 @@ public final class StatusCommand extends ApiCommand {
                                             ? ""
                                             : " since " + CliFormat.time(status.replicationSince()),
                             CliFormat.seconds(status.rpoSeconds()),
-                            status.openJobs(),
-                            status.openJobs() == 1 ? "" : "s",
-                            status.unprotectedPieces(),
-                            status.unprotectedPieces() == 1 ? "" : "s"));
+                            Counts.of(status.openJobs(), "job"),
+                            Counts.of(status.unprotectedPieces(), "backup")));
             text.append(AckPolicyCommand.formatAckPolicy(status));
             if (status.link() != null) {
                 text.append(formatLink(status.link()));

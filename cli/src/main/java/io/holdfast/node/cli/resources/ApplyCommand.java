@@ -118,7 +118,7 @@ public final class ApplyCommand extends ApiCommand {
                         JobCommandSupport::newId);
         if (plan.isEmpty()) {
             output.result(
-                    new Shown(List.of(), plan.others(), emptyForecast()),
+                    new Shown(List.of(), plan.others(), ForecastView.NOTHING),
                     "Nothing to change: the configuration matches %s.\n%s"
                             .formatted(name, describeUnlisted(plan)));
             return ExitCode.DONE;
@@ -160,10 +160,6 @@ public final class ApplyCommand extends ApiCommand {
                 : ExitCode.DONE;
     }
 
-    private static ForecastView emptyForecast() {
-        return ForecastView.NOTHING;
-    }
-
     /**
      * Applies the plan in three steps. First come resources that others may refer to, and client removals, which free
      * addresses; then new clients with their agents; then the other removals.
@@ -188,7 +184,7 @@ public final class ApplyCommand extends ApiCommand {
             saved.add(cluster.write(api -> api.change(new Requests.Changes(put, first))));
         }
         List<Resource> keys =
-                cluster.read(api -> api.resources(Resource.Type.DOMAIN_KEY.word())).stream()
+                cluster.resources(Resource.Type.DOMAIN_KEY).stream()
                         .map(ResourceView::toResource)
                         .toList();
         try (CommandOutput.Progress progress = output.progress()) {
@@ -351,10 +347,7 @@ public final class ApplyCommand extends ApiCommand {
             return "";
         }
         return "Not in the file, left unchanged: "
-                + plan.others().stream().limit(12).collect(Collectors.joining(", "))
-                + (plan.others().size() > 12
-                        ? " and " + CliFormat.count(plan.others().size() - 12) + " more"
-                        : "")
+                + CliFormat.names(plan.others())
                 + (prune ? ".\n" : ". To remove them: --prune.\n");
     }
 

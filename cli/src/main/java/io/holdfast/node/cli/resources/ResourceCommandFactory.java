@@ -25,6 +25,7 @@ import io.holdfast.node.cli.support.ConfirmationOptions;
 import io.holdfast.node.cli.support.ExitCode;
 import io.holdfast.node.cli.support.JobCommandSupport;
 import io.holdfast.node.cli.support.ResourceFieldOptions;
+import io.holdfast.node.cli.support.ResourceLookup;
 import io.holdfast.node.init.ClusterFolderCreator;
 import io.holdfast.node.resourcefile.ApplyPlan;
 import io.holdfast.node.resourcefile.EditableResourceType;
@@ -40,7 +41,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Function;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
@@ -143,10 +143,6 @@ public final class ResourceCommandFactory {
         return example.split(" ", 2)[0];
     }
 
-    private static boolean isNamed(ResourceView resource, String nameOrId) {
-        return resource.name().equals(nameOrId) || resource.id().toString().equals(nameOrId);
-    }
-
     /** Base class of the generated subcommands. */
     private abstract static class Verb extends ApiCommand {
         final EditableResourceType kind;
@@ -213,25 +209,22 @@ public final class ResourceCommandFactory {
         }
 
         final List<ResourceView> fetchAll(ClusterClient cluster) {
-            return cluster.read(api -> api.resources(kind.type().word()));
+            return cluster.resources(kind.type());
         }
 
         final ResourceView requireResource(ClusterClient cluster, String name) {
             List<ResourceView> all = fetchAll(cluster);
             return all.stream()
-                    .filter(r -> isNamed(r, name))
+                    .filter(r -> ResourceLookup.isNamed(r, name))
                     .findFirst()
-                    .orElseThrow(() ->
-                            CliException.failed(
-                                    "There is no " + kind.qualifiedName(name) + ".",
-                                    all.isEmpty()
-                                            ? "None exist."
-                                            : "Available: "
-                                                    + all.stream()
-                                                            .map(ResourceView::name)
-                                                            .limit(12)
-                                                            .collect(Collectors.joining(", "))
-                                                    + (all.size() > 12 ? ", ..." : ".")));
+                    .orElseThrow(() -> notFound(name, all));
+        }
+
+        private CliException notFound(String name, List<ResourceView> all) {
+            List<String> names = all.stream().map(ResourceView::name).toList();
+            return CliException.failed(
+                    "There is no " + kind.qualifiedName(name) + ".",
+                    names.isEmpty() ? "None exist." : CliFormat.available(names));
         }
 
         /** Shows a change's impact, asks for confirmation if needed, and saves it. */
@@ -254,8 +247,8 @@ public final class ResourceCommandFactory {
                     Stream.concat(row.stream(), Stream.of(change.resource())).toList();
             ChangeImpactPrinter.of(cluster, new Requests.Changes(all, List.of()))
                     .requireAccepted(cluster, confirmation, output);
-            row.ifPresent(first -> cluster.write(api -> api.putResource(first)));
-            Saved<ResourceView> saved = cluster.write(api -> api.putResource(change.resource()));
+            row.ifPresent(first -> cluster.put(first));
+            Saved<ResourceView> saved = cluster.put(change.resource());
             output.printSaved(
                     saved,
                     ApplyCommand.formatChange(change)
@@ -293,21 +286,15 @@ public final class ResourceCommandFactory {
                                 .formatted(typeWithArticle(), name),
                         "To change it: holdfast " + kind.type().word() + " set " + name + " ...");
             }
-            ApplyPlan.Change change =
-                    ApplyPlan.diff(
-                                    new ResourceYamlFile.Entry(
-                                            kind,
-                                            name,
-                                            kind == EditableResourceType.DEVICE
-                                                    ? PoolCommand.withInheritedFields(
-                                                            givenFields(cluster), cluster)
-                                                    : givenFields(cluster),
-                                            "",
-                                            1),
-                                    Optional.empty(),
-                                    JobCommandSupport::newId)
-                            .orElseThrow();
-            return confirmAndSave(cluster, output, confirmation, change);
+            Map<String, String> fields = givenFields(cluster);
+            if (kind == EditableResourceType.DEVICE) {
+                fields = PoolCommand.withInheritedFields(fields, cluster);
+            }
+            return confirmAndSave(
+                    cluster,
+                    output,
+                    confirmation,
+                    ResourceFieldOptions.addition(kind, name, fields));
         }
     }
 
@@ -362,7 +349,8 @@ public final class ResourceCommandFactory {
                     kind.type() == Resource.Type.LINK
                             || kind == EditableResourceType.POLICY
                                     && given.containsKey("retention");
-            if (mayCreate && fetchAll(cluster).stream().noneMatch(r -> isNamed(r, name))) {
+            if (mayCreate
+                    && fetchAll(cluster).stream().noneMatch(r -> ResourceLookup.isNamed(r, name))) {
                 if (kind == EditableResourceType.POLICY) {
                     output.note("There is no policy " + name + " yet: creating it.");
                 }
@@ -370,11 +358,7 @@ public final class ResourceCommandFactory {
                         cluster,
                         output,
                         confirmation,
-                        ApplyPlan.diff(
-                                        new ResourceYamlFile.Entry(kind, name, given, "", 1),
-                                        Optional.empty(),
-                                        JobCommandSupport::newId)
-                                .orElseThrow());
+                        ResourceFieldOptions.addition(kind, name, given));
             }
             ResourceView old = requireResource(cluster, name);
             if (domainOptions.isPrivate) {
@@ -442,7 +426,7 @@ public final class ResourceCommandFactory {
                                 f -> row.add(words.getOrDefault(f.key(), "-").replace("\n", ", ")));
                 table.row(row.toArray(String[]::new));
             }
-            output.result(all, table.isEmpty() ? "None yet." : table.toString());
+            output.result(all, table.toStringOr("None yet."));
             return ExitCode.DONE;
         }
 
@@ -541,12 +525,7 @@ public final class ResourceCommandFactory {
                 }
             });
             if (!namedBy.isEmpty()) {
-                table.row(
-                        "used by",
-                        namedBy.stream().limit(12).collect(Collectors.joining(", "))
-                                + (namedBy.size() > 12
-                                        ? " and " + CliFormat.count(namedBy.size() - 12) + " more"
-                                        : ""));
+                table.row("used by", CliFormat.names(namedBy));
             }
             Optional<String> sentence = backups.flatMap(b -> recoverability(cluster, b));
             output.result(

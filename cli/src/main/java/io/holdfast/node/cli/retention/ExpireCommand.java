@@ -63,15 +63,11 @@ public final class ExpireCommand extends ApiCommand {
                         ? named + (pieces.size() == 1 ? " is" : " are")
                         : "%s backups of client %s that the active site does not list are"
                                 .formatted(pieces.isEmpty() ? "All" : named + ", and all", client);
-        confirmation.require(cluster.context().name(), what + " to expire.", output);
-        Saved<List<ExpiryView>> saved =
-                cluster.write(api ->
-                        api.expire(
-                                new Requests.Expire(
-                                        pieces,
-                                        cluster.context().operator(),
-                                        confirmation.reason(),
-                                        client)));
+        confirmation.require(cluster, what + " to expire.", output);
+        var request =
+                new Requests.Expire(
+                        pieces, cluster.context().operator(), confirmation.reason(), client);
+        Saved<List<ExpiryView>> saved = cluster.write(api -> api.expire(request));
         CliFormat.Table table = new CliFormat.Table("BACKUP", "EXPIRES", "BY", "REASON");
         for (ExpiryView one : saved.result()) {
             table.row(

@@ -112,16 +112,12 @@ public final class HoldCommand {
                                             cluster.read(api -> api.holds()).stream()
                                                     .map(HoldView::id));
             confirmation.require(
-                    cluster.context().name(),
+                    cluster,
                     "Backups under hold " + id + " can expire again according to their policy.",
                     output);
-            Saved<HoldView> saved =
-                    cluster.write(api ->
-                            api.release(
-                                    new Requests.Release(
-                                            id,
-                                            cluster.context().operator(),
-                                            confirmation.reason())));
+            var request =
+                    new Requests.Release(id, cluster.context().operator(), confirmation.reason());
+            Saved<HoldView> saved = cluster.write(api -> api.release(request));
             output.printSaved(saved, "Released:\n" + formatTable(List.of(saved.result())));
             return ExitCode.DONE;
         }

@@ -13,6 +13,7 @@ import io.holdfast.node.cli.support.CommandOutput;
 import io.holdfast.node.cli.support.ConfirmationOptions;
 import io.holdfast.node.cli.support.ExitCode;
 import io.holdfast.standard.PolicyResource;
+import io.holdfast.standard.Resource;
 import io.holdfast.standard.Retention;
 import java.util.List;
 import java.util.stream.Collectors;
@@ -136,7 +137,7 @@ public final class RetentionCommand {
         @Override
         public int run(ClusterClient cluster, CommandOutput output) {
             confirmation.require(
-                    cluster.context().name(),
+                    cluster,
                     "Backups will expire by the leader's present time. Check its date first.",
                     output);
             output.result(cluster.write(api -> api.confirmClock()), "The clock is confirmed.");
@@ -186,11 +187,8 @@ public final class RetentionCommand {
                 throw CliException.usage(
                         "--dr-may-expire-first needs --dr.", "See: holdfast retention set --help.");
             }
-            List<ResourceView> policies = cluster.read(api -> api.resources("policy"));
             ResourceView old =
-                    policies.stream()
-                            .filter(p -> p.name().equals(policy))
-                            .findFirst()
+                    cluster.findResource(Resource.Type.POLICY, policy)
                             .orElseThrow(() ->
                                     CliException.failed(
                                             "There is no policy '" + policy + "'.",
@@ -207,11 +205,11 @@ public final class RetentionCommand {
                 output.note(impact.strip());
             }
             confirmation.require(
-                    cluster.context().name(),
+                    cluster,
                     "Backups that '%s' does not keep expire in a week (undeleteSeconds in node.yml), unless it is changed back."
                             .formatted(kept),
                     output);
-            Saved<ResourceView> stored = cluster.write(api -> api.putResource(changed));
+            Saved<ResourceView> stored = cluster.put(changed);
             output.printSaved(
                     stored,
                     "Policy "

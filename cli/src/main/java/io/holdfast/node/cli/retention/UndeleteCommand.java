@@ -86,11 +86,8 @@ public final class UndeleteCommand extends ApiCommand {
         Saved<List<EndingView>> saved;
         do {
             List<UUID> batch = left.subList(0, Math.min(left.size(), Requests.MAX_EXPIRING));
-            saved =
-                    cluster.write(api ->
-                            api.takeBack(
-                                    new Requests.TakeBack(
-                                            batch, cluster.context().operator(), reason)));
+            var request = new Requests.TakeBack(batch, cluster.context().operator(), reason);
+            saved = cluster.write(api -> api.takeBack(request));
             undeleted.addAll(saved.result());
             left = left.subList(batch.size(), left.size());
             if (!left.isEmpty()) {

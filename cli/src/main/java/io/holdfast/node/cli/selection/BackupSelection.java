@@ -13,11 +13,11 @@ import io.holdfast.node.cli.support.CliFormat;
 import io.holdfast.node.cli.support.ClusterClient;
 import io.holdfast.node.cli.support.CommandOutput;
 import io.holdfast.node.cli.support.PagedPieceFetcher;
+import io.holdfast.node.cli.support.ResourceLookup;
 import io.holdfast.node.cli.support.ShortId;
 import io.holdfast.node.cli.support.TimeOptions;
 import io.holdfast.standard.ClientResource;
 import io.holdfast.standard.Letters;
-import io.holdfast.standard.Resource;
 import io.holdfast.standard.Source;
 import io.holdfast.standard.WalSource;
 import java.time.Instant;
@@ -64,12 +64,7 @@ public record BackupSelection(PieceView piece, String path, List<String> remarks
         String name = colon < 0 ? text : text.substring(0, colon);
         Optional<UUID> id = parseUuid(text);
         Optional<ResourceView> client =
-                id.isPresent()
-                        ? Optional.empty()
-                        : cluster.read(api -> api.resources(Resource.Type.CLIENT.word())).stream()
-                                .filter(r ->
-                                        r.name().equals(name) || r.id().toString().equals(name))
-                                .findFirst();
+                id.isPresent() ? Optional.empty() : ResourceLookup.findClient(cluster, name);
         if (client.isPresent()) {
             return newest(
                     client.get().name(),

@@ -112,7 +112,7 @@ public final class PoolCommand extends ApiCommand {
             Thread.sleep(500);
             pools = fetchPools(cluster);
         }
-        StatusView status = cluster.read(api -> api.status());
+        StatusView status = cluster.status();
         Map<Endpoint, List<AbsentMember>> absent = fetchAbsentMembers(cluster);
         List<Shown> shown =
                 pools.stream()
@@ -134,13 +134,11 @@ public final class PoolCommand extends ApiCommand {
     }
 
     private static List<PoolResource> fetchPools(ClusterClient cluster) {
-        return cluster.read(api -> api.resources(Resource.Type.POOL.word())).stream()
-                .map(view -> PoolResource.of(view.toResource()))
-                .toList();
+        return cluster.resources(Resource.Type.POOL, PoolResource::of);
     }
 
     private static Map<Endpoint, List<AbsentMember>> fetchAbsentMembers(ClusterClient cluster) {
-        return cluster.read(api -> api.resources(Resource.Type.POOL.word())).stream()
+        return cluster.resources(Resource.Type.POOL).stream()
                 .collect(
                         Collectors.toMap(
                                 view -> Endpoint.parse(view.name()),
@@ -174,9 +172,7 @@ public final class PoolCommand extends ApiCommand {
     }
 
     private static List<DeviceResource> fetchDevices(ClusterClient cluster) {
-        return cluster.read(api -> api.resources(Resource.Type.DEVICE.word())).stream()
-                .map(view -> DeviceResource.of(view.toResource()))
-                .toList();
+        return cluster.resources(Resource.Type.DEVICE, DeviceResource::of);
     }
 
     /** Whether all pools are steady and match the devices' configuration, on which the leader may not have acted yet. */
@@ -184,7 +180,7 @@ public final class PoolCommand extends ApiCommand {
         if (!pools.stream().allMatch(pool -> pool.state().equals("steady"))) {
             return false;
         }
-        StatusView status = cluster.read(api -> api.status());
+        StatusView status = cluster.status();
         Set<Set<String>> served = new HashSet<>();
         pools.forEach(pool -> served.add(Set.copyOf(pool.map().nodes())));
         for (StatusView.Member node : status.members()) {
@@ -320,7 +316,7 @@ public final class PoolCommand extends ApiCommand {
         }
         Set<String> hosts = new HashSet<>();
         if (fields.containsKey("storages")) {
-            StatusView status = cluster.read(api -> api.status());
+            StatusView status = cluster.status();
             for (String node : fields.get("storages").split(",", -1)) {
                 hosts.add(host(NodeCommand.requireMember(status, node.strip()).address()));
             }

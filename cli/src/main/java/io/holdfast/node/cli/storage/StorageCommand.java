@@ -125,17 +125,13 @@ public final class StorageCommand {
         @Override
         public int run(ClusterClient cluster, CommandOutput output) {
             confirmation.require(
-                    cluster.context().name(),
+                    cluster,
                     "Jobs of storage " + device + " use the other site's store from now on.",
                     output);
-            Saved<StorageView> saved =
-                    cluster.write(api ->
-                            api.storageFailover(
-                                    new Requests.StorageMove(
-                                            device,
-                                            force,
-                                            cluster.context().operator(),
-                                            confirmation.reason())));
+            var request =
+                    new Requests.StorageMove(
+                            device, force, cluster.context().operator(), confirmation.reason());
+            Saved<StorageView> saved = cluster.write(api -> api.storageFailover(request));
             output.printSaved(saved, formatTable(List.of(saved.result())));
             return ExitCode.DONE;
         }

@@ -85,8 +85,7 @@ public record ChangeImpactPrinter(ForecastView forecast) {
         }
         // Weakened protection is reported but needs no confirmation, since it can be reverted.
         if (!losses().isEmpty()) {
-            confirmation.require(
-                    cluster.context().name(), "Lines marked ! show what would be lost.", output);
+            confirmation.require(cluster, "Lines marked ! show what would be lost.", output);
         }
     }
 }

@@ -20,6 +20,11 @@ public final class CliException extends RuntimeException {
         return new CliException(ExitCode.FAILED, message, nextStep);
     }
 
+    /** Returns the failure for a name that {@code holdfast NOUN list} does not show. */
+    public static CliException notListed(String noun, String name) {
+        return failed("There is no " + noun + " " + name + ".", "See: holdfast " + noun + " list.");
+    }
+
     public static CliException refused(String message, String nextStep) {
         return new CliException(ExitCode.REFUSED, message, nextStep);
     }

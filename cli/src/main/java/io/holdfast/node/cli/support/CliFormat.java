@@ -20,7 +20,24 @@ public final class CliFormat {
     private static final DateTimeFormatter TIME_FORMAT =
             DateTimeFormatter.ofPattern("uuuu-MM-dd HH:mm:ss", Locale.ROOT);
 
+    private static final int MAX_NAMES = 12;
+
     private CliFormat() {}
+
+    /** Lists the first names, and counts the others: {@code a, b and 30 more}. */
+    public static String names(List<String> names) {
+        int more = names.size() - MAX_NAMES;
+        return firstNames(names) + (more > 0 ? " and " + count(more) + " more" : "");
+    }
+
+    /** Returns a sentence with the first names that a user can choose from. */
+    public static String available(List<String> names) {
+        return "Available: " + firstNames(names) + (names.size() > MAX_NAMES ? ", ..." : ".");
+    }
+
+    private static String firstNames(List<String> names) {
+        return String.join(", ", names.subList(0, Math.min(MAX_NAMES, names.size())));
+    }
 
     /** Formats a size in powers of 1000: {@code 999 B}, {@code 1.5 MB}. */
     public static String bytes(long bytes) {
@@ -132,6 +149,11 @@ public final class CliFormat {
 
         public boolean isEmpty() {
             return rows.isEmpty();
+        }
+
+        /** Formats the table, or returns the text if it has no rows. */
+        public String toStringOr(String ifEmpty) {
+            return isEmpty() ? ifEmpty : toString();
         }
 
         @Override

@@ -5,13 +5,18 @@ import io.holdfast.modeswitch.SiteRole;
 import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.HealthView;
 import io.holdfast.node.api.NodeApi;
+import io.holdfast.node.api.Requests;
+import io.holdfast.node.api.ResourceView;
+import io.holdfast.node.api.Saved;
 import io.holdfast.node.api.SitesView;
+import io.holdfast.node.api.StatusView;
 import io.holdfast.node.client.RestClient;
 import io.holdfast.node.config.NodeStartHint;
 import io.holdfast.node.init.OperatorContext;
 import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.Epoch;
 import io.holdfast.standard.FormatException;
+import io.holdfast.standard.Resource;
 import io.holdfast.standard.Site;
 import io.holdfast.transport.auth.TlsIdentity;
 import io.holdfast.transport.tls.PeerIdentity;
@@ -28,6 +33,7 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorCompletionService;
@@ -381,6 +387,32 @@ public final class ClusterClient implements AutoCloseable {
         return callWithRetry(call, ClusterClient::isTransientRefusal);
     }
 
+    public StatusView status() {
+        return read(NodeApi::status);
+    }
+
+    public List<ResourceView> resources(Resource.Type type) {
+        return read(api -> api.resources(type.word()));
+    }
+
+    /** Reads the resources of a type as typed views, such as {@code ClientResource::of} makes. */
+    public <T> List<T> resources(Resource.Type type, Function<Resource, T> typed) {
+        return resources(type).stream().map(ResourceView::toResource).map(typed).toList();
+    }
+
+    public Optional<ResourceView> findResource(Resource.Type type, String name) {
+        return resources(type).stream().filter(one -> one.name().equals(name)).findFirst();
+    }
+
+    public Saved<ResourceView> put(ResourceView resource) {
+        return write(api -> api.putResource(resource));
+    }
+
+    /** Writes the resources in one request. */
+    public Saved<List<ResourceView>> putAll(List<ResourceView> resources) {
+        return write(api -> api.change(new Requests.Changes(resources, List.of())));
+    }
+
     /** Retries a call for a while if the cluster is starting or is electing a leader. */
     private <T> T callWithRetry(Function<NodeApi, T> call, Predicate<ApiException> isElection) {
         long began = System.nanoTime();
@@ -429,17 +461,20 @@ public final class ClusterClient implements AutoCloseable {
 
     /** Whether nothing was done because the nodes that answer have no cluster state yet. */
     private static boolean isStarting(ApiException e, List<NodeHealth> nodes) {
-        List<HealthView> answers =
-                nodes.stream()
-                        .filter(n -> n.node().site() != Site.WITNESS)
-                        .map(NodeHealth::health)
-                        .filter(Objects::nonNull)
-                        .toList();
+        List<HealthView> answers = answersOfSites(nodes).toList();
         return e.kind() == ApiException.Kind.UNAVAILABLE
                 && !answers.isEmpty()
                 && answers.stream()
                         .noneMatch(
                                 health -> health.checks().getOrDefault("raft", "ok").equals("ok"));
+    }
+
+    /** Returns the health of each node that has answered, except the witness. */
+    private static Stream<HealthView> answersOfSites(List<NodeHealth> nodes) {
+        return nodes.stream()
+                .filter(n -> n.node().site() != Site.WITNESS)
+                .map(NodeHealth::health)
+                .filter(Objects::nonNull);
     }
 
     private static boolean isTransientRefusal(ApiException e) {
@@ -560,11 +595,7 @@ public final class ClusterClient implements AutoCloseable {
         return (answer.kind() == ApiException.Kind.REFUSED
                         || answer.kind() == ApiException.Kind.UNAVAILABLE)
                 && STANDBY_ROLE.equals(answer.mode())
-                && nodes.stream()
-                        .filter(n -> n.node().site() != Site.WITNESS)
-                        .map(NodeHealth::health)
-                        .filter(Objects::nonNull)
-                        .allMatch(health -> health.role().equals(STANDBY_ROLE));
+                && answersOfSites(nodes).allMatch(health -> health.role().equals(STANDBY_ROLE));
     }
 
     private static String formatNodes(List<NodeHealth> nodes) {

@@ -28,6 +28,11 @@ public final class ConfirmationOptions {
         return assumeYes;
     }
 
+    /** Like {@link #require(String, String, CommandOutput)}, for a connected cluster. */
+    public void require(ClusterClient cluster, String warning, CommandOutput output) {
+        require(cluster.context().name(), warning, output);
+    }
+
     /**
      * Requires {@code --yes}, or that the user types the cluster's name.
      *

@@ -16,17 +16,14 @@ import java.util.List;
 public final class DomainKeySupport {
     private DomainKeySupport() {}
 
-    public static List<ResourceView> fetchKeys(ClusterClient cluster) {
-        return cluster.read(api -> api.resources(Resource.Type.DOMAIN_KEY.word()));
-    }
-
     public static List<DomainKeyResource> toDomainKeys(List<ResourceView> views) {
         return views.stream().map(view -> DomainKeyResource.of(view.toResource())).toList();
     }
 
     /** Returns an opener for the cluster's domain keys. The caller wipes the passphrase. */
     public static DomainKeyOpener opener(ClusterClient cluster, char[] passphrase) {
-        return DomainKeyOpener.of(toDomainKeys(fetchKeys(cluster)), passphrase);
+        return DomainKeyOpener.of(
+                toDomainKeys(cluster.resources(Resource.Type.DOMAIN_KEY)), passphrase);
     }
 
     public static UnlockedDomainKeys unlock(DomainKeyResource key, DomainKeyOpener keys)
@@ -52,6 +49,6 @@ public final class DomainKeySupport {
         ResourceView resource = ResourceView.of(key.toResource(JobCommandSupport.newId()), 0);
         // Save the enrolment key first: it is harmless if the write below fails.
         DomainEnrolmentKey.of(key.domain(), unlock(key, keys)).save(cluster.context().identity());
-        return cluster.write(api -> api.putResource(resource));
+        return cluster.put(resource);
     }
 }

@@ -1,11 +1,14 @@
 package io.holdfast.node.cli.support;
 
+import io.holdfast.node.resourcefile.ApplyPlan;
 import io.holdfast.node.resourcefile.EditableResourceType;
 import io.holdfast.node.resourcefile.ResourceField;
+import io.holdfast.node.resourcefile.ResourceYamlFile;
 import io.holdfast.standard.BooleanParser;
 import java.util.Arrays;
 import java.util.LinkedHashMap;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.Stack;
 import picocli.CommandLine.IParameterPreprocessor;
@@ -94,5 +97,12 @@ public final class ResourceFieldOptions {
                             + " with others. Is a variable in your script unset?");
         }
         return String.join("\n", values);
+    }
+
+    /** Returns the change that adds a resource with these fields. */
+    public static ApplyPlan.Change addition(
+            EditableResourceType kind, String name, Map<String, String> fields) {
+        var entry = new ResourceYamlFile.Entry(kind, name, fields, "", 1);
+        return ApplyPlan.diff(entry, Optional.empty(), JobCommandSupport::newId).orElseThrow();
     }
 }

@@ -7,6 +7,7 @@ import io.holdfast.node.api.Saved;
 import io.holdfast.node.init.AgentPublicKey;
 import io.holdfast.standard.Resource;
 import io.holdfast.standard.RevocationResource;
+import io.holdfast.transport.auth.CertificateAuthority;
 import io.holdfast.transport.tls.PeerIdentity;
 import io.holdfast.transport.tls.Revocation;
 import io.holdfast.transport.tls.RevocationLookup;
@@ -38,7 +39,7 @@ public final class RevokeSupport {
             String displayName,
             String enrolCommand) {
         confirmation.require(
-                cluster.context().name(),
+                cluster,
                 "%s will be refused by every node, storage and agent, permanently: a revocation cannot be undone."
                         .formatted(displayName),
                 output);
@@ -65,8 +66,7 @@ public final class RevokeSupport {
      */
     public static RevocationLookup fetchRevocations(ClusterClient cluster) {
         Map<String, Instant> until = new HashMap<>();
-        for (ResourceView view :
-                cluster.read(api -> api.resources(Resource.Type.REVOCATION.word()))) {
+        for (ResourceView view : cluster.resources(Resource.Type.REVOCATION)) {
             try {
                 Revocation one =
                         cluster.identity()
@@ -92,5 +92,12 @@ public final class RevokeSupport {
                 .revokedUntil(PeerIdentity.AGENT + "/" + client.id())
                 .filter(until -> AgentPublicKey.areAllRevoked(client, until))
                 .isPresent();
+    }
+
+    /** Returns when a subject's new certificate begins: backdated, but after its revoked ones. */
+    public static Instant validityStart(ClusterClient cluster, String subject) {
+        RevocationLookup revocations = fetchRevocations(cluster);
+        Instant now = InstantSource.system().instant();
+        return revocations.earliestNotBefore(subject, now.minus(CertificateAuthority.BACKDATE));
     }
 }
