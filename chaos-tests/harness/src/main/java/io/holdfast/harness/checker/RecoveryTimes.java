@@ -24,6 +24,8 @@ public record RecoveryTimes(
     public static List<RecoveryTimes> of(List<Operation> history) {
         List<Operation> faults = Operation.successful(history, OperationType.FAULT);
         List<Operation> writes = Operation.successful(history, OperationType.WRITE);
+        List<Operation> restores = Operation.successful(history, OperationType.RESTORE);
+        List<Operation> backups = Operation.successful(history, OperationType.BACKUP);
         return faults.stream()
                 .map(fault -> {
                     long next =
@@ -35,10 +37,8 @@ public record RecoveryTimes(
                     return new RecoveryTimes(
                             fault,
                             secondsToFirstSuccess(writes, fault),
-                            secondsToFirstSuccess(
-                                    Operation.successful(history, OperationType.RESTORE), fault),
-                            secondsToFirstSuccess(
-                                    Operation.successful(history, OperationType.BACKUP), fault),
+                            secondsToFirstSuccess(restores, fault),
+                            secondsToFirstSuccess(backups, fault),
                             longestUnprotectedSeconds(
                                     writes.stream()
                                             .filter(op ->
