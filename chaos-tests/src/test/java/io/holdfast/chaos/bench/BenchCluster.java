@@ -1,10 +1,10 @@
 package io.holdfast.chaos.bench;
 
+import io.holdfast.chaos.cluster.ClusterLayout;
 import io.holdfast.chaos.cluster.NamespaceBackend;
 import io.holdfast.chaos.fault.FaultUnavailable;
-import io.holdfast.drill.process.CliDriver;
+import io.holdfast.chaos.kit.TestCliDriver;
 import io.holdfast.drill.process.CliDriver.CommandFailed;
-import io.holdfast.drill.process.ClusterLayout;
 import io.holdfast.drill.process.ClusterProcesses;
 import io.holdfast.drill.process.InProcessCli;
 import io.holdfast.drill.process.ProgramCommandLines;
@@ -30,7 +30,7 @@ final class BenchCluster implements AutoCloseable {
 
     private final Path folder;
     private final BenchEnvironment environment;
-    private final CliDriver commands;
+    private final TestCliDriver commands;
     private final OperatorContext context;
     private final List<String> servers;
 
@@ -77,7 +77,7 @@ final class BenchCluster implements AutoCloseable {
         this.folder = folder;
         this.environment = environment;
         Path cluster = folder.resolve("cluster");
-        this.commands = new CliDriver(new InProcessCli(), _ -> {}, cluster);
+        this.commands = new TestCliDriver(new InProcessCli(), _ -> {}, cluster);
         Path passphrase = Files.writeString(folder.resolve("passphrase"), UUID.randomUUID() + "\n");
         commands.init(profile, passphrase, environment.hosts());
         this.context = OperatorContext.read(commands.contextFile());
@@ -92,7 +92,7 @@ final class BenchCluster implements AutoCloseable {
         return folder;
     }
 
-    CliDriver commands() {
+    TestCliDriver commands() {
         return commands;
     }
 

@@ -1,14 +1,18 @@
 package io.holdfast.chaos.bench;
 
+import io.holdfast.drill.process.AotCaches;
 import io.holdfast.drill.process.ClusterProcesses;
 import io.holdfast.drill.process.ProgramCommandLines;
 import io.holdfast.standard.Site;
+import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Locale;
 import java.util.function.IntFunction;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * Many clients: each has a tree of its own, and a real agent for each site, with its own keys, folder and loopback address. Up to a
@@ -102,7 +106,7 @@ final class ClientFleet implements AutoCloseable {
         ProgramCommandLines programs = new ProgramCommandLines(folder.resolve("cluster"));
         for (Site site : sites) {
             for (int from = 0; from < size; from += TOGETHER) {
-                List<String> command = programs.manyAgents(FleetAgents.class, heapGigabytes);
+                List<String> command = manyAgents(programs, heapGigabytes);
                 command.addAll(
                         List.of(
                                 programs.clusterFolder().toString(),
@@ -144,5 +148,24 @@ final class ClientFleet implements AutoCloseable {
     @Override
     public void close() {
         processes.close();
+    }
+
+    /** Returns the command line of the process that runs thousands of agents: an agent's JVM options, with a larger heap. */
+    private static List<String> manyAgents(ProgramCommandLines programs, int heapGigabytes) {
+        List<String> command = programs.javaCommand(AotCaches.Program.AGENT);
+        command.removeIf(option -> option.startsWith("-XX:AOTCache="));
+        command.addAll(
+                List.of(
+                        "-Xmx" + heapGigabytes + "g",
+                        // Growing the heap takes full collections, which pause all agents beyond
+                        // their peers' timeouts.
+                        "-Xms" + heapGigabytes + "g",
+                        "-XX:MaxNewSize=512m",
+                        "-cp",
+                        Stream.of(System.getProperty("java.class.path").split(File.pathSeparator))
+                                .map(entry -> Path.of(entry).toAbsolutePath().toString())
+                                .collect(Collectors.joining(File.pathSeparator)),
+                        FleetAgents.class.getName()));
+        return command;
     }
 }

@@ -1,6 +1,7 @@
 package io.holdfast.chaos.bench;
 
 import com.google.errorprone.annotations.FormatMethod;
+import io.holdfast.chaos.kit.TestCliDriver;
 import io.holdfast.drill.process.AotTraining;
 import io.holdfast.drill.process.CliDriver;
 import io.holdfast.drill.process.CliDriver.CommandFailed;
@@ -145,7 +146,7 @@ public final class FleetBench implements Callable<Integer> {
 
     private void night(BenchCluster cluster, ResourceWriter rest, ClientFleet fleet)
             throws Exception {
-        CliDriver holdfast = cluster.commands();
+        TestCliDriver holdfast = cluster.commands();
         List<Site> sites = List.of(Site.LOCAL, Site.DR);
         Path hosts =
                 fleet.table(
@@ -310,7 +311,7 @@ public final class FleetBench implements Callable<Integer> {
     }
 
     /** Copies of a real client, with its keys, at addresses where nobody listens. */
-    private void addIdle(CliDriver holdfast, NodeApi api) throws BenchFailed {
+    private void addIdle(TestCliDriver holdfast, NodeApi api) throws BenchFailed {
         if (idle == 0) {
             return;
         }
@@ -350,7 +351,7 @@ public final class FleetBench implements Callable<Integer> {
     }
 
     /** With a schedule of its name, which is not due. */
-    static void addGroup(CliDriver holdfast, String name) throws BenchFailed {
+    static void addGroup(TestCliDriver holdfast, String name) throws BenchFailed {
         run(holdfast, "schedule", "add", name, "--cron", NEVER);
         run(
                 holdfast,
@@ -395,7 +396,7 @@ public final class FleetBench implements Callable<Integer> {
                 .reduce(Duration.ZERO, Duration::plus);
     }
 
-    private void plan(CliDriver holdfast, String schedule, Instant due) throws BenchFailed {
+    private void plan(TestCliDriver holdfast, String schedule, Instant due) throws BenchFailed {
         LocalTime at = LocalTime.ofInstant(due, ZoneOffset.UTC);
         run(
                 holdfast,
@@ -546,7 +547,7 @@ public final class FleetBench implements Callable<Integer> {
     }
 
     /** As people run it. */
-    private static BenchResultRow answer(CliDriver holdfast, String... words) throws Exception {
+    private static BenchResultRow answer(TestCliDriver holdfast, String... words) throws Exception {
         List<String> command =
                 new ArrayList<>(
                         List.of(
@@ -585,7 +586,7 @@ public final class FleetBench implements Callable<Integer> {
     }
 
     /** Any command. @return the seconds that it took */
-    private static double run(CliDriver holdfast, String... words) throws BenchFailed {
+    private static double run(TestCliDriver holdfast, String... words) throws BenchFailed {
         long from = System.nanoTime();
         CliDriver.Result said = holdfast.execute(words);
         if (said.exit() != ExitCode.DONE && said.exit() != ExitCode.NEEDS_ATTENTION) {

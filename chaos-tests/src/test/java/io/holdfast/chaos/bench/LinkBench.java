@@ -1,12 +1,12 @@
 package io.holdfast.chaos.bench;
 
 import io.holdfast.chaos.cluster.ClusterBackend.Machine;
+import io.holdfast.chaos.cluster.ClusterLayout;
 import io.holdfast.chaos.cluster.NamespaceBackend;
 import io.holdfast.chaos.fault.FaultUnavailable;
+import io.holdfast.chaos.kit.TestCliDriver;
 import io.holdfast.drill.process.AotTraining;
-import io.holdfast.drill.process.CliDriver;
 import io.holdfast.drill.process.CliDriver.CommandFailed;
-import io.holdfast.drill.process.ClusterLayout;
 import io.holdfast.drill.process.InProcessCli;
 import io.holdfast.drill.process.ProgramCommandLines;
 import io.holdfast.drill.tree.TreeComparer;
@@ -120,7 +120,7 @@ public final class LinkBench implements Callable<Integer> {
         private final Path source;
         private final NamespaceBackend backend;
         private final ProgramCommandLines programs;
-        private final CliDriver holdfast;
+        private final TestCliDriver holdfast;
         private long seed;
 
         Sites(Path folder, NamespaceBackend backend) throws Exception {
@@ -128,7 +128,8 @@ public final class LinkBench implements Callable<Integer> {
             this.backend = backend;
             this.source = Files.createDirectory(folder.resolve("source"));
             this.programs = new ProgramCommandLines(folder.resolve("cluster"));
-            this.holdfast = new CliDriver(new InProcessCli(), _ -> {}, programs.clusterFolder());
+            this.holdfast =
+                    new TestCliDriver(new InProcessCli(), _ -> {}, programs.clusterFolder());
             ClusterLayout layout = ClusterLayout.of("p2-small");
             Path passphrase =
                     Files.writeString(folder.resolve("passphrase"), UUID.randomUUID() + "\n");

@@ -1,6 +1,7 @@
 package io.holdfast.chaos.bench;
 
 import com.fasterxml.jackson.databind.json.JsonMapper;
+import io.holdfast.chaos.kit.TestCliDriver;
 import io.holdfast.drill.process.CliDriver;
 import io.holdfast.drill.process.CliDriver.CommandFailed;
 import io.holdfast.drill.process.ClusterProcesses;
@@ -51,8 +52,8 @@ public final class PoolBench implements Callable<Integer> {
     private final ClusterProcesses processes =
             new ClusterProcesses(folder.resolve("logs"), () -> BenchCluster.delete(folder));
     private final ProgramCommandLines programs = new ProgramCommandLines(folder.resolve("cluster"));
-    private final CliDriver holdfast =
-            new CliDriver(new InProcessCli(), _ -> {}, programs.clusterFolder());
+    private final TestCliDriver holdfast =
+            new TestCliDriver(new InProcessCli(), _ -> {}, programs.clusterFolder());
     private final List<String> members = new ArrayList<>();
     private final List<Result> results = new ArrayList<>();
     private long files;

@@ -1,7 +1,7 @@
 package io.holdfast.chaos.bench;
 
+import io.holdfast.chaos.kit.TestCliDriver;
 import io.holdfast.drill.process.AotTraining;
-import io.holdfast.drill.process.CliDriver;
 import io.holdfast.drill.process.CliDriver.CommandFailed;
 import io.holdfast.drill.process.ProgramCommandLines;
 import io.holdfast.drill.tree.TreeMutator;
@@ -58,7 +58,7 @@ public final class StreamsBench implements Callable<Integer> {
     private final long began = System.nanoTime();
     private BenchCluster cluster;
     private ClientFleet fleet;
-    private CliDriver holdfast;
+    private TestCliDriver holdfast;
     private NodeApi api;
     private ProgramCommandLines programs;
     private long files;

@@ -1,8 +1,8 @@
 package io.holdfast.chaos.bench;
 
+import io.holdfast.chaos.kit.TestCliDriver;
 import io.holdfast.chaos.vm.PrivateLibvirt;
 import io.holdfast.drill.process.AotTraining;
-import io.holdfast.drill.process.CliDriver;
 import io.holdfast.drill.process.ClusterProcesses;
 import io.holdfast.drill.process.ProgramLauncher;
 import io.holdfast.node.api.JobView;
@@ -80,7 +80,7 @@ public final class VmBench implements Callable<Integer> {
 
     private List<BenchResultRow> measure(BenchCluster cluster, PrivateLibvirt host)
             throws Exception {
-        CliDriver holdfast = cluster.commands();
+        TestCliDriver holdfast = cluster.commands();
         long bytes = gigabytes * 1_000_000_000L;
         System.err.println("Writing the disk");
         host.sh(

@@ -1,8 +1,8 @@
 package io.holdfast.chaos.bench;
 
 import io.holdfast.chaos.cluster.ClusterBackend;
+import io.holdfast.chaos.cluster.ClusterLayout;
 import io.holdfast.chaos.fault.FaultUnavailable;
-import io.holdfast.drill.process.ClusterLayout;
 import io.holdfast.drill.process.ProgramCommandLines;
 import java.io.IOException;
 import java.time.Duration;

@@ -10,11 +10,11 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.holdfast.chaos.fault.FaultAssumptions;
 import io.holdfast.chaos.fault.FaultUnavailable;
 import io.holdfast.chaos.kit.ClusterWaits;
+import io.holdfast.chaos.kit.TestCliDriver;
 import io.holdfast.common.Waits;
 import io.holdfast.drill.DrillFailed;
 import io.holdfast.drill.DrillTopology;
 import io.holdfast.drill.process.AotTraining;
-import io.holdfast.drill.process.CliDriver;
 import io.holdfast.drill.process.CliDriver.CommandFailed;
 import io.holdfast.drill.process.ClusterProcesses;
 import io.holdfast.drill.process.InProcessCli;
@@ -80,7 +80,7 @@ class BadInputIT {
 
     private static ClusterProcesses processes;
     private static ProgramLauncher launch;
-    private static CliDriver holdfast;
+    private static TestCliDriver holdfast;
     private static Path cluster;
     private static Path data;
     private static Path passphrase;
@@ -108,7 +108,7 @@ class BadInputIT {
         AotTraining.prepare(System.out::println);
         processes = new ClusterProcesses(folder.resolve("logs"), () -> {});
         launch = new ProgramLauncher(processes, cluster);
-        holdfast = new CliDriver(new InProcessCli(), _ -> {}, cluster);
+        holdfast = new TestCliDriver(new InProcessCli(), _ -> {}, cluster);
         holdfast.init("p2-small", passphrase);
         launch.startServer("l1");
         launch.startServer("d1");

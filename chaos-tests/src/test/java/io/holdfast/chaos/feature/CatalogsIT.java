@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.holdfast.chaos.kit.ClusterWaits;
 import io.holdfast.chaos.kit.EmbeddedLauncher;
+import io.holdfast.chaos.kit.TestCliDriver;
 import io.holdfast.drill.process.CliDriver;
 import io.holdfast.drill.process.ClusterProcesses;
 import io.holdfast.drill.process.InProcessCli;
@@ -35,7 +36,7 @@ class CatalogsIT {
     @TempDir Path folder;
     private ClusterProcesses processes;
     private ProgramLauncher launch;
-    private CliDriver holdfast;
+    private TestCliDriver holdfast;
     private Path passphrase;
 
     @Test
@@ -72,7 +73,7 @@ class CatalogsIT {
         passphrase =
                 Files.writeString(folder.resolve("passphrase"), "correct horse battery staple\n");
         launch = new EmbeddedLauncher(processes, cluster);
-        holdfast = new CliDriver(new InProcessCli(), _ -> {}, cluster);
+        holdfast = new TestCliDriver(new InProcessCli(), _ -> {}, cluster);
         holdfast.init(
                 "p2",
                 passphrase,

@@ -2,6 +2,7 @@ package io.holdfast.chaos.feature;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.holdfast.chaos.kit.TestCliDriver;
 import io.holdfast.drill.process.CliDriver;
 import io.holdfast.drill.process.CliDriver.CommandFailed;
 import io.holdfast.drill.process.ProgramLauncher;
@@ -72,11 +73,11 @@ class CollectionIT {
         cluster.await(() -> onDisk(cluster.launch.storeFolder(node)), bytes -> bytes < most);
     }
 
-    private static List<UUID> listed(CliDriver holdfast) throws CommandFailed {
+    private static List<UUID> listed(TestCliDriver holdfast) throws CommandFailed {
         return holdfast.pieces().stream().map(PieceView::piece).toList();
     }
 
-    private static String policy(CliDriver holdfast) throws CommandFailed {
+    private static String policy(TestCliDriver holdfast) throws CommandFailed {
         return holdfast.retention().policies().stream()
                 .filter(p -> p.clients() > 0)
                 .map(RetentionView.Policy::name)
@@ -87,7 +88,7 @@ class CollectionIT {
     @Test
     void expiredDataGoesFromBothSitesAndNothingElse() throws Exception {
         try (SmallCluster cluster = new SmallCluster(CollectionIT::impatient)) {
-            CliDriver holdfast = cluster.holdfast;
+            TestCliDriver holdfast = cluster.holdfast;
             Path local = cluster.launch.storeFolder("l1");
             Path dr = cluster.launch.storeFolder("d1");
             var _ = big(cluster, 1);
@@ -156,7 +157,7 @@ class CollectionIT {
      */
     private static void localLetsGoFirst(
             SmallCluster cluster, UUID piece, TreeDigest expected, long full) throws Exception {
-        CliDriver holdfast = cluster.holdfast;
+        TestCliDriver holdfast = cluster.holdfast;
         Path local = cluster.launch.storeFolder("l1");
         Path dr = cluster.launch.storeFolder("d1");
         holdfast.setRetention(policy(holdfast), "PT1S", "P1D");
@@ -193,7 +194,7 @@ class CollectionIT {
         assertThat(holdfast.status().replication()).isEqualTo("SYNC");
     }
 
-    private static PieceView kept(CliDriver holdfast, UUID piece) throws CommandFailed {
+    private static PieceView kept(TestCliDriver holdfast, UUID piece) throws CommandFailed {
         return holdfast.pieces().stream()
                 .filter(p -> p.piece().equals(piece))
                 .findFirst()
@@ -274,7 +275,7 @@ class CollectionIT {
     private static void afterADisaster(
             SmallCluster cluster, HoldView hold, UUID held, UUID newest, TreeDigest atNewest)
             throws Exception {
-        CliDriver holdfast = cluster.holdfast;
+        TestCliDriver holdfast = cluster.holdfast;
         cluster.loseLocalSiteAndFailOver();
         holdfast.releaseHold(hold.id());
         cluster.await(
@@ -308,7 +309,7 @@ class CollectionIT {
     @Test
     void whatAnOperatorEndedCanBeTakenBackAndALockEndsNever() throws Exception {
         try (SmallCluster cluster = new SmallCluster()) {
-            CliDriver holdfast = cluster.holdfast;
+            TestCliDriver holdfast = cluster.holdfast;
             UUID piece = cluster.backup();
             TreeDigest atBackup = TreeDigest.of(cluster.source);
             assertThat(holdfast.expire(piece).getFirst().canBeTakenBack()).isTrue();
@@ -352,7 +353,7 @@ class CollectionIT {
     @Test
     void anAbandonedSiteKeepsNothing() throws Exception {
         try (SmallCluster cluster = new SmallCluster(CollectionIT::impatient)) {
-            CliDriver holdfast = cluster.holdfast;
+            TestCliDriver holdfast = cluster.holdfast;
             var _ = big(cluster, 1);
             UUID first = cluster.backup();
             var _ = big(cluster, 2);

@@ -2,7 +2,7 @@ package io.holdfast.chaos.feature;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.holdfast.drill.process.CliDriver;
+import io.holdfast.chaos.kit.TestCliDriver;
 import io.holdfast.node.api.BackupLabel;
 import io.holdfast.node.api.JobView;
 import io.holdfast.node.api.StatusView;
@@ -115,7 +115,7 @@ class MachineInServiceIT {
     @Test
     void aStandInWithCurrentDataConfirmsItselfAndTheCutOffOriginalDoesNotDisplaceIt()
             throws Exception {
-        CliDriver dr = cluster.holdfast.restrictedTo("d1");
+        TestCliDriver dr = cluster.holdfast.restrictedTo("d1");
         try (var _ = cluster.cutLink()) {
             cluster.await(
                     dr::status,

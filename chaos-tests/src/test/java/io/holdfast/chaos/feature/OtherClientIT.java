@@ -2,6 +2,7 @@ package io.holdfast.chaos.feature;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.holdfast.chaos.kit.TestCliDriver;
 import io.holdfast.drill.process.CliDriver;
 import io.holdfast.drill.tree.TreeComparer;
 import io.holdfast.drill.tree.TreeDigest;
@@ -16,7 +17,7 @@ class OtherClientIT {
     @Test
     void onlyThePassphraseGivesOneClientsDataToAnother() throws Exception {
         try (SmallCluster cluster = new SmallCluster()) {
-            CliDriver holdfast = cluster.holdfast;
+            TestCliDriver holdfast = cluster.holdfast;
             TreeDigest digest = TreeDigest.of(cluster.source);
             UUID piece = cluster.backup();
             Path own = Files.createDirectories(cluster.folder.resolve("web"));

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.holdfast.chaos.kit.ClusterWaits;
 import io.holdfast.chaos.kit.EmbeddedLauncher;
+import io.holdfast.chaos.kit.TestCliDriver;
 import io.holdfast.drill.process.AotTraining;
 import io.holdfast.drill.process.CliDriver;
 import io.holdfast.drill.process.ClusterProcesses;
@@ -35,7 +36,7 @@ class PushIT {
     @TempDir Path temp;
     private Installation installation;
     private ClusterProcesses processes;
-    private CliDriver holdfast;
+    private TestCliDriver holdfast;
 
     @AfterEach
     void stop() throws IOException {
@@ -52,7 +53,7 @@ class PushIT {
         Path passphrase = Files.writeString(temp.resolve("passphrase"), "correct horse\n");
         Path source = Files.createDirectory(temp.resolve("source"));
         Files.writeString(source.resolve("plan"), "of the first week");
-        holdfast = new CliDriver(new InProcessCli(), _ -> {}, cluster);
+        holdfast = new TestCliDriver(new InProcessCli(), _ -> {}, cluster);
         holdfast.init("p2-small", passphrase, "--local", "127.62.1.1", "--dr", "127.62.2.1");
         ProgramLauncher launch = new EmbeddedLauncher(processes, cluster);
         launch.startServer("l1");

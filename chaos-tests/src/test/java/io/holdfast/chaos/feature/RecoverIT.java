@@ -2,7 +2,7 @@ package io.holdfast.chaos.feature;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.holdfast.drill.process.CliDriver;
+import io.holdfast.chaos.kit.TestCliDriver;
 import io.holdfast.drill.tree.TreeDigest;
 import io.holdfast.drill.tree.TreeMutator;
 import io.holdfast.node.api.PieceView;
@@ -91,7 +91,7 @@ class RecoverIT {
     void oneSiteComesBackFromItsStore() throws Exception {
         // Only a real process has a log of its own.
         try (SmallCluster cluster = SmallCluster.oneSite("agent-crit-local")) {
-            CliDriver holdfast = cluster.holdfast;
+            TestCliDriver holdfast = cluster.holdfast;
             TreeDigest tree = TreeDigest.of(cluster.source);
             UUID held = cluster.backup();
             holdfast.addHold(held);
@@ -138,7 +138,7 @@ class RecoverIT {
     @Test
     void twoSitesComeBackFromAStoreAndFromEachOther() throws Exception {
         try (SmallCluster cluster = new SmallCluster()) {
-            CliDriver holdfast = cluster.holdfast;
+            TestCliDriver holdfast = cluster.holdfast;
             Path record = cluster.launch.storeFolder("l1").resolve("RECORD");
             TreeDigest first = TreeDigest.of(cluster.source);
             UUID early = cluster.backup();

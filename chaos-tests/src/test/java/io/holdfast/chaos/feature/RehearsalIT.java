@@ -8,7 +8,7 @@ import io.holdfast.agent.proto.v1.ErrorDetail;
 import io.holdfast.agent.proto.v1.MediaAgentGrpc;
 import io.holdfast.agent.proto.v1.RequestContext;
 import io.holdfast.chaos.fault.FileCorruptor;
-import io.holdfast.drill.process.CliDriver;
+import io.holdfast.chaos.kit.TestCliDriver;
 import io.holdfast.drill.process.CliDriver.CommandFailed;
 import io.holdfast.drill.process.CliDriver.Result;
 import io.holdfast.drill.tree.TreeDigest;
@@ -75,7 +75,7 @@ class RehearsalIT {
     private static final Epoch FAR_AHEAD = new Epoch(99, Site.DR);
 
     private SmallCluster cluster;
-    private CliDriver holdfast;
+    private TestCliDriver holdfast;
     private OperatorContext operator;
     private Path home;
     private UUID first;
@@ -436,7 +436,7 @@ class RehearsalIT {
     /** It does not even shake hands. What it asked for is not done: the record is compared later. */
     private void refusedAsOperator(Path rehearsal) throws Exception {
         for (String[] nodes : new String[][] {{"l1"}, {"d1"}, {"l1", "d1"}}) {
-            CliDriver asking = holdfast.restrictedTo(nodes);
+            TestCliDriver asking = holdfast.restrictedTo(nodes);
             assertThat(asking.execute("status").exit())
                     .isIn(ExitCode.DONE, ExitCode.NEEDS_ATTENTION);
             Path context = asking.contextFile();

@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.tuple;
 
+import io.holdfast.chaos.kit.TestCliDriver;
 import io.holdfast.drill.StoreDifference;
-import io.holdfast.drill.process.CliDriver;
 import io.holdfast.drill.tree.TreeDigest;
 import io.holdfast.drill.tree.TreeMutator;
 import io.holdfast.node.api.Level;
@@ -37,7 +37,7 @@ class ReturnIT {
     @Test
     void divergedSitesAreReconciled() throws Exception {
         try (SmallCluster cluster = new SmallCluster()) {
-            CliDriver holdfast = cluster.holdfast;
+            TestCliDriver holdfast = cluster.holdfast;
             String both = cluster.local(90);
             String onlyThere = cluster.local(91);
             String same = cluster.local(92);
@@ -202,7 +202,7 @@ class ReturnIT {
                 .contains("Saved. UNPROTECTED: RPO at risk since 20");
     }
 
-    private static String remote(CliDriver holdfast, String local) throws Exception {
+    private static String remote(TestCliDriver holdfast, String local) throws Exception {
         return holdfast.replicationRows().stream()
                 .filter(r -> r.name().equals(local))
                 .findFirst()

@@ -2,6 +2,7 @@ package io.holdfast.chaos.feature;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.holdfast.chaos.kit.TestCliDriver;
 import io.holdfast.drill.process.CliDriver;
 import io.holdfast.drill.tree.TreeDigest;
 import io.holdfast.node.api.Level;
@@ -82,7 +83,7 @@ class SitesIT {
             c.backup();
             awaitSync(c, "local");
 
-            CliDriver outdated = c.holdfast.restrictedTo("d1");
+            TestCliDriver outdated = c.holdfast.restrictedTo("d1");
             assertThat(c.says(0, "site", "remove", "dr", "--yes")).contains("Saved. UNPROTECTED");
             assertThat(c.says(0, "pieces")).doesNotContain("DR_PROTECTED");
             assertThat(outdated.execute("failover", "--force", "--yes").exit()).isEqualTo(3);

@@ -6,6 +6,7 @@ import io.holdfast.chaos.fault.FaultAssumptions;
 import io.holdfast.chaos.fault.LoopbackPartition;
 import io.holdfast.chaos.kit.ClusterWaits;
 import io.holdfast.chaos.kit.EmbeddedLauncher;
+import io.holdfast.chaos.kit.TestCliDriver;
 import io.holdfast.drill.process.AotTraining;
 import io.holdfast.drill.process.CliDriver;
 import io.holdfast.drill.process.CliDriver.CommandFailed;
@@ -56,7 +57,7 @@ final class SmallCluster implements AutoCloseable {
     final Path source;
     final ClusterProcesses processes;
     final EmbeddedLauncher launch;
-    final CliDriver holdfast;
+    final TestCliDriver holdfast;
 
     /**
      * Starts it and waits for SYNC.
@@ -101,7 +102,7 @@ final class SmallCluster implements AutoCloseable {
         }
         processes = new ClusterProcesses(folder.resolve("logs"), () -> {});
         launch = new EmbeddedLauncher(processes, cluster, real);
-        holdfast = new CliDriver(new InProcessCli(), _ -> {}, cluster);
+        holdfast = new TestCliDriver(new InProcessCli(), _ -> {}, cluster);
         try {
             start(before, withDr);
         } catch (Exception | AssertionError e) {

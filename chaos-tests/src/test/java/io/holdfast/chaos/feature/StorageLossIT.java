@@ -2,8 +2,8 @@ package io.holdfast.chaos.feature;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.holdfast.chaos.kit.TestCliDriver;
 import io.holdfast.drill.StoreDifference;
-import io.holdfast.drill.process.CliDriver;
 import io.holdfast.drill.tree.TreeDigest;
 import io.holdfast.drill.tree.TreeMutator;
 import io.holdfast.node.api.JobView;
@@ -26,7 +26,7 @@ class StorageLossIT {
     @Test
     void aStoreIsLostAndHealed() throws Exception {
         try (SmallCluster cluster = new SmallCluster("l1", "d1")) {
-            CliDriver holdfast = cluster.holdfast;
+            TestCliDriver holdfast = cluster.holdfast;
             TreeDigest first = TreeDigest.of(cluster.source);
             UUID piece = cluster.backup();
             cluster.awaitStatus(s -> s.unprotectedPieces() == 0);

@@ -2,8 +2,8 @@ package io.holdfast.chaos.feature;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.holdfast.chaos.kit.TestCliDriver;
 import io.holdfast.drill.StoreDifference;
-import io.holdfast.drill.process.CliDriver;
 import io.holdfast.drill.tree.TreeDigest;
 import io.holdfast.node.api.PieceView;
 import io.holdfast.node.api.StatusView;
@@ -33,7 +33,7 @@ class TestKitIT {
     @Test
     void noDataCrossesACutLinkAndBothSitesWork() throws Exception {
         try (SmallCluster cluster = new SmallCluster()) {
-            CliDriver dr = cluster.holdfast.restrictedTo("d1");
+            TestCliDriver dr = cluster.holdfast.restrictedTo("d1");
             UUID atLocal;
             UUID atDr;
             try (var _ = cluster.cutLink()) {

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.holdfast.chaos.cluster.ClusterBackend;
-import io.holdfast.drill.process.CliDriver;
+import io.holdfast.chaos.kit.TestCliDriver;
 import io.holdfast.drill.process.CliDriver.Result;
 import io.holdfast.drill.tree.TreeDigest;
 import io.holdfast.drill.tree.TreeMutator;
@@ -74,7 +74,7 @@ class RollingUpgradeIT {
     @Test
     void twoVersionsShareAClusterAndLoseNothing() throws Exception {
         try (ScenarioCluster fixture = ScenarioCluster.startWith(old, "p2-small")) {
-            CliDriver oldCommand = fixture.commandsOf(old);
+            TestCliDriver oldCommand = fixture.commandsOf(old);
             addTwin(fixture, oldCommand);
             assertCheck(fixture, "d1", oldVersion, oldVersion);
 
@@ -140,7 +140,7 @@ class RollingUpgradeIT {
     @Test
     void aPoolIsUpgradedOneMemberAtATime() throws Exception {
         try (ScenarioCluster fixture = ScenarioCluster.startWith(old, "p2-small")) {
-            CliDriver oldCommand = fixture.commandsOf(old);
+            TestCliDriver oldCommand = fixture.commandsOf(old);
             for (int n = 4; n <= 5; n++) {
                 String node = "l" + n;
                 String host = "10.10.11." + (50 + n);
@@ -196,7 +196,7 @@ class RollingUpgradeIT {
                                 == 3);
     }
 
-    private static void setMembers(ScenarioCluster fixture, CliDriver command, String... nodes)
+    private static void setMembers(ScenarioCluster fixture, TestCliDriver command, String... nodes)
             throws Exception {
         command.setStorages(List.of(nodes));
         fixture.await(
@@ -226,7 +226,7 @@ class RollingUpgradeIT {
         fixture.assertRestores(backups.getLast());
     }
 
-    private void addTwin(ScenarioCluster fixture, CliDriver oldCommand) throws Exception {
+    private void addTwin(ScenarioCluster fixture, TestCliDriver oldCommand) throws Exception {
         oldCommand.addClient(
                 TWIN,
                 fixture.source,
@@ -295,7 +295,7 @@ class RollingUpgradeIT {
     }
 
     /** A vendor's package {@code files}, compiled against the old agent and signed by the old command. */
-    private void addFilesPackageOfOldRelease(ScenarioCluster fixture, CliDriver oldCommand)
+    private void addFilesPackageOfOldRelease(ScenarioCluster fixture, TestCliDriver oldCommand)
             throws Exception {
         Path folder = Files.createDirectory(fixture.folder.resolve("files"));
         try (DirectoryStream<Path> jars =

@@ -3,15 +3,15 @@ package io.holdfast.chaos.scenario;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.holdfast.chaos.cluster.ClusterBackend;
+import io.holdfast.chaos.cluster.ClusterLayout;
 import io.holdfast.chaos.cluster.NamespaceBackend;
 import io.holdfast.chaos.cluster.RemoteCli;
 import io.holdfast.chaos.fault.FaultAssumptions;
 import io.holdfast.chaos.fault.FaultUnavailable;
 import io.holdfast.chaos.kit.ClusterWaits;
+import io.holdfast.chaos.kit.TestCliDriver;
 import io.holdfast.drill.process.AotTraining;
-import io.holdfast.drill.process.CliDriver;
 import io.holdfast.drill.process.CliDriver.CommandFailed;
-import io.holdfast.drill.process.ClusterLayout;
 import io.holdfast.drill.process.ProgramCommandLines;
 import io.holdfast.drill.tree.TreeComparer;
 import io.holdfast.drill.tree.TreeDigest;
@@ -58,7 +58,7 @@ final class ScenarioCluster implements AutoCloseable {
 
     final ClusterBackend backend;
     final RemoteCli desk;
-    final CliDriver holdfast;
+    final TestCliDriver holdfast;
     final ProgramCommandLines programs;
     final ClusterLayout profile;
     final Path folder;
@@ -125,7 +125,7 @@ final class ScenarioCluster implements AutoCloseable {
         this.source = Files.createDirectories(folder.resolve("source"));
         Path cluster = folder.resolve("cluster");
         this.desk = RemoteCli.of(backend);
-        this.holdfast = new CliDriver(desk, _ -> {}, cluster);
+        this.holdfast = new TestCliDriver(desk, _ -> {}, cluster);
         this.programs = new ProgramCommandLines(cluster);
         this.comparer =
                 new TreeComparer(
@@ -134,7 +134,7 @@ final class ScenarioCluster implements AutoCloseable {
     }
 
     private void begin(Preparation preparation, @Nullable Path release) throws Exception {
-        CliDriver maker = release == null ? holdfast : commandsOf(release);
+        TestCliDriver maker = release == null ? holdfast : commandsOf(release);
         for (int i = 0; i < 12; i++) {
             Path below = Files.createDirectories(source.resolve("folder-" + i % 3));
             TreeMutator.writeRandom(below.resolve("file-" + i), 1 + i * 30_000L, i);
@@ -176,7 +176,7 @@ final class ScenarioCluster implements AutoCloseable {
     }
 
     /** The {@code holdfast} command of another release. */
-    CliDriver commandsOf(Path release) throws IOException {
+    TestCliDriver commandsOf(Path release) throws IOException {
         return holdfast.withRunner(RemoteCli.of(backend, classPath(release)));
     }
 
@@ -268,7 +268,7 @@ final class ScenarioCluster implements AutoCloseable {
     }
 
     /** The same, by order of these commands' nodes. */
-    UUID backUp(CliDriver asked) throws Exception {
+    UUID backUp(TestCliDriver asked) throws Exception {
         TreeMutator.writeRandom(source.resolve("change-" + ++changes), 150_000, 1000 + changes);
         TreeDigest now = TreeDigest.of(source);
         JobView job = ended(asked, asked.startBackup(CLIENT).id());
@@ -283,7 +283,7 @@ final class ScenarioCluster implements AutoCloseable {
         return ended(holdfast, job);
     }
 
-    JobView ended(CliDriver asked, UUID job) throws Exception {
+    JobView ended(TestCliDriver asked, UUID job) throws Exception {
         return await(
                 "the end of job " + job,
                 () -> asked.job(job),
@@ -364,7 +364,7 @@ final class ScenarioCluster implements AutoCloseable {
 
     /** Waits until a node, asked alone, has a role. */
     StatusView awaitRole(String node, String role) throws Exception {
-        CliDriver one = holdfast.restrictedTo(node);
+        TestCliDriver one = holdfast.restrictedTo(node);
         return await(node + " to be " + role, one::status, s -> s.role().equals(role));
     }
 

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.holdfast.chaos.cluster.ClusterBackend.ProgramExit;
 import io.holdfast.chaos.cluster.RemoteCli;
-import io.holdfast.drill.process.CliDriver;
+import io.holdfast.chaos.kit.TestCliDriver;
 import io.holdfast.drill.process.CliDriver.Result;
 import io.holdfast.node.api.StatusView;
 import java.nio.file.Files;
@@ -143,7 +143,7 @@ class SixNodesIT {
         for (String node : fixture.profile.local()) {
             fixture.awaitRole(node, "FENCED");
         }
-        CliDriver local = fixture.holdfast.restrictedTo("l1", "l2", "l3");
+        TestCliDriver local = fixture.holdfast.restrictedTo("l1", "l2", "l3");
         Result mustForce = local.execute("failover", "--site", "local", "--yes");
         assertThat(mustForce.exit()).as(mustForce.err()).isEqualTo(3);
         assertThat(mustForce.err()).contains("This site is FENCED and behind failover");
@@ -233,8 +233,8 @@ class SixNodesIT {
         List<Result> said = new ArrayList<>();
         try (RemoteCli second = RemoteCli.of(fixture.backend);
                 ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
-            CliDriver d1 = fixture.holdfast.restrictedTo("d1");
-            CliDriver d3 = fixture.holdfast.restrictedTo("d3").withRunner(second);
+            TestCliDriver d1 = fixture.holdfast.restrictedTo("d1");
+            TestCliDriver d3 = fixture.holdfast.restrictedTo("d3").withRunner(second);
             Future<Result> one = threads.submit(() -> d1.execute("failover", "--yes"));
             Future<Result> two = threads.submit(() -> d3.execute("failover", "--yes"));
             said.add(one.get());
@@ -257,9 +257,9 @@ class SixNodesIT {
     private void interrupt() throws Exception {
         try (RemoteCli third = RemoteCli.of(fixture.backend);
                 ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
-            CliDriver there = fixture.holdfast.restrictedTo("d1").withRunner(third);
+            TestCliDriver there = fixture.holdfast.restrictedTo("d1").withRunner(third);
             Future<Result> killed = threads.submit(() -> there.execute("failover", "--yes"));
-            CliDriver look = fixture.holdfast.restrictedTo("d1");
+            TestCliDriver look = fixture.holdfast.restrictedTo("d1");
             fixture.await(
                     "d1 to begin",
                     look::status,

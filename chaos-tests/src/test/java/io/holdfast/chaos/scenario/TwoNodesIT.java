@@ -10,7 +10,7 @@ import io.holdfast.chaos.bench.FaultAgent;
 import io.holdfast.chaos.cluster.ClusterBackend.ProgramExit;
 import io.holdfast.chaos.cluster.RemoteCli;
 import io.holdfast.chaos.fault.FileCorruptor;
-import io.holdfast.drill.process.CliDriver;
+import io.holdfast.chaos.kit.TestCliDriver;
 import io.holdfast.drill.process.CliDriver.Result;
 import io.holdfast.drill.tree.TreeDigest;
 import io.holdfast.drill.tree.TreeMutator;
@@ -100,7 +100,7 @@ class TwoNodesIT {
 
     /** The local node knows that it was active and does nothing: no job, no promise broken. */
     private void staysUnconfirmed() throws Exception {
-        CliDriver local = fixture.holdfast.restrictedTo("l1");
+        TestCliDriver local = fixture.holdfast.restrictedTo("l1");
         Result refused = local.execute("backup", ScenarioCluster.CLIENT);
         assertThat(refused.exit()).as(refused.err()).isEqualTo(3);
         assertThat(refused.err()).contains("Refused at node l1").contains("AWAIT_CONFIRM");
@@ -137,8 +137,8 @@ class TwoNodesIT {
     @Test
     @Order(3)
     void drTakesOverWhileLocalLivesAndIsOnlyCutOff() throws Exception {
-        CliDriver dr = fixture.holdfast.restrictedTo("d1");
-        CliDriver local = fixture.holdfast.restrictedTo("l1");
+        TestCliDriver dr = fixture.holdfast.restrictedTo("d1");
+        TestCliDriver local = fixture.holdfast.restrictedTo("l1");
         fixture.holdfast.addReplication(BOTH_CHANGED, "10.50.4.90");
         fixture.holdfast.addReplication(CHANGED_ALIKE, "10.50.4.92");
         RetentionView.Policy policy = fixture.holdfast.retention().policies().getFirst();
@@ -251,7 +251,7 @@ class TwoNodesIT {
     void drTakesOverByForceWhileLocalAnswers() throws Exception {
         String epoch = fixture.holdfast.status().epoch();
         UUID before = fixture.protect(fixture.backUp());
-        CliDriver dr = fixture.holdfast.restrictedTo("d1");
+        TestCliDriver dr = fixture.holdfast.restrictedTo("d1");
         Result refused = dr.execute("failover", "--yes");
         assertThat(refused.exit()).as(refused.err()).isEqualTo(3);
         assertThat(refused.err())
@@ -518,11 +518,11 @@ class TwoNodesIT {
         Path big = fixture.source.resolve("big");
         JobView slow = slowBackup(big, 64L << 20, 1L << 20);
         String epoch = fixture.holdfast.status().epoch();
-        CliDriver local = fixture.holdfast.restrictedTo("l1");
+        TestCliDriver local = fixture.holdfast.restrictedTo("l1");
         Result said;
         try (RemoteCli second = RemoteCli.of(fixture.backend);
                 ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
-            CliDriver mover = local.withRunner(second);
+            TestCliDriver mover = local.withRunner(second);
             Future<Result> move =
                     threads.submit(() ->
                             mover.execute(
@@ -596,7 +596,7 @@ class TwoNodesIT {
         fixture.awaitWell(to.equals("dr") ? "local" : "dr");
         try (RemoteCli second = RemoteCli.of(fixture.backend);
                 ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
-            CliDriver mover = fixture.holdfast.withRunner(second);
+            TestCliDriver mover = fixture.holdfast.withRunner(second);
             var _ = threads.submit(() -> mover.execute("switchover", "--to", to, "--yes"));
             ProgramExit ending =
                     fixture.await(
@@ -652,7 +652,7 @@ class TwoNodesIT {
         Path config = fixture.programs.serverConfig("d1");
         String right = Files.readString(config);
         Files.writeString(config, right.replace("host: '10.50.4.4'", "host: '10.50.4.99'"));
-        CliDriver asked = fixture.holdfast.restrictedTo("d1");
+        TestCliDriver asked = fixture.holdfast.restrictedTo("d1");
         Path context = asked.contextFile();
         Files.writeString(
                 context, Files.readString(context).replace("10.50.4.4", ScenarioCluster.UNLISTED));

@@ -2,7 +2,7 @@ package io.holdfast.chaos.scenario;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.holdfast.drill.process.CliDriver;
+import io.holdfast.chaos.kit.TestCliDriver;
 import io.holdfast.drill.process.CliDriver.Result;
 import io.holdfast.node.api.FailoverView;
 import io.holdfast.node.api.Protection;
@@ -69,15 +69,15 @@ class WitnessIT {
         String before = fixture.holdfast.status().epoch();
         UUID known = fixture.protect(fixture.backUp());
         // It was killed and has just been started again.
-        CliDriver witness = fixture.holdfast.restrictedToWitness();
+        TestCliDriver witness = fixture.holdfast.restrictedToWitness();
         Result jobs =
                 fixture.await(
                         "the witness to answer",
                         () -> witness.execute("jobs", "--json"),
                         said -> said.exit() == 0);
         assertThat(jobs.out()).contains(Protection.DR_PROTECTED.name());
-        CliDriver local = fixture.holdfast.restrictedTo("l1");
-        CliDriver dr = fixture.holdfast.restrictedTo("d1");
+        TestCliDriver local = fixture.holdfast.restrictedTo("l1");
+        TestCliDriver dr = fixture.holdfast.restrictedTo("d1");
         fixture.cutOffLocal();
 
         // First the one stops, then the other begins: whoever is seen active leaves none beside it.
@@ -112,7 +112,7 @@ class WitnessIT {
     }
 
     /** A backup is refused, and none is under way. */
-    private static void actsOnNobody(CliDriver local) throws Exception {
+    private static void actsOnNobody(TestCliDriver local) throws Exception {
         Result refused = local.execute("backup", ScenarioCluster.CLIENT);
         assertThat(refused.exit()).as(refused.err()).isEqualTo(3);
         assertThat(refused.err()).contains("Refused at node l1").contains("AWAIT_CONFIRM");
@@ -126,7 +126,7 @@ class WitnessIT {
         assertThat(off.exit()).as(off.err()).isZero();
         assertThat(off.out()).endsWith("Saved. PROTECTED\n");
         UUID known = fixture.protect(fixture.backUp());
-        CliDriver dr = fixture.holdfast.restrictedTo("d1");
+        TestCliDriver dr = fixture.holdfast.restrictedTo("d1");
         String before = dr.status().epoch();
         fixture.backend.kill(fixture.localMachines());
         fixture.await("d1 to lead the record", dr::status, s -> "d1".equals(s.leader()));

@@ -3,7 +3,7 @@ package io.holdfast.chaos.scenario;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.holdfast.chaos.cluster.ClusterBackend.ProgramExit;
-import io.holdfast.drill.process.CliDriver;
+import io.holdfast.chaos.kit.TestCliDriver;
 import io.holdfast.drill.process.CliDriver.Result;
 import io.holdfast.node.api.JobView;
 import io.holdfast.node.api.StatusView;
@@ -47,7 +47,7 @@ class WitnessPauseIT {
     @Order(1)
     void forFiveSecondsWhichIsNoDisaster() throws Exception {
         String epoch = fixture.holdfast.status().epoch();
-        CliDriver dr = fixture.holdfast.restrictedTo("d1");
+        TestCliDriver dr = fixture.holdfast.restrictedTo("d1");
         long since = pause();
         fixture.await(
                 "another to lead the record",
@@ -70,7 +70,7 @@ class WitnessPauseIT {
     void forSeventySecondsAndDrHasTakenOver() throws Exception {
         String before = fixture.holdfast.status().epoch();
         UUID known = fixture.protect(fixture.backUp());
-        CliDriver local = fixture.holdfast.restrictedTo("l1");
+        TestCliDriver local = fixture.holdfast.restrictedTo("l1");
         long since = pause();
         StatusView taken = fixture.awaitRole("d1", "ACTIVE");
         assertThat(taken.epoch()).isNotEqualTo(before).endsWith(".dr");

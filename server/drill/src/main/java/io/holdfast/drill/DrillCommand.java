@@ -5,6 +5,7 @@ import io.holdfast.drill.process.CliDriver;
 import io.holdfast.drill.process.ClusterProcesses;
 import io.holdfast.drill.process.InProcessCli;
 import io.holdfast.drill.process.ProgramLauncher;
+import io.holdfast.node.api.Counts;
 import io.holdfast.node.cli.support.ExitCode;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -316,7 +317,7 @@ final class DrillCommand implements Callable<Integer> {
                         + ": "
                         + source
                         + ", "
-                        + UnitFormat.plural(size.files(), "file")
+                        + Counts.of(size.files(), "file")
                         + ", "
                         + UnitFormat.bytes(size.bytes()));
         progress.printLine(

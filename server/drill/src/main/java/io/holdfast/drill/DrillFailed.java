@@ -6,10 +6,6 @@ public final class DrillFailed extends Exception {
         super(message);
     }
 
-    DrillFailed(String message, Throwable cause) {
-        super(message, cause);
-    }
-
     @Override
     public String getMessage() {
         return String.valueOf(super.getMessage());

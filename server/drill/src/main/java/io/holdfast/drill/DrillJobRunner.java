@@ -4,6 +4,7 @@ import io.holdfast.drill.process.CliDriver;
 import io.holdfast.drill.process.CliDriver.CommandFailed;
 import io.holdfast.drill.tree.TreeComparer;
 import io.holdfast.drill.tree.TreeDigest;
+import io.holdfast.node.api.Counts;
 import io.holdfast.node.api.JobView;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -18,12 +19,20 @@ import java.util.UUID;
 final class DrillJobRunner {
     static final double JOB_TIMEOUT_SECONDS = 600;
 
+    private final DrillWorkspace workspace;
     private final CliDriver cli;
     private final Poller poller;
     private final DrillProgressPrinter progress;
     private final DrillReport report;
     private final TreeComparer comparer;
     private final Map<UUID, UUID> jobIdByPiece = new HashMap<>();
+
+    /** A backup, with the digest that its files had. */
+    record KnownBackup(String client, UUID piece, TreeDigest digest) {
+        static KnownBackup of(JobView job, TreeDigest digest) throws DrillFailed {
+            return new KnownBackup(job.clientName(), requirePiece(job), digest);
+        }
+    }
 
     DrillJobRunner(
             DrillWorkspace workspace,
@@ -32,6 +41,7 @@ final class DrillJobRunner {
             DrillProgressPrinter progress,
             DrillReport report)
             throws IOException {
+        this.workspace = workspace;
         this.cli = cli;
         this.poller = poller;
         this.progress = progress;
@@ -71,7 +81,7 @@ final class DrillJobRunner {
         report.addBackup(backup);
         jobIdByPiece.put(backup.piece(), job.id());
         progress.printDetail(
-                UnitFormat.plural(p.files(), "file")
+                Counts.of(p.files(), "file")
                         + ", "
                         + UnitFormat.bytes(p.sourceBytes())
                         + "; read "
@@ -87,7 +97,7 @@ final class DrillJobRunner {
                         + UnitFormat.rate(p.sourceBytes(), p.seconds()));
         if (job.warnings() > 0) {
             progress.printDetail(
-                    UnitFormat.plural(job.warnings(), "warning")
+                    Counts.of(job.warnings(), "warning")
                             + job.log().stream()
                                     .filter(l -> l.level().equals("WARNING"))
                                     .findFirst()
@@ -97,7 +107,7 @@ final class DrillJobRunner {
         return job;
     }
 
-    static UUID requirePiece(JobView job) throws DrillFailed {
+    private static UUID requirePiece(JobView job) throws DrillFailed {
         UUID piece = job.piece();
         if (piece == null) {
             throw new DrillFailed("job " + job.id() + " has no backup");
@@ -115,10 +125,19 @@ final class DrillJobRunner {
         return TreeDigest.of(tree);
     }
 
-    void restore(String phase, UUID piece, String client, Path target)
+    void restore(String phase, KnownBackup backup, Path target)
             throws DrillFailed, CommandFailed, InterruptedException {
         progress.beginPhase(phase);
-        awaitJob(cli.startRestore(piece, client, target).id());
+        awaitJob(cli.startRestore(backup.piece(), backup.client(), target).id());
+    }
+
+    /** Restores a backup and compares it. The copy is discarded if it is identical. */
+    void verifyRestore(String phase, String label, KnownBackup backup, Path target)
+            throws DrillFailed, CommandFailed, IOException, InterruptedException {
+        restore(phase, backup, target);
+        if (compare(label, backup.digest(), target)) {
+            workspace.discard(target);
+        }
     }
 
     JobView awaitJob(UUID id) throws DrillFailed, CommandFailed, InterruptedException {
@@ -139,14 +158,12 @@ final class DrillJobRunner {
         progress.printDetail(
                 job.kind()
                         + ": "
-                        + UnitFormat.plural(job.progress().files(), "file")
+                        + Counts.of(job.progress().files(), "file")
                         + ", "
                         + UnitFormat.bytes(job.progress().bytesRead())
                         + " in "
                         + UnitFormat.seconds(job.progress().seconds())
-                        + (job.warnings() == 0
-                                ? ""
-                                : ", " + UnitFormat.plural(job.warnings(), "warning")));
+                        + (job.warnings() == 0 ? "" : ", " + Counts.of(job.warnings(), "warning")));
         return job;
     }
 
@@ -157,13 +174,13 @@ final class DrillJobRunner {
         TreeComparer.Report found = comparer.compare(expected, TreeDigest.of(actual));
         report.addComparison(label, found);
         progress.printDetail(
-                UnitFormat.plural(found.paths(), "path")
+                Counts.of(found.paths(), "path")
                         + ", "
                         + UnitFormat.bytes(found.bytes())
                         + ": "
                         + (found.isIdentical()
                                 ? "the same in every byte and attribute"
-                                : UnitFormat.plural(found.differences().size(), "MISMATCH")));
+                                : Counts.of(found.differences().size(), "MISMATCH")));
         found.differences().stream().limit(5).forEach(d -> progress.printDetail("  " + d));
         found.notCompared().forEach(n -> progress.printDetail("  not compared: " + n));
         progress.endPhase();

@@ -1,5 +1,8 @@
 package io.holdfast.drill;
 
+import static io.holdfast.drill.DrillTopology.OTHER_CLIENT;
+
+import io.holdfast.drill.DrillJobRunner.KnownBackup;
 import io.holdfast.drill.process.CliDriver;
 import io.holdfast.drill.process.CliDriver.CommandFailed;
 import io.holdfast.drill.process.ClusterProcesses;
@@ -139,9 +142,10 @@ final class DrillPoolScenario {
         progress.printCommand("kill -KILL " + processes.get(lost).process().pid());
         processes.kill(List.of(lost));
         workspace.discard(launcher.storeFolder(lost));
-        UUID piece = DrillJobRunner.requirePiece(jobs.awaitJob(job));
+        JobView ended = jobs.awaitJob(job);
         TreeDigest after = jobs.digest("checksum its files", tree);
-        restoreAndCompare("older backup, a storage lost", older, before, tree);
+        restoreAndCompare(
+                "older backup, a storage lost", new KnownBackup(OTHER_CLIENT, older, before), tree);
 
         progress.beginPhase("a new storage takes its place");
         addStorageNode(topology.storages(), passphrase);
@@ -161,7 +165,7 @@ final class DrillPoolScenario {
                 all -> all.stream().allMatch(p -> p.protection() == Protection.DR_PROTECTED),
                 Object::toString);
         requireInSyncWithDr();
-        restoreAndCompare("backup that lost a storage", piece, after, tree);
+        restoreAndCompare("backup that lost a storage", KnownBackup.of(ended, after), tree);
         // Later steps compare the tree with a digest from before the videos, also with --keep.
         workspace.discard(Files.move(videos, tree.resolveSibling(videos.getFileName())));
         Files.setLastModifiedTime(tree, modified);
@@ -172,10 +176,10 @@ final class DrillPoolScenario {
     private UUID startBackup(Path videos)
             throws DrillFailed, CommandFailed, IOException, InterruptedException {
         for (int attempt = 0; attempt < MAX_ATTEMPTS; attempt++) {
-            progress.beginPhase("a large backup of " + DrillTopology.OTHER_CLIENT);
+            progress.beginPhase("a large backup of " + OTHER_CLIENT);
             long bytes = LARGE_FILE_BYTES << attempt;
             TreeMutator.writeRandom(videos.resolve(attempt + ".bin"), bytes, 300 + attempt);
-            UUID id = cli.startBackup(DrillTopology.OTHER_CLIENT).id();
+            UUID id = cli.startBackup(OTHER_CLIENT).id();
             JobView job =
                     poller.await(
                             "a durable chunk",
@@ -207,12 +211,9 @@ final class DrillPoolScenario {
         progress.printDetail("by the stores' own indexes, the pool lacks nothing that DR has");
     }
 
-    private void restoreAndCompare(String label, UUID piece, TreeDigest expected, Path beside)
+    private void restoreAndCompare(String label, KnownBackup backup, Path beside)
             throws DrillFailed, CommandFailed, IOException, InterruptedException {
-        Path target = beside.resolveSibling("restored-" + piece);
-        jobs.restore("restore: " + label, piece, DrillTopology.OTHER_CLIENT, target);
-        if (jobs.compare(label, expected, target)) {
-            workspace.discard(target);
-        }
+        Path target = beside.resolveSibling("restored-" + backup.piece());
+        jobs.verifyRestore("restore: " + label, label, backup, target);
     }
 }

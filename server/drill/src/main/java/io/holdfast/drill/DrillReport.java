@@ -4,6 +4,7 @@ import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.SerializationFeature;
 import com.fasterxml.jackson.databind.json.JsonMapper;
 import io.holdfast.drill.tree.TreeComparer;
+import io.holdfast.node.api.Counts;
 import io.holdfast.node.api.IdentifierView;
 import io.holdfast.node.api.LossLedgerView;
 import io.holdfast.node.api.ReconcileView;
@@ -256,7 +257,7 @@ final class DrillReport {
                 " %s   %s in %s   profile %s   %s%n",
                 hasPassed() ? "THE DRILL HELD" : "THE DRILL DID NOT HOLD",
                 UnitFormat.bytes(bytes),
-                UnitFormat.plural(files, "file"),
+                Counts.of(files, "file"),
                 profile,
                 UnitFormat.seconds(seconds));
         out.println(line);
@@ -329,7 +330,7 @@ final class DrillReport {
                     reconcileReport == null || reconcileReport.merged().isEmpty()
                             ? ""
                             : "   ("
-                                    + UnitFormat.plural(reconcileReport.merged().size(), "backup")
+                                    + Counts.of(reconcileReport.merged().size(), "backup")
                                     + " came back with the site)";
             out.printf(
                     Locale.ROOT,
@@ -371,9 +372,7 @@ final class DrillReport {
                     c.what(),
                     UnitFormat.count(r.paths()),
                     UnitFormat.bytes(r.bytes()),
-                    r.isIdentical()
-                            ? "same"
-                            : UnitFormat.plural(r.differences().size(), "MISMATCH"));
+                    r.isIdentical() ? "same" : Counts.of(r.differences().size(), "MISMATCH"));
             r.notCompared().forEach(n -> out.println("      not compared: " + n));
             r.differences().stream().limit(10).forEach(d -> out.println("      " + d));
         }

@@ -1,5 +1,8 @@
 package io.holdfast.drill;
 
+import static io.holdfast.drill.DrillTopology.OTHER_CLIENT;
+
+import io.holdfast.drill.DrillJobRunner.KnownBackup;
 import io.holdfast.drill.process.CliDriver;
 import io.holdfast.drill.process.CliDriver.CommandFailed;
 import io.holdfast.drill.process.ProgramLauncher;
@@ -26,21 +29,17 @@ record DrillSurvivorScenario(
         StatusView status = cli.status();
         StatusView.ClientState other =
                 status.clients().stream()
-                        .filter(c -> c.name().equals(DrillTopology.OTHER_CLIENT))
+                        .filter(c -> c.name().equals(OTHER_CLIENT))
                         .findFirst()
-                        .orElseThrow(() ->
-                                new DrillFailed(
-                                        DrillTopology.OTHER_CLIENT + " is not in the status"));
+                        .orElseThrow(() -> new DrillFailed(OTHER_CLIENT + " is not in the status"));
         if (!other.state().equals("SUSPENDED") || other.reason() == null) {
             throw new DrillFailed(
-                    "%s is %s in DR mode, not SUSPENDED"
-                            .formatted(DrillTopology.OTHER_CLIENT, other.state()));
+                    "%s is %s in DR mode, not SUSPENDED".formatted(OTHER_CLIENT, other.state()));
         }
         progress.printDetail(other.name() + " is " + other.state() + ": " + other.reason());
         try {
-            cli.startBackup(DrillTopology.OTHER_CLIENT);
-            throw new DrillFailed(
-                    "a backup of " + DrillTopology.OTHER_CLIENT + " was not refused in DR mode");
+            cli.startBackup(OTHER_CLIENT);
+            throw new DrillFailed("a backup of " + OTHER_CLIENT + " was not refused in DR mode");
         } catch (CommandFailed refused) {
             if (refused.exit() != 3) {
                 throw refused;
@@ -57,27 +56,20 @@ record DrillSurvivorScenario(
     void restart(Path source, TreeDigest digest)
             throws DrillFailed, CommandFailed, IOException, InterruptedException {
         progress.beginPhase("its machine has survived, and starts again");
-        Files.move(workspace.hiddenPath("local-" + DrillTopology.OTHER_CLIENT), source);
+        Files.move(workspace.hiddenPath("local-" + OTHER_CLIENT), source);
         progress.printCommand(launcher.startAgent(DrillTopology.OTHER_AGENT));
         poller.awaitStatus(
-                DrillTopology.OTHER_CLIENT + " to answer DR",
+                OTHER_CLIENT + " to answer DR",
                 List.of(DrillTopology.agentProcessName(DrillTopology.OTHER_AGENT)),
                 RETURN_TIMEOUT_SECONDS,
                 s -> s.clients().stream().allMatch(c -> c.state().equals("ACTIVE")));
         progress.printDetail("DR has found its own agent, without a command");
-        JobView job =
-                jobs.backup(
-                        "backup of " + DrillTopology.OTHER_CLIENT + " at DR",
-                        DrillTopology.OTHER_CLIENT,
-                        false);
+        JobView job = jobs.backup("backup of " + OTHER_CLIENT + " at DR", OTHER_CLIENT, false);
         Path copy = source.resolveSibling("from-dr");
-        jobs.restore(
+        jobs.verifyRestore(
                 "restore it there",
-                DrillJobRunner.requirePiece(job),
-                DrillTopology.OTHER_CLIENT,
+                "the surviving client, from DR",
+                KnownBackup.of(job, digest),
                 copy);
-        if (jobs.compare("the surviving client, from DR", digest, copy)) {
-            workspace.discard(copy);
-        }
     }
 }

@@ -6,6 +6,7 @@ import io.holdfast.drill.process.ClusterProcesses;
 import io.holdfast.node.api.StatusView;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Function;
 
 /** Polls for a condition, and fails with the last answer on timeout. */
 final class Poller {
@@ -23,10 +24,6 @@ final class Poller {
 
     interface Condition<T> {
         boolean test(T value) throws DrillFailed;
-    }
-
-    interface Description<T> {
-        String describe(T value);
     }
 
     void requireAlive(List<String> names) throws DrillFailed {
@@ -76,7 +73,7 @@ final class Poller {
             double timeoutSeconds,
             Query<T> query,
             Condition<T> condition,
-            Description<T> formatter)
+            Function<T, String> formatter)
             throws DrillFailed, CommandFailed, InterruptedException {
         double deadline = nowSeconds() + timeoutSeconds;
         while (true) {
@@ -90,7 +87,7 @@ final class Poller {
                                 .formatted(
                                         UnitFormat.seconds(timeoutSeconds),
                                         description,
-                                        formatter.describe(now)));
+                                        formatter.apply(now)));
             }
             pause();
         }

@@ -1,11 +1,16 @@
 package io.holdfast.drill;
 
+import static io.holdfast.drill.DrillTopology.CRITICAL_CLIENT;
+import static io.holdfast.drill.DrillTopology.OTHER_CLIENT;
+
+import io.holdfast.drill.DrillJobRunner.KnownBackup;
 import io.holdfast.drill.process.CliDriver;
 import io.holdfast.drill.process.CliDriver.CommandFailed;
 import io.holdfast.drill.process.ClusterProcesses;
 import io.holdfast.drill.process.ProgramLauncher;
 import io.holdfast.drill.tree.TreeDigest;
 import io.holdfast.drill.tree.TreeMutator;
+import io.holdfast.node.api.Counts;
 import io.holdfast.node.api.IdentifierView;
 import io.holdfast.node.api.JobView;
 import io.holdfast.node.api.PieceView;
@@ -70,16 +75,11 @@ final class SiteLossDrill {
 
     // State that is carried from one step to the next.
     private final List<UUID> protectedPieces = new ArrayList<>();
-    private @Nullable UUID firstFullBackup;
-    private @Nullable TreeDigest firstFullDigest;
-    private @Nullable UUID newestProtectedBackup;
-    private @Nullable TreeDigest newestProtectedDigest;
-    private @Nullable UUID otherClientBackup;
-    private @Nullable TreeDigest otherClientDigest;
-    private @Nullable UUID unprotectedBackup;
-    private @Nullable TreeDigest unprotectedDigest;
-    private @Nullable UUID drBackup;
-    private @Nullable TreeDigest drDigest;
+    private @Nullable KnownBackup firstFullBackup;
+    private @Nullable KnownBackup newestProtectedBackup;
+    private @Nullable KnownBackup otherClientBackup;
+    private @Nullable KnownBackup unprotectedBackup;
+    private @Nullable KnownBackup drBackup;
     private @Nullable UUID drRestoreJob;
     private long killedNanos;
 
@@ -116,7 +116,7 @@ final class SiteLossDrill {
         backUp();
         awaitProtection();
         pool.killAndReplaceMember(
-                Objects.requireNonNull(otherClientBackup), otherDataFolder(), passphrase);
+                Objects.requireNonNull(otherClientBackup).piece(), otherDataFolder(), passphrase);
         killLocalSite();
         failOver();
         restoreAtDr();
@@ -149,7 +149,7 @@ final class SiteLossDrill {
         workspace.syncToDisk();
         if (!uncopied.isEmpty()) {
             progress.printDetail(
-                    UnitFormat.plural(uncopied.size(), "path")
+                    Counts.of(uncopied.size(), "path")
                             + " could not be read and are skipped, first: "
                             + uncopied.iterator().next());
         }
@@ -177,18 +177,14 @@ final class SiteLossDrill {
                 s -> s.role().equals("ACTIVE") && s.leader() != null && allReachable(s));
         progress.beginPhase("two clients with three media agents");
         cli.addClient(
-                DrillTopology.CRITICAL_CLIENT,
+                CRITICAL_CLIENT,
                 criticalDataFolder(),
                 "--address",
                 DrillTopology.CRITICAL_ADDRESS,
                 "--dr-address",
                 DrillTopology.CRITICAL_DR_ADDRESS,
                 "--critical");
-        cli.addClient(
-                DrillTopology.OTHER_CLIENT,
-                otherDataFolder(),
-                "--address",
-                DrillTopology.OTHER_ADDRESS);
+        cli.addClient(OTHER_CLIENT, otherDataFolder(), "--address", DrillTopology.OTHER_ADDRESS);
         for (String agent : agents()) {
             progress.printCommand(launcher.startAgent(agent));
         }
@@ -207,7 +203,7 @@ final class SiteLossDrill {
                 "replication "
                         + status.replication()
                         + ", "
-                        + UnitFormat.plural(processes.aliveNames().size(), "process")
+                        + Counts.of(processes.aliveNames().size(), "process", "processes")
                         + ": "
                         + String.join(" ", processes.aliveNames()));
         pool.create(passphrase);
@@ -246,43 +242,38 @@ final class SiteLossDrill {
     }
 
     private Path criticalDataFolder() {
-        return clientDisk(DrillTopology.CRITICAL_CLIENT).resolve("data");
+        return clientDisk(CRITICAL_CLIENT).resolve("data");
     }
 
     private Path otherDataFolder() {
-        return clientDisk(DrillTopology.OTHER_CLIENT).resolve("data");
+        return clientDisk(OTHER_CLIENT).resolve("data");
     }
 
     private void backUp() throws DrillFailed, CommandFailed, IOException {
         progress.beginStep(2, "Back up: full, then what has changed");
-        firstFullDigest = jobs.digest("checksum the critical client's files", criticalDataFolder());
-        JobView full =
-                jobs.backup(
-                        "full backup of " + DrillTopology.CRITICAL_CLIENT,
-                        DrillTopology.CRITICAL_CLIENT,
-                        true);
-        firstFullBackup = DrillJobRunner.requirePiece(full);
-        jobs.backup(
-                "full backup of " + DrillTopology.OTHER_CLIENT, DrillTopology.OTHER_CLIENT, true);
+        TreeDigest firstFullDigest =
+                jobs.digest("checksum the critical client's files", criticalDataFolder());
+        JobView full = jobs.backup("full backup of " + CRITICAL_CLIENT, CRITICAL_CLIENT, true);
+        firstFullBackup = KnownBackup.of(full, firstFullDigest);
+        jobs.backup("full backup of " + OTHER_CLIENT, OTHER_CLIENT, true);
 
         progress.beginPhase("a day's work on the critical client");
         List<TreeMutator.Change> changes =
                 new TreeMutator(criticalDataFolder(), "day-1", 101).apply(100);
         progress.printDetail(TreeMutator.summary(changes));
-        newestProtectedDigest = jobs.digest("checksum its files again", criticalDataFolder());
+        TreeDigest newestProtectedDigest =
+                jobs.digest("checksum its files again", criticalDataFolder());
         JobView incremental =
-                jobs.backup(
-                        "incremental backup of " + DrillTopology.CRITICAL_CLIENT,
-                        DrillTopology.CRITICAL_CLIENT,
-                        false);
-        newestProtectedBackup = DrillJobRunner.requirePiece(incremental);
-        otherClientDigest = jobs.digest("checksum the other client's files", otherDataFolder());
+                jobs.backup("incremental backup of " + CRITICAL_CLIENT, CRITICAL_CLIENT, false);
+        newestProtectedBackup = KnownBackup.of(incremental, newestProtectedDigest);
+        TreeDigest otherClientDigest =
+                jobs.digest("checksum the other client's files", otherDataFolder());
         JobView unchanged =
                 jobs.backup(
-                        "incremental backup of " + DrillTopology.OTHER_CLIENT + ", nothing changed",
-                        DrillTopology.OTHER_CLIENT,
+                        "incremental backup of " + OTHER_CLIENT + ", nothing changed",
+                        OTHER_CLIENT,
                         false);
-        otherClientBackup = DrillJobRunner.requirePiece(unchanged);
+        otherClientBackup = KnownBackup.of(unchanged, otherClientDigest);
         progress.endPhase();
     }
 
@@ -334,7 +325,7 @@ final class SiteLossDrill {
         progress.printDetail(
                 TreeMutator.summary(
                         new TreeMutator(criticalDataFolder(), "day-2", 102).apply(150)));
-        unprotectedDigest = jobs.digest("checksum its files", criticalDataFolder());
+        TreeDigest unprotectedDigest = jobs.digest("checksum its files", criticalDataFolder());
         progress.beginPhase("pause DR (SIGSTOP)");
         List<String> dr = topology.drProcesses();
         progress.printCommand("kill -STOP " + pids(dr));
@@ -343,11 +334,10 @@ final class SiteLossDrill {
         long oldestChangeNanos = System.nanoTime();
         JobView alone =
                 jobs.backup(
-                        "incremental backup of %s, DR out of reach"
-                                .formatted(DrillTopology.CRITICAL_CLIENT),
-                        DrillTopology.CRITICAL_CLIENT,
+                        "incremental backup of %s, DR out of reach".formatted(CRITICAL_CLIENT),
+                        CRITICAL_CLIENT,
                         false);
-        unprotectedBackup = DrillJobRunner.requirePiece(alone);
+        unprotectedBackup = KnownBackup.of(alone, unprotectedDigest);
         if (alone.protection() != Protection.UNPROTECTED) {
             throw new DrillFailed(
                     "the backup without DR is shown " + alone.protection() + ", not UNPROTECTED");
@@ -372,13 +362,13 @@ final class SiteLossDrill {
         progress.printDetail(
                 "the unfinished job had %s (%s)"
                         .formatted(
-                                UnitFormat.plural(
-                                        unfinished.progress().chunksDurable(), "durable chunk"),
+                                Counts.of(unfinished.progress().chunksDurable(), "durable chunk"),
                                 UnitFormat.bytes(unfinished.progress().bytesDurable())));
         report.addEvent(
-                0, "local site lost: " + UnitFormat.plural(local.size(), "process") + " killed");
-        workspace.hide(criticalDataFolder(), "local-" + DrillTopology.CRITICAL_CLIENT);
-        workspace.hide(otherDataFolder(), "local-" + DrillTopology.OTHER_CLIENT);
+                0,
+                "local site lost: " + Counts.of(local.size(), "process", "processes") + " killed");
+        workspace.hide(criticalDataFolder(), "local-" + CRITICAL_CLIENT);
+        workspace.hide(otherDataFolder(), "local-" + OTHER_CLIENT);
         progress.printDetail("the disks of both local clients are out of reach");
         progress.printCommand("kill -CONT " + pids(dr));
         processes.resume(dr);
@@ -399,7 +389,7 @@ final class SiteLossDrill {
             progress.beginPhase("yet another backup, unfinished");
             Path big = criticalDataFolder().resolve("day-2-video-" + attempt + ".bin");
             TreeMutator.writeRandom(big, bytes, 200 + attempt);
-            JobView job = cli.startBackup(DrillTopology.CRITICAL_CLIENT);
+            JobView job = cli.startBackup(CRITICAL_CLIENT);
             double until = Poller.nowSeconds() + 60;
             while (job.state() == JobView.State.OPEN && Poller.nowSeconds() < until) {
                 if (job.progress().chunksDurable() > 0) {
@@ -421,15 +411,15 @@ final class SiteLossDrill {
                 topology.hasAutomaticFailover()
                         ? "DR takes over automatically: no command, and no passphrase"
                         : "Fail over at DR, by one command and without a passphrase");
-        Path state =
-                Files.createDirectories(
-                        clientDisk(DrillTopology.CRITICAL_CLIENT).resolve("dr-state"));
+        Path state = Files.createDirectories(clientDisk(CRITICAL_CLIENT).resolve("dr-state"));
         Files.writeString(state.resolve("orders.log"), "jobs accepted at DR\n");
         TimedFailover takeover =
                 new TimedFailover(topology, cli, poller, progress, report, killedNanos);
         drRestoreJob =
                 takeover.run(
-                        Objects.requireNonNull(newestProtectedBackup), criticalDataFolder(), state);
+                        Objects.requireNonNull(newestProtectedBackup).piece(),
+                        criticalDataFolder(),
+                        state);
         progress.endPhase();
     }
 
@@ -443,27 +433,22 @@ final class SiteLossDrill {
         if (!lost.isEmpty()) {
             throw new DrillFailed("DR_PROTECTED, but not known at DR: " + lost);
         }
-        progress.printDetail(
-                UnitFormat.plural(known.size(), "backup") + " in the combined catalog");
+        progress.printDetail(Counts.of(known.size(), "backup") + " in the combined catalog");
         progress.beginPhase("restore the newest protected backup");
         jobs.awaitJob(Objects.requireNonNull(drRestoreJob));
         if (jobs.compare(
                 "newest protected, at DR",
-                Objects.requireNonNull(newestProtectedDigest),
+                Objects.requireNonNull(newestProtectedBackup).digest(),
                 criticalDataFolder())) {
-            workspace.discard(workspace.hiddenPath("local-" + DrillTopology.CRITICAL_CLIENT));
+            workspace.discard(workspace.hiddenPath("local-" + CRITICAL_CLIENT));
         }
-        Path older = clientDisk(DrillTopology.CRITICAL_CLIENT).resolve("as-of-first-full");
-        jobs.restore(
+        Path older = clientDisk(CRITICAL_CLIENT).resolve("as-of-first-full");
+        jobs.verifyRestore(
                 "restore the first full backup beside it",
+                "first full backup, at DR",
                 Objects.requireNonNull(firstFullBackup),
-                DrillTopology.CRITICAL_CLIENT,
                 older);
-        if (jobs.compare(
-                "first full backup, at DR", Objects.requireNonNull(firstFullDigest), older)) {
-            workspace.discard(older);
-        }
-        report.addEvent(Poller.secondsSince(killedNanos), "restored at DR and compared");
+        addEvent("restored at DR and compared");
     }
 
     private void continueAtDr()
@@ -473,26 +458,20 @@ final class SiteLossDrill {
         progress.printDetail(
                 TreeMutator.summary(
                         new TreeMutator(criticalDataFolder(), "day-3", 103).apply(120)));
-        drDigest = jobs.digest("checksum its files", criticalDataFolder());
+        TreeDigest drDigest = jobs.digest("checksum its files", criticalDataFolder());
         JobView job =
-                jobs.backup(
-                        "backup of " + DrillTopology.CRITICAL_CLIENT + " at DR",
-                        DrillTopology.CRITICAL_CLIENT,
-                        false);
-        drBackup = DrillJobRunner.requirePiece(job);
+                jobs.backup("backup of " + CRITICAL_CLIENT + " at DR", CRITICAL_CLIENT, false);
+        drBackup = KnownBackup.of(job, drDigest);
         for (JobView.Pair pair : job.identifiers()) {
             showRewritten(pair.input());
             showRewritten(pair.output());
         }
-        report.addEvent(
-                Poller.secondsSince(killedNanos), "the DR system's new files backed up at DR");
+        addEvent("the DR system's new files backed up at DR");
         DrillSurvivorScenario survivor =
                 new DrillSurvivorScenario(workspace, launcher, cli, poller, jobs, progress);
         survivor.requireSuspended();
-        survivor.restart(otherDataFolder(), Objects.requireNonNull(otherClientDigest));
-        report.addEvent(
-                Poller.secondsSince(killedNanos),
-                "a surviving client backed up and restored at DR");
+        survivor.restart(otherDataFolder(), Objects.requireNonNull(otherClientBackup).digest());
+        addEvent("a surviving client backed up and restored at DR");
         progress.endPhase();
     }
 
@@ -518,8 +497,7 @@ final class SiteLossDrill {
             progress.printCommand(launcher.startServer(node));
         }
         progress.printCommand(launcher.startAgent(DrillTopology.CRITICAL_AGENT));
-        double returned = Poller.secondsSince(killedNanos);
-        report.addEvent(returned, "local site started again");
+        addEvent("local site started again");
         Set<String> roles = new LinkedHashSet<>();
         poller.awaitStatus(
                 "local fenced by DR",
@@ -563,24 +541,24 @@ final class SiteLossDrill {
                                     merged.backupTime().iso()));
         }
         reconciled.aborted().forEach(job -> progress.printDetail("aborted: unfinished job " + job));
+        UUID unprotected = Objects.requireNonNull(unprotectedBackup).piece();
         if (topology.hasAutomaticFailover()) {
             // With a witness there is one log: DR knew of the backup, and lacked only its data and
             // catalog row.
             if (cli.pieces().stream()
                     .noneMatch(p ->
-                            p.piece().equals(unprotectedBackup)
+                            p.piece().equals(unprotected)
                                     && p.protection() == Protection.DR_PROTECTED)) {
                 throw new DrillFailed(
                         "backup %s was acknowledged at local and is not at DR"
-                                .formatted(unprotectedBackup));
+                                .formatted(unprotected));
             }
             progress.printDetail(
-                    "backup " + unprotectedBackup + " came back with its site: at both sites now");
-        } else if (reconciled.merged().stream()
-                .noneMatch(m -> m.piece().equals(unprotectedBackup))) {
+                    "backup " + unprotected + " came back with its site: at both sites now");
+        } else if (reconciled.merged().stream().noneMatch(m -> m.piece().equals(unprotected))) {
             throw new DrillFailed(
                     "backup %s was acknowledged at local and was not merged"
-                            .formatted(unprotectedBackup));
+                            .formatted(unprotected));
         }
         progress.printDetail(
                 "moved %s to local, %s were missing"
@@ -601,20 +579,13 @@ final class SiteLossDrill {
         }
         progress.printDetail("compared again: local lacks nothing that DR has");
         TimedFailover.showLedger(cli.lossLedger(), progress, report);
-        report.addEvent(
-                Poller.secondsSince(killedNanos), "unprotected backup merged, local caught up");
-        Path merged = clientDisk(DrillTopology.CRITICAL_CLIENT).resolve("merged");
-        jobs.restore(
+        addEvent("unprotected backup merged, local caught up");
+        Path merged = clientDisk(CRITICAL_CLIENT).resolve("merged");
+        jobs.verifyRestore(
                 "restore the merged backup",
-                Objects.requireNonNull(unprotectedBackup),
-                DrillTopology.CRITICAL_CLIENT,
-                merged);
-        if (jobs.compare(
                 "merged backup, never seen by DR before",
-                Objects.requireNonNull(unprotectedDigest),
-                merged)) {
-            workspace.discard(merged);
-        }
+                Objects.requireNonNull(unprotectedBackup),
+                merged);
 
         progress.beginPhase("planned switchover back to local");
         poller.awaitStatus(
@@ -636,8 +607,7 @@ final class SiteLossDrill {
                 "resumed: "
                         + String.join(", ", switchover.resumed())
                         + suspendedSuffix(switchover.suspended()));
-        report.addEvent(
-                Poller.secondsSince(killedNanos), "failback: " + home.activeSite() + " is active");
+        addEvent("failback: " + home.activeSite() + " is active");
         progress.endPhase();
     }
 
@@ -652,32 +622,31 @@ final class SiteLossDrill {
             throws DrillFailed, CommandFailed, IOException, InterruptedException {
         progress.beginPhase("hide every origin folder");
         workspace.hide(workspace.resolve("systems"), "dr-systems");
-        Files.createDirectories(clientDisk(DrillTopology.CRITICAL_CLIENT));
-        Files.createDirectories(clientDisk(DrillTopology.OTHER_CLIENT));
+        Files.createDirectories(clientDisk(CRITICAL_CLIENT));
+        Files.createDirectories(clientDisk(OTHER_CLIENT));
         jobs.restore(
                 "restore at local what was backed up at DR",
                 Objects.requireNonNull(drBackup),
-                DrillTopology.CRITICAL_CLIENT,
                 criticalDataFolder());
         jobs.compare(
                 "backed up at DR, at local",
-                Objects.requireNonNull(drDigest),
+                Objects.requireNonNull(drBackup).digest(),
                 criticalDataFolder());
         jobs.restore(
                 "restore the other client at local",
                 Objects.requireNonNull(otherClientBackup),
-                DrillTopology.OTHER_CLIENT,
                 otherDataFolder());
         jobs.compare(
                 "the other client, at local",
-                Objects.requireNonNull(otherClientDigest),
+                Objects.requireNonNull(otherClientBackup).digest(),
                 otherDataFolder());
-        report.addEvent(Poller.secondsSince(killedNanos), "restored at local and compared");
-        jobs.backup(
-                "regular backup of " + DrillTopology.OTHER_CLIENT,
-                DrillTopology.OTHER_CLIENT,
-                false);
+        addEvent("restored at local and compared");
+        jobs.backup("regular backup of " + OTHER_CLIENT, OTHER_CLIENT, false);
         s3Server.awaitBucketComplete();
         progress.endPhase();
+    }
+
+    private void addEvent(String what) {
+        report.addEvent(Poller.secondsSince(killedNanos), what);
     }
 }

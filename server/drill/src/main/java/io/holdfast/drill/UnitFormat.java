@@ -43,12 +43,6 @@ final class UnitFormat {
         return bytes(Math.round(bytes / Math.max(seconds, 0.001))) + "/s";
     }
 
-    /** Formats a count with its noun: {@code 1 file}, {@code 3 files}. */
-    static String plural(long count, String noun) {
-        String ending = count == 1 ? "" : noun.endsWith("s") ? "es" : "s";
-        return count(count) + " " + noun + ending;
-    }
-
     static double roundToMillis(double seconds) {
         return Math.round(seconds * 1000) / 1000.0;
     }

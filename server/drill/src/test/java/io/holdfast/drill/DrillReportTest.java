@@ -6,6 +6,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.holdfast.drill.tree.TreeComparer;
 import io.holdfast.drill.tree.TreeDifference;
+import io.holdfast.node.api.Counts;
 import io.holdfast.node.api.IdentifierView;
 import io.holdfast.node.api.LossLedgerView;
 import io.holdfast.node.api.Moment;
@@ -197,8 +198,8 @@ class DrillReportTest {
         assertThat(UnitFormat.seconds(0.0421)).isEqualTo("42 ms");
         assertThat(UnitFormat.seconds(3.21)).isEqualTo("3.2 s");
         assertThat(UnitFormat.seconds(125.2)).isEqualTo("2 min 05 s");
-        assertThat(UnitFormat.plural(1, "file")).isEqualTo("1 file");
-        assertThat(UnitFormat.plural(12_345, "file")).isEqualTo("12,345 files");
-        assertThat(UnitFormat.plural(3, "process")).isEqualTo("3 processes");
+        assertThat(Counts.of(1, "file")).isEqualTo("1 file");
+        assertThat(Counts.of(12_345, "file")).isEqualTo("12,345 files");
+        assertThat(Counts.of(3, "process", "processes")).isEqualTo("3 processes");
     }
 }

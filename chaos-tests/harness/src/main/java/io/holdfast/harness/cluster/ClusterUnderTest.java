@@ -1,8 +1,8 @@
 package io.holdfast.harness.cluster;
 
+import io.holdfast.chaos.cluster.ClusterLayout;
 import io.holdfast.chaos.fault.FaultUnavailable;
 import io.holdfast.drill.process.CliDriver;
-import io.holdfast.drill.process.ClusterLayout;
 import io.holdfast.drill.process.InProcessCli;
 import io.holdfast.harness.history.OperationFailed;
 import io.holdfast.node.api.NodeApi;

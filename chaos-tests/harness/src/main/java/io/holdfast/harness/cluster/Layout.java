@@ -1,6 +1,6 @@
 package io.holdfast.harness.cluster;
 
-import io.holdfast.drill.process.ClusterLayout;
+import io.holdfast.chaos.cluster.ClusterLayout;
 import java.util.List;
 
 /** The shapes of cluster that the harness runs. Each also has a client at the local site, and its stand-in at DR. */

@@ -1,12 +1,9 @@
 package io.holdfast.drill.process;
 
-import java.io.File;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.stream.Collectors;
-import java.util.stream.Stream;
 
 /**
  * The command lines and file locations of a cluster's programs. From the jars of the build where
@@ -57,25 +54,6 @@ public final class ProgramCommandLines {
         return command;
     }
 
-    /** Returns the command line of a main class that runs thousands of agents: an agent's JVM options, with a larger heap. */
-    public List<String> manyAgents(Class<?> main, int heapGigabytes) {
-        List<String> command = javaCommand(AotCaches.Program.AGENT);
-        command.removeIf(option -> option.startsWith("-XX:AOTCache="));
-        command.addAll(
-                List.of(
-                        "-Xmx" + heapGigabytes + "g",
-                        // Growing the heap takes full collections, which pause all agents beyond
-                        // their peers' timeouts.
-                        "-Xms" + heapGigabytes + "g",
-                        "-XX:MaxNewSize=512m",
-                        "-cp",
-                        Stream.of(classPath.split(File.pathSeparator))
-                                .map(entry -> Path.of(entry).toAbsolutePath().toString())
-                                .collect(Collectors.joining(File.pathSeparator)),
-                        main.getName()));
-        return command;
-    }
-
     /** Returns the command line of a portal. It uses the {@code holdfast} script, which locates the portal's jar. */
     List<String> portal(Path config, String options) {
         return List.of(
@@ -91,7 +69,8 @@ public final class ProgramCommandLines {
                 config.toString());
     }
 
-    private List<String> javaCommand(AotCaches.Program program) {
+    /** Returns {@code java} with the JVM options of a program, as a list to add to. */
+    public List<String> javaCommand(AotCaches.Program program) {
         List<String> command = new ArrayList<>(List.of(javaExecutable));
         command.addAll(
                 aotCaches

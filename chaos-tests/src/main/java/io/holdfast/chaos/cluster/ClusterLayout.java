@@ -1,5 +1,6 @@
-package io.holdfast.drill.process;
+package io.holdfast.chaos.cluster;
 
+import io.holdfast.drill.DrillTopology;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
@@ -14,36 +15,18 @@ import java.util.stream.Stream;
  */
 public record ClusterLayout(
         String name, List<String> local, List<String> dr, List<String> witness) {
-    private static final List<String> LOCAL_NODES = List.of("l1", "l2", "l3");
-    private static final List<String> DR_NODES = List.of("d1", "d2", "d3");
     private static final List<String> LOCAL_HOSTS =
             List.of("10.10.11.44", "10.10.11.46", "10.10.11.47");
     private static final List<String> DR_HOSTS = List.of("10.50.4.4", "10.50.4.5", "10.50.4.6");
-    static final String WITNESS_HOST = "10.90.0.9";
+    public static final String WITNESS_HOST = "10.90.0.9";
 
     /** The backup media of the local storage: a second address of the first local server. */
     private static final String DEVICE_HOST = "10.10.11.45";
 
     /** Returns the layout of the named profile. */
     public static ClusterLayout of(String name) {
-        return switch (name) {
-            case "p2-small" -> of(name, 1, false);
-            case "p2" -> of(name, 3, false);
-            case "p3-small" -> of(name, 1, true);
-            case "p3" -> of(name, 2, true);
-            default ->
-                    throw new IllegalArgumentException(
-                            "Unknown profile '%s'; expected p2-small, p2, p3-small or p3"
-                                    .formatted(name));
-        };
-    }
-
-    private static ClusterLayout of(String name, int nodesPerSite, boolean hasWitness) {
-        return new ClusterLayout(
-                name,
-                LOCAL_NODES.subList(0, nodesPerSite),
-                DR_NODES.subList(0, nodesPerSite),
-                hasWitness ? List.of("w1") : List.of());
+        DrillTopology servers = DrillTopology.of(name);
+        return new ClusterLayout(name, servers.local(), servers.dr(), servers.witness());
     }
 
     /** Every server, the local ones first. */
