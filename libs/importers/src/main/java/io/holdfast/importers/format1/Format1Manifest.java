@@ -1,13 +1,12 @@
 package io.holdfast.importers.format1;
 
 import com.google.protobuf.ByteString;
+import io.holdfast.agent.stream.BlockInputStream;
 import io.holdfast.chunk.FileAttributes;
 import io.holdfast.chunk.ManifestEntry;
 import io.holdfast.chunk.Timestamp;
 import io.holdfast.importers.EntrySink;
 import java.io.IOException;
-import java.io.InputStream;
-import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.HashMap;
@@ -117,11 +116,10 @@ final class Format1Manifest {
     }
 
     /** A file's content, with one chunk in memory. Format 1 stored holes as zeros. */
-    private final class Content extends InputStream {
+    private final class Content extends BlockInputStream {
         private final ByteString path;
         private final Deque<ByteString> nodes = new ArrayDeque<>();
         private ByteString ids;
-        private ByteBuffer chunk = ByteBuffer.allocate(0);
         private long remaining;
 
         Content(ByteString path, Format1Message entry) {
@@ -133,12 +131,14 @@ final class Format1Manifest {
             }
         }
 
-        private boolean fill() throws IOException {
-            while (!chunk.hasRemaining()) {
+        @Override
+        protected byte[] nextBlock() throws IOException {
+            byte[] chunk = END;
+            while (chunk.length == 0) {
                 if (ids.size() >= 32) {
-                    chunk = readFrame(path, ids.substring(0, 32)).asReadOnlyByteBuffer();
+                    chunk = readFrame(path, ids.substring(0, 32)).toByteArray();
                     ids = ids.substring(32);
-                    remaining -= chunk.remaining();
+                    remaining -= chunk.length;
                 } else if (!nodes.isEmpty()) {
                     Format1Message node = readNode(path, nodes.pop());
                     ids = node.message(4).bytes(1);
@@ -149,25 +149,10 @@ final class Format1Manifest {
                 } else if (remaining != 0) {
                     throw unreadable(path, new IOException("its chunks do not add up to its size"));
                 } else {
-                    return false;
+                    return END;
                 }
             }
-            return true;
-        }
-
-        @Override
-        public int read() throws IOException {
-            return fill() ? chunk.get() & 0xff : -1;
-        }
-
-        @Override
-        public int read(byte[] into, int offset, int length) throws IOException {
-            if (length > 0 && !fill()) {
-                return -1;
-            }
-            int count = Math.min(length, chunk.remaining());
-            chunk.get(into, offset, count);
-            return count;
+            return chunk;
         }
     }
 }
