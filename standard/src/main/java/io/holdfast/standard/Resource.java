@@ -45,7 +45,17 @@ public record Resource(
     public Resource withOptional(String field, String value) {
         Map<String, String> more = new TreeMap<>(optional);
         more.put(field, value);
-        return new Resource(id, domain, category, name, type, info, catalog, more);
+        return withOptional(more);
+    }
+
+    /** Returns a copy with all free fields replaced. */
+    public Resource withOptional(Map<String, String> fields) {
+        return new Resource(id, domain, category, name, type, info, catalog, fields);
+    }
+
+    /** Returns a copy with all info fields replaced. */
+    public Resource withInfo(Map<String, String> fields) {
+        return new Resource(id, domain, category, name, type, fields, catalog, optional);
     }
 
     public enum Type {

@@ -131,15 +131,7 @@ public final class AlertSecretCipher {
                                                 destinationDigest(alert),
                                                 bytes,
                                                 random))));
-        return new Resource(
-                alert.id(),
-                alert.domain(),
-                alert.category(),
-                alert.name(),
-                alert.type(),
-                alert.info(),
-                alert.catalog(),
-                fields);
+        return alert.withOptional(fields);
     }
 
     /** Whether the alert needs a secret and has none for its current destination. */

@@ -37,15 +37,7 @@ public final class DedupDomainMoveFields {
         }
         Map<String, String> fields = new TreeMap<>(client.optional());
         fields.remove(PENDING_KEY);
-        return new Resource(
-                client.id(),
-                client.domain(),
-                client.category(),
-                client.name(),
-                client.type(),
-                client.info(),
-                client.catalog(),
-                fields);
+        return client.withOptional(fields);
     }
 
     /** The newest move, if the client was ever moved. @throws FormatException when the field is malformed */

@@ -156,16 +156,7 @@ public final class Format1Cluster implements Closeable {
         for (Resource old : state.resources.values()) {
             Map<String, String> info = new TreeMap<>(old.info());
             info.computeIfPresent("sourcePath", (_, path) -> simplifyPath(path));
-            Resource resource =
-                    new Resource(
-                            old.id(),
-                            old.domain(),
-                            old.category(),
-                            old.name(),
-                            old.type(),
-                            info,
-                            old.catalog(),
-                            old.optional());
+            Resource resource = old.withInfo(info);
             try {
                 switch (resource.type()) {
                     case CLIENT -> ClientResource.of(resource);
