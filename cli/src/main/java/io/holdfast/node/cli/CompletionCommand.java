@@ -48,8 +48,7 @@ final class CompletionCommand implements Callable<Integer> {
                 shell.equals("fish")
                         ? fishScript(holdfast, "")
                         : AutoComplete.bash("holdfast", holdfast);
-        new CommandOutput(spec.commandLine().getOut(), spec.commandLine().getErr(), json)
-                .result(Map.of("shell", shell, "script", script), script);
+        CommandOutput.of(spec, json).result(Map.of("shell", shell, "script", script), script);
         return ExitCode.DONE;
     }
 

@@ -52,8 +52,7 @@ final class ManCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException {
-        CommandOutput output =
-                new CommandOutput(spec.commandLine().getOut(), spec.commandLine().getErr(), json);
+        CommandOutput output = CommandOutput.of(spec, json);
         Map<String, CommandLine> all = new LinkedHashMap<>();
         CommandLine root = HoldfastCommand.line();
         collect("holdfast", root, all);

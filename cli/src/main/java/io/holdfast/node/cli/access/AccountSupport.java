@@ -10,6 +10,8 @@ import io.holdfast.node.api.Saved;
 import io.holdfast.node.cli.support.CliException;
 import io.holdfast.node.cli.support.CliFormat;
 import io.holdfast.node.cli.support.ClusterClient;
+import io.holdfast.node.cli.support.CommandOutput;
+import io.holdfast.node.cli.support.ExitCode;
 import io.holdfast.node.cli.support.JobCommandSupport;
 import io.holdfast.node.cli.support.RevokeSupport;
 import io.holdfast.node.init.AccountSecrets;
@@ -17,6 +19,7 @@ import io.holdfast.node.init.ClusterFolderCreator;
 import io.holdfast.node.init.UserAccount;
 import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.Resource;
+import io.holdfast.standard.Rights;
 import io.holdfast.standard.TextFiles;
 import io.holdfast.transport.auth.CertificateAuthority;
 import io.holdfast.transport.join.JoinToken;
@@ -51,6 +54,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Option;
 
 /** Shared code of the commands for users and tokens. Keys are generated and encrypted here; nodes receive nothing that they can decrypt. */
 public final class AccountSupport {
@@ -359,7 +363,7 @@ public final class AccountSupport {
         }
     }
 
-    static String formatTable(String kind, List<AccountView> accounts) {
+    static int printList(String kind, List<AccountView> accounts, CommandOutput output) {
         CliFormat.Table table =
                 new CliFormat.Table(
                         kind.toUpperCase(Locale.ROOT), "ROLE", "OPENED BY", "UNTIL", "MADE BY", "");
@@ -371,8 +375,21 @@ public final class AccountSupport {
                         CliFormat.time(a.until()),
                         a.by(),
                         Objects.toString(a.problem(), "")));
-        return accounts.isEmpty()
-                ? "There is no " + kind + ". See: holdfast " + kind + " add --help"
-                : table.toString();
+        String none = "There is no " + kind + ". See: holdfast " + kind + " add --help";
+        output.result(accounts, table.toStringOr(none));
+        return ExitCode.DONE;
+    }
+
+    /** The option {@code --role} of a new user or token. */
+    static final class RoleOption {
+        @Option(names = "--role", required = true, paramLabel = "ROLE", description = ROLES_HELP)
+        private String role = "";
+
+        /** Parses the roles, and warns of scopes without a client. */
+        Rights rights(ClusterClient cluster, CommandOutput output) {
+            Rights rights = Rights.parse(role);
+            OperatorCommand.warnOfEmptyScopes(cluster, rights, output);
+            return rights;
+        }
     }
 }

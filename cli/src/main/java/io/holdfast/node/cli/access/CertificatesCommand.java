@@ -33,9 +33,7 @@ import java.util.Map;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.Spec;
 
 /** Commands for certificates and their expiry. */
 @Command(
@@ -94,16 +92,10 @@ public final class CertificatesCommand extends ApiCommand {
                 description = "Validity. Default: two years.")
         private int validityDays = (int) ClusterFolderCreator.MEMBER_VALIDITY.toDays();
 
-        @Spec private CommandSpec spec = CommandSpec.create();
-
         /** Renews the caller's own certificate first and locally, since it may have expired. */
         @Override
         public Integer call() throws Exception {
-            CommandOutput output =
-                    new CommandOutput(
-                            spec.commandLine().getOut(),
-                            spec.commandLine().getErr(),
-                            options.json());
+            CommandOutput output = options.output();
             OperatorContext context = options.context();
             TlsMaterial own = TlsMaterial.load(context.identity());
             CertificateAuthority issuer;

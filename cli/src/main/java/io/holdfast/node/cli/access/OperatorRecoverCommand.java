@@ -9,7 +9,8 @@ import io.holdfast.node.cli.support.CommonOptions;
 import io.holdfast.node.cli.support.DomainKeySupport;
 import io.holdfast.node.cli.support.ExitCode;
 import io.holdfast.node.cli.support.JobCommandSupport;
-import io.holdfast.node.cli.support.PassphraseReader;
+import io.holdfast.node.cli.support.JsonOption;
+import io.holdfast.node.cli.support.Passphrase;
 import io.holdfast.node.cli.support.RevokeSupport;
 import io.holdfast.node.init.ClusterFolderCreator;
 import io.holdfast.node.init.DomainEnrolmentKey;
@@ -25,15 +26,13 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
-import picocli.CommandLine.Spec;
 
 /** Creates an operator when all operator credentials are lost. */
 @Command(
@@ -48,8 +47,6 @@ import picocli.CommandLine.Spec;
         })
 final class OperatorRecoverCommand implements Callable<Integer> {
     private static final Duration UNREGISTERED_VALIDITY = Duration.ofDays(1);
-
-    @Spec private CommandSpec spec = CommandSpec.create();
 
     @Parameters(index = "0", paramLabel = "NAME", description = "The name shown in the audit log.")
     private String name = "";
@@ -73,24 +70,19 @@ final class OperatorRecoverCommand implements Callable<Integer> {
             description = "First line: the passphrase. Default: ask.")
     private @Nullable Path passphraseFile;
 
-    @Option(names = "--json", description = "Print one JSON value on stdout.")
-    private boolean json;
+    @Mixin private JsonOption json = new JsonOption();
 
     private record Recovered(String operator, String context, String until, boolean listed) {}
 
     @Override
     public Integer call() throws Exception {
-        CommandOutput output =
-                new CommandOutput(spec.commandLine().getOut(), spec.commandLine().getErr(), json);
-        char[] passphrase = PassphraseReader.read(passphraseFile, false);
-        try {
-            EmergencyAccess access = EmergencyAccess.open(config, passphrase);
+        CommandOutput output = json.output();
+        try (Passphrase passphrase = Passphrase.read(passphraseFile)) {
+            EmergencyAccess access = EmergencyAccess.open(config, passphrase.chars());
             try (ClusterClient cluster = access.connect(output::note)) {
-                recover(access, cluster, passphrase, output);
+                recover(access, cluster, passphrase.chars(), output);
             }
             return ExitCode.DONE;
-        } finally {
-            Arrays.fill(passphrase, '\0');
         }
     }
 

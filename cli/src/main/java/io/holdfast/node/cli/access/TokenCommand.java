@@ -20,7 +20,6 @@ import io.holdfast.standard.TimeSpan;
 import java.io.IOException;
 import java.security.SecureRandom;
 import java.time.Duration;
-import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
@@ -61,12 +60,7 @@ public final class TokenCommand {
                 description = "Shown in the audit log as token.NAME.")
         private String name = "";
 
-        @Option(
-                names = "--role",
-                required = true,
-                paramLabel = "ROLE",
-                description = AccountSupport.ROLES_HELP)
-        private String role = "";
+        @Mixin private AccountSupport.RoleOption role = new AccountSupport.RoleOption();
 
         @Option(
                 names = "--valid",
@@ -78,8 +72,7 @@ public final class TokenCommand {
 
         @Override
         public int run(ClusterClient cluster, CommandOutput output) throws IOException {
-            Rights rights = Rights.parse(role);
-            OperatorCommand.warnOfEmptyScopes(cluster, rights, output);
+            Rights rights = role.rights(cluster, output);
             Duration validity = TimeSpan.parse(validFor);
             if (!validity.isPositive()
                     || validity.compareTo(ClusterFolderCreator.MEMBER_VALIDITY) > 0) {
@@ -130,9 +123,7 @@ public final class TokenCommand {
     static final class Listing extends ApiCommand {
         @Override
         public int run(ClusterClient cluster, CommandOutput output) {
-            List<AccountView> tokens = new AccountSupport(cluster).tokens();
-            output.result(tokens, AccountSupport.formatTable("token", tokens));
-            return ExitCode.DONE;
+            return AccountSupport.printList("token", new AccountSupport(cluster).tokens(), output);
         }
     }
 

@@ -178,20 +178,14 @@ public final class UserCommand {
                 description = "The sign-in name, also shown in the audit log.")
         private String name = "";
 
-        @Option(
-                names = "--role",
-                required = true,
-                paramLabel = "ROLE",
-                description = AccountSupport.ROLES_HELP)
-        private String role = "";
+        @Mixin private AccountSupport.RoleOption role = new AccountSupport.RoleOption();
 
         @Mixin private CredentialOptions credentialOptions = new CredentialOptions();
         @Mixin private MemberCaOptions caOptions = new MemberCaOptions();
 
         @Override
         public int run(ClusterClient cluster, CommandOutput output) throws IOException {
-            Rights rights = Rights.parse(role);
-            OperatorCommand.warnOfEmptyScopes(cluster, rights, output);
+            Rights rights = role.rights(cluster, output);
             AccountSupport accounts = new AccountSupport(cluster);
             accounts.requireAvailableName(name);
             CertificateAuthority issuer = caOptions.open(cluster).withRights(rights);
@@ -289,9 +283,7 @@ public final class UserCommand {
     static final class Listing extends ApiCommand {
         @Override
         public int run(ClusterClient cluster, CommandOutput output) {
-            List<AccountView> users = new AccountSupport(cluster).users();
-            output.result(users, AccountSupport.formatTable("user", users));
-            return ExitCode.DONE;
+            return AccountSupport.printList("user", new AccountSupport(cluster).users(), output);
         }
     }
 

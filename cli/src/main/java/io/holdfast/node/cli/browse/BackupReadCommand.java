@@ -19,8 +19,6 @@ import java.util.Objects;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
-import picocli.CommandLine.Spec;
 
 /** Base class of the commands that decrypt backups on this machine. */
 abstract class BackupReadCommand implements Callable<Integer> {
@@ -33,13 +31,10 @@ abstract class BackupReadCommand implements Callable<Integer> {
 
     @Mixin private BackupReadOptions readOptions = new BackupReadOptions();
     @Mixin private CommonOptions options = new CommonOptions();
-    @Spec private CommandSpec spec = CommandSpec.create();
 
     @Override
     public final Integer call() throws Exception {
-        CommandOutput output =
-                new CommandOutput(
-                        spec.commandLine().getOut(), spec.commandLine().getErr(), options.json());
+        CommandOutput output = options.output();
         validateOptions(output);
         try (BackupReader backups = readOptions.open(options, output)) {
             return run(backups, output);

@@ -15,9 +15,6 @@ import picocli.CommandLine.Option;
 
 /** The options that select the backup source and the keys for commands that decrypt locally. */
 final class BackupReadOptions {
-    /** Help text for the option that decrypts file names locally instead of on an agent. */
-    static final String NO_AGENT_HELP =
-            "Decrypt the names here, with the passphrase: for a client that is gone.";
 
     @Option(
             names = "--passphrase-file",
@@ -40,11 +37,6 @@ final class BackupReadOptions {
             description =
                     "With --store: a node's mbr.json. Needed only for a store of release 0.2.")
     private @Nullable Path mbr;
-
-    /** Whether an option is given that only applies to local decryption. */
-    boolean requiresLocalRead() {
-        return stores.isGiven() || agentConfig != null;
-    }
 
     BackupReader open(CommonOptions common, CommandOutput output)
             throws IOException, InterruptedException {
@@ -75,6 +67,22 @@ final class BackupReadOptions {
             throw CliException.failed(
                     e.problems().getFirst().replaceFirst(";.*", "") + ".",
                     "Name the file that the agent is started with.");
+        }
+    }
+
+    /** These options for a command that by default asks an agent. */
+    static final class OrAgent {
+        @Option(
+                names = "--no-agent",
+                description =
+                        "Decrypt the names here, with the passphrase: for a client that is gone.")
+        private boolean withoutAgent;
+
+        @Mixin BackupReadOptions local = new BackupReadOptions();
+
+        /** Whether an option is given that only applies to local decryption. */
+        boolean isLocal() {
+            return withoutAgent || local.stores.isGiven() || local.agentConfig != null;
         }
     }
 }

@@ -76,14 +76,11 @@ public final class FindCommand extends ApiCommand {
                     "How long to wait for agents that are still indexing. Default: ${DEFAULT-VALUE}.")
     private long indexWaitSeconds;
 
-    @Option(names = "--no-agent", description = BackupReadOptions.NO_AGENT_HELP)
-    private boolean withoutAgent;
-
-    @Mixin private BackupReadOptions readOptions = new BackupReadOptions();
+    @Mixin private BackupReadOptions.OrAgent readOptions = new BackupReadOptions.OrAgent();
 
     @Override
     public boolean readsBackupsLocally() {
-        return withoutAgent || readOptions.requiresLocalRead();
+        return readOptions.isLocal();
     }
 
     @Override
@@ -94,7 +91,7 @@ public final class FindCommand extends ApiCommand {
                     "Give 1 to " + FileNameSearchPattern.MAX_PATHS + ".");
         }
         ManifestSearch search = new ManifestSearch(new FileNameSearchPattern(pattern));
-        try (BackupReader backups = readOptions.open(options, output);
+        try (BackupReader backups = readOptions.local.open(options, output);
                 CommandOutput.Progress progress = output.progress()) {
             for (List<PieceView> own :
                     backups.listBackups(client).stream()

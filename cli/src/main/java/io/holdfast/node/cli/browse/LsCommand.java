@@ -58,19 +58,16 @@ public final class LsCommand extends ApiCommand {
             description = "Whose agent opens it. Default: the backup's own client.")
     private @Nullable String viaClient;
 
-    @Option(names = "--no-agent", description = BackupReadOptions.NO_AGENT_HELP)
-    private boolean withoutAgent;
-
-    @Mixin private BackupReadOptions readOptions = new BackupReadOptions();
+    @Mixin private BackupReadOptions.OrAgent readOptions = new BackupReadOptions.OrAgent();
 
     @Override
     public boolean readsBackupsLocally() {
-        return withoutAgent || readOptions.requiresLocalRead();
+        return readOptions.isLocal();
     }
 
     @Override
     public int runLocally(CommandOutput output) throws Exception {
-        try (BackupReader backups = readOptions.open(options, output)) {
+        try (BackupReader backups = readOptions.local.open(options, output)) {
             BackupSelection choice = backups.find(backupSpec, at, output::note);
             printEntries(
                     backups.listEntries(choice.piece(), path(choice), recursive),
@@ -96,7 +93,11 @@ public final class LsCommand extends ApiCommand {
                 viaClient == null
                         ? null
                         : ReadGrantIssuer.issue(
-                                cluster, piece, viaClient, readOptions.passphraseFile, output);
+                                cluster,
+                                piece,
+                                viaClient,
+                                readOptions.local.passphraseFile,
+                                output);
         List<EntryView> entries =
                 cluster.read(api ->
                         api.ls(new Requests.Listing(piece, path, recursive, viaClient, grant)));

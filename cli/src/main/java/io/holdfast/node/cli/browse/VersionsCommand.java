@@ -63,14 +63,11 @@ public final class VersionsCommand extends ApiCommand {
         }
     }
 
-    @Option(names = "--no-agent", description = BackupReadOptions.NO_AGENT_HELP)
-    private boolean withoutAgent;
-
-    @Mixin private BackupReadOptions readOptions = new BackupReadOptions();
+    @Mixin private BackupReadOptions.OrAgent readOptions = new BackupReadOptions.OrAgent();
 
     @Override
     public boolean readsBackupsLocally() {
-        return withoutAgent || readOptions.requiresLocalRead();
+        return readOptions.isLocal();
     }
 
     /** Lists the selected path in a backup; empty if the backup does not contain it. */
@@ -98,7 +95,7 @@ public final class VersionsCommand extends ApiCommand {
 
     @Override
     public int runLocally(CommandOutput output) throws Exception {
-        try (BackupReader backups = readOptions.open(options, output)) {
+        try (BackupReader backups = readOptions.local.open(options, output)) {
             String client = backups.source().find(file, null).piece().client().toString();
             return printVersions(
                     BackupSelection.containing(backups.listBackups(client).stream(), path()),

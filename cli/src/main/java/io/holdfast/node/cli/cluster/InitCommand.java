@@ -3,8 +3,8 @@ package io.holdfast.node.cli.cluster;
 import io.holdfast.node.cli.enrolment.JoinCommand;
 import io.holdfast.node.cli.support.CliException;
 import io.holdfast.node.cli.support.CliFormat;
-import io.holdfast.node.cli.support.CommandOutput;
 import io.holdfast.node.cli.support.ExitCode;
+import io.holdfast.node.cli.support.JsonOption;
 import io.holdfast.node.cli.support.PassphraseReader;
 import io.holdfast.node.init.AccountToken;
 import io.holdfast.node.init.ClusterFolderCreator;
@@ -26,6 +26,7 @@ import java.util.Optional;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
@@ -127,8 +128,7 @@ public final class InitCommand implements Callable<Integer> {
             description = "First line: the passphrase that opens the data key. Default: ask.")
     private @Nullable Path passphraseFile;
 
-    @Option(names = "--json", description = "Print one JSON value on stdout.")
-    private boolean json;
+    @Mixin private JsonOption json = new JsonOption();
 
     static void requireNoPorts(String option, List<String> hosts, String portOption) {
         for (String host : hosts) {
@@ -248,8 +248,7 @@ public final class InitCommand implements Callable<Integer> {
                                 .resolve("mbr.json"))
                 .append(
                         " (the Master Backup Record). With the passphrase and one site's backup data, it recovers the cluster. Copy it after the node's first start, which adds the keys, and again when sites or passphrases change.\n");
-        new CommandOutput(spec.commandLine().getOut(), spec.commandLine().getErr(), json)
-                .result(result, text.toString());
+        json.output().result(result, text.toString());
         return ExitCode.DONE;
     }
 }

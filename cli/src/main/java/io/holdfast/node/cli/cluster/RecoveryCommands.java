@@ -11,7 +11,8 @@ import io.holdfast.node.cli.support.CliException;
 import io.holdfast.node.cli.support.CommandOutput;
 import io.holdfast.node.cli.support.ConfirmationOptions;
 import io.holdfast.node.cli.support.ExitCode;
-import io.holdfast.node.cli.support.PassphraseReader;
+import io.holdfast.node.cli.support.JsonOption;
+import io.holdfast.node.cli.support.Passphrase;
 import io.holdfast.node.config.MbrNodeBootstrap;
 import io.holdfast.node.config.NodeConfig;
 import io.holdfast.node.config.NodeStoreBinding;
@@ -27,7 +28,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.time.InstantSource;
-import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 import java.util.ServiceLoader;
@@ -38,10 +38,8 @@ import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
-import picocli.CommandLine.Spec;
 
 /** The commands that work on a node's own files or the MBR, without a running cluster or an operator's context. */
 public final class RecoveryCommands {
@@ -65,16 +63,12 @@ public final class RecoveryCommands {
 
     /** Base class that loads the {@link RecoveryRunner} and prints its report. */
     abstract static class Offline implements Callable<Integer> {
-        @Spec CommandSpec spec = CommandSpec.create();
 
-        @Option(names = "--json", description = "Print one JSON value on stdout.")
-        private boolean json;
+        @Mixin private JsonOption json = new JsonOption();
 
         @Override
         public final Integer call() throws Exception {
-            CommandOutput output =
-                    new CommandOutput(
-                            spec.commandLine().getOut(), spec.commandLine().getErr(), json);
+            CommandOutput output = json.output();
             RecoveryReport report;
             try (CommandOutput.Progress progress = output.progress()) {
                 report = new RecoveryReport(progress::show);
@@ -134,16 +128,13 @@ public final class RecoveryCommands {
 
         static UnlockedMbr unlock(String text, Path from, @Nullable Path passphraseFile)
                 throws IOException {
-            char[] passphrase = PassphraseReader.read(passphraseFile, false);
-            try {
+            try (Passphrase passphrase = Passphrase.read(passphraseFile)) {
                 return UnlockedMbr.open(
-                        text, from, passphrase, InstantSource.system(), new SecureRandom());
+                        text, from, passphrase.chars(), InstantSource.system(), new SecureRandom());
             } catch (WrongPassphrase e) {
                 throw CliException.failed(
                         "The passphrase does not open the keys in " + from + "; nothing was done.",
                         "An MBR opens with the passphrases that the cluster had when it was copied. Use one of those, or a newer copy. A store carries one: --store DIR, without --mbr.");
-            } finally {
-                Arrays.fill(passphrase, '\0');
             }
         }
 

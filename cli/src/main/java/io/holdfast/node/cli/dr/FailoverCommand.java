@@ -11,13 +11,12 @@ import io.holdfast.node.cli.support.CommandOutput;
 import io.holdfast.node.cli.support.ConfirmationOptions;
 import io.holdfast.node.cli.support.ExitCode;
 import io.holdfast.node.cli.support.JobCommandSupport;
-import io.holdfast.node.cli.support.PassphraseReader;
+import io.holdfast.node.cli.support.Passphrase;
 import io.holdfast.node.init.ClusterPlan;
 import io.holdfast.node.init.OperatorContext;
 import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.Site;
 import java.nio.file.Path;
-import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
@@ -80,11 +79,8 @@ public final class FailoverCommand extends ApiCommand {
         if (config == null) {
             return super.connect();
         }
-        char[] passphrase = PassphraseReader.read(passphraseFile, false);
-        try {
-            return EmergencyAccess.open(config, passphrase).connect(output()::note);
-        } finally {
-            Arrays.fill(passphrase, '\0');
+        try (Passphrase passphrase = Passphrase.read(passphraseFile)) {
+            return EmergencyAccess.open(config, passphrase.chars()).connect(output()::note);
         }
     }
 

@@ -15,6 +15,7 @@ import io.holdfast.node.cli.support.ClusterClient;
 import io.holdfast.node.cli.support.CommandOutput;
 import io.holdfast.node.cli.support.ExitCode;
 import io.holdfast.node.cli.support.JobCommandSupport;
+import io.holdfast.node.cli.support.JsonOption;
 import io.holdfast.node.cli.support.ShortId;
 import io.holdfast.node.client.ApiJson;
 import io.holdfast.standard.CronSchedule;
@@ -31,10 +32,9 @@ import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
-import picocli.CommandLine.Spec;
 
 /** Runs a DR rehearsal alongside production. */
 @Command(
@@ -220,15 +220,12 @@ public final class RehearseCommand extends ApiCommand {
         @SuppressWarnings("UnusedVariable") // old scripts pass it
         private Path cluster = Path.of("");
 
-        @Option(names = "--json", description = "Print one JSON value on stdout.")
-        private boolean json;
-
-        @Spec private CommandSpec spec = CommandSpec.create();
+        @Mixin private JsonOption json = new JsonOption();
 
         @Override
         public Integer call() {
             List<String> enrolled = List.of();
-            new CommandOutput(spec.commandLine().getOut(), spec.commandLine().getErr(), json)
+            json.output()
                     .result(
                             enrolled,
                             "This command is not needed any more: every node has its certificate for rehearsals. Nothing was changed.");

@@ -10,7 +10,7 @@ import io.holdfast.node.api.Saved;
 import io.holdfast.node.cli.support.CliException;
 import io.holdfast.node.cli.support.ClusterClient;
 import io.holdfast.node.cli.support.DomainKeySupport;
-import io.holdfast.node.cli.support.PassphraseReader;
+import io.holdfast.node.cli.support.Passphrase;
 import io.holdfast.node.cli.support.RevokeSupport;
 import io.holdfast.node.init.AgentFolderCreator;
 import io.holdfast.node.init.DedupDomainMoveFields;
@@ -32,7 +32,6 @@ import java.time.Instant;
 import java.time.InstantSource;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
@@ -67,17 +66,14 @@ public final class AgentEnroller {
         if (passphraseFile == null && own.isPresent()) {
             return own.get();
         }
-        char[] passphrase = PassphraseReader.read(passphraseFile, false);
-        try {
+        try (Passphrase passphrase = Passphrase.read(passphraseFile)) {
             return DomainEnrolmentKey.of(
-                    key.domain(), DomainKeySupport.opener(cluster, passphrase).open(key));
+                    key.domain(), DomainKeySupport.opener(cluster, passphrase.chars()).open(key));
         } catch (WrongPassphrase e) {
             throw CliException.failed(
                     "The passphrase does not open domain key %s; no client was added or moved."
                             .formatted(domainKey.name()),
                     "Use a current passphrase of the cluster.");
-        } finally {
-            Arrays.fill(passphrase, '\0');
         }
     }
 
@@ -105,16 +101,13 @@ public final class AgentEnroller {
     public static ClientKeys keysFromPassphrase(
             ClusterClient cluster, Resource client, @Nullable Path passphraseFile, boolean rotate)
             throws IOException {
-        char[] passphrase = PassphraseReader.read(passphraseFile, false);
-        try {
+        try (Passphrase passphrase = Passphrase.read(passphraseFile)) {
             return unlockKeys(
                     cluster,
                     client,
-                    passphrase,
+                    passphrase.chars(),
                     rotate,
                     "client " + client.name() + " was not enrolled");
-        } finally {
-            Arrays.fill(passphrase, '\0');
         }
     }
 

@@ -7,7 +7,7 @@ import io.holdfast.node.cli.support.CliException;
 import io.holdfast.node.cli.support.CliFormat;
 import io.holdfast.node.cli.support.ClusterClient;
 import io.holdfast.node.cli.support.DomainKeySupport;
-import io.holdfast.node.cli.support.PassphraseReader;
+import io.holdfast.node.cli.support.Passphrase;
 import io.holdfast.node.cli.support.RevokeSupport;
 import io.holdfast.node.init.AgentPublicKey;
 import io.holdfast.node.init.ClusterFolderCreator;
@@ -28,7 +28,6 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.security.PublicKey;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -112,9 +111,8 @@ public final class DedupDomainAssigner {
                         .findFirst();
         if (existing.isEmpty()) {
             requireAdministrator("create a dedup domain");
-            char[] passphrase = PassphraseReader.read(passphraseFile, false);
-            try {
-                DomainKeyOpener keys = DomainKeySupport.opener(cluster, passphrase);
+            try (Passphrase passphrase = Passphrase.read(passphraseFile)) {
+                DomainKeyOpener keys = DomainKeySupport.opener(cluster, passphrase.chars());
                 var _ =
                         DomainKeySupport.unlock(
                                 DomainKeyResource.of(
@@ -122,8 +120,6 @@ public final class DedupDomainAssigner {
                                 keys);
                 var _ = DomainKeySupport.createKey(cluster, name, keys);
                 return;
-            } finally {
-                Arrays.fill(passphrase, '\0');
             }
         }
         UUID domain = DomainKeyResource.of(existing.get()).domain();

@@ -6,6 +6,7 @@ import io.holdfast.node.cli.support.CliException;
 import io.holdfast.node.cli.support.CommandOutput;
 import io.holdfast.node.cli.support.CommonOptions;
 import io.holdfast.node.cli.support.ExitCode;
+import io.holdfast.node.cli.support.JsonOption;
 import io.holdfast.node.cli.support.Terminal;
 import io.holdfast.node.config.NodeConfig;
 import io.holdfast.node.init.InvitedMemberFolderCreator;
@@ -23,6 +24,7 @@ import java.util.Map;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
@@ -56,8 +58,7 @@ public final class JoinCommand implements Callable<Integer> {
     @Option(names = "--no-start", description = "For an agent: only write its folder.")
     private boolean noStart;
 
-    @Option(names = "--json", description = "Print one JSON value on stdout.")
-    private boolean json;
+    @Mixin private JsonOption json = new JsonOption();
 
     private JoinToken readToken() throws IOException {
         if (tokenFile != null) {
@@ -77,8 +78,7 @@ public final class JoinCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException, ConfigException {
-        CommandOutput output =
-                new CommandOutput(spec.commandLine().getOut(), spec.commandLine().getErr(), json);
+        CommandOutput output = json.output();
         JoinToken token = readToken();
         try {
             if (token.role().equals(PeerIdentity.AGENT)) {

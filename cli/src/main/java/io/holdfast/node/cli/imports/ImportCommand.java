@@ -11,7 +11,7 @@ import io.holdfast.node.cli.support.ClusterClient;
 import io.holdfast.node.cli.support.CommandOutput;
 import io.holdfast.node.cli.support.CommonOptions;
 import io.holdfast.node.cli.support.DurationConverter;
-import io.holdfast.node.cli.support.PassphraseReader;
+import io.holdfast.node.cli.support.Passphrase;
 import io.holdfast.node.cli.support.ResourceLookup;
 import io.holdfast.node.cli.support.Terminal;
 import io.holdfast.node.cli.support.TimeOptions;
@@ -24,7 +24,6 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.ZoneId;
-import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -32,10 +31,8 @@ import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
-import picocli.CommandLine.Spec;
 
 /** Imports the backups of other programs. */
 @Command(
@@ -75,7 +72,6 @@ public final class ImportCommand {
         int keepDays;
 
         @Mixin private CommonOptions options = new CommonOptions();
-        @Spec private CommandSpec spec = CommandSpec.create();
 
         @Override
         public final Integer call() throws Exception {
@@ -83,22 +79,15 @@ public final class ImportCommand {
                 throw CliException.usage(
                         "--keep is " + keepDays + " days.", "Give 0 to " + MAX_KEEP_DAYS + ".");
             }
-            CommandOutput output =
-                    new CommandOutput(
-                            spec.commandLine().getOut(),
-                            spec.commandLine().getErr(),
-                            options.json());
+            CommandOutput output = options.output();
             try (ClusterClient cluster = ClusterClient.open(options.context(), output::note)) {
                 if (!CertifiedRights.ofOrNone(cluster.identity().chain().getFirst())
                         .isAdministrator()) {
                     throw CliException.refused(
                             "Only an administrator may import backups.", "Ask one to do it.");
                 }
-                char[] passphrase = PassphraseReader.read(passphraseFile, false);
-                try {
-                    return run(cluster, passphrase, output);
-                } finally {
-                    Arrays.fill(passphrase, '\0');
+                try (Passphrase passphrase = Passphrase.read(passphraseFile)) {
+                    return run(cluster, passphrase.chars(), output);
                 }
             }
         }

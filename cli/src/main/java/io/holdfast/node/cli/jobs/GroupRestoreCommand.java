@@ -55,6 +55,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /** Restores the settings of reference devices to all devices of a group. */
@@ -129,13 +130,7 @@ public final class GroupRestoreCommand extends ApiCommand {
                     "How long to retry unreachable devices, up to 7d. Default: 10m; in a dry run, 0s.")
     private @Nullable String retryFor;
 
-    @Option(
-            names = "--wait",
-            negatable = true,
-            defaultValue = "true",
-            fallbackValue = "true",
-            description = "Wait for the outcome. Default: yes.")
-    private boolean shouldWait;
+    @Mixin private JobWaitOption waiting = new JobWaitOption();
 
     @Option(names = "--reason", paramLabel = "TEXT", description = "Reason, for the audit log.")
     private @Nullable String reason;
@@ -211,7 +206,9 @@ public final class GroupRestoreCommand extends ApiCommand {
                         + ". "
                         + output.protectionLine(started).strip());
         return GroupRestoresCommand.printJob(
-                shouldWait ? GroupRestoresCommand.await(cluster, id, output) : started.result(),
+                waiting.shouldWait
+                        ? GroupRestoresCommand.await(cluster, id, output)
+                        : started.result(),
                 false,
                 output);
     }

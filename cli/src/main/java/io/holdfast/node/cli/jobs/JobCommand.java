@@ -28,6 +28,7 @@ import java.util.function.Function;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
@@ -63,13 +64,7 @@ public final class JobCommand {
         @Option(names = "--full", description = "For a backup: read every file.")
         private boolean full;
 
-        @Option(
-                names = "--wait",
-                negatable = true,
-                defaultValue = "true",
-                fallbackValue = "true",
-                description = "Wait for the outcome. Default: yes.")
-        private boolean shouldWait;
+        @Mixin private JobWaitOption waiting = new JobWaitOption();
 
         @Option(
                 names = "--passphrase-file",
@@ -95,11 +90,7 @@ public final class JobCommand {
                             ? restoreCall(cluster, input, target, id, output)
                             : backupCall(cluster, input, target, id);
             JobView job = JobCommandSupport.start(cluster, id, start);
-            if (shouldWait) {
-                job = JobCommandSupport.await(cluster, job, output);
-            }
-            output.result(job, JobCommandSupport.formatDetails(job));
-            return JobCommandSupport.exitCode(job);
+            return waiting.report(cluster, job, output);
         }
 
         private Function<NodeApi, JobView> backupCall(

@@ -10,9 +10,9 @@ import io.holdfast.node.api.IdentifierView;
 import io.holdfast.node.api.ResourceView;
 import io.holdfast.node.cli.support.CliException;
 import io.holdfast.node.cli.support.ClusterClient;
-import io.holdfast.node.cli.support.CommandOutput;
 import io.holdfast.node.cli.support.CommonOptions;
 import io.holdfast.node.cli.support.ExitCode;
+import io.holdfast.node.cli.support.JsonOption;
 import io.holdfast.node.init.ResourceSeedFile;
 import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.FormatException;
@@ -32,10 +32,8 @@ import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
-import picocli.CommandLine.Spec;
 
 /** Commands to parse and resolve identifiers. */
 @Command(
@@ -54,7 +52,6 @@ public final class JobIdentifierCommand {
                         + " '10.10.11.44:6543?WRITE:IP:10.10.11.45,dedupe?/mtree/backup'"
             })
     static final class Parse implements Callable<Integer> {
-        @Spec CommandSpec spec = CommandSpec.create();
 
         @Parameters(
                 index = "0",
@@ -62,8 +59,7 @@ public final class JobIdentifierCommand {
                 description = "host:port?METHOD:params?location")
         private String identifierText = "";
 
-        @Option(names = "--json", description = "Print one JSON value on stdout.")
-        private boolean json;
+        @Mixin private JsonOption json = new JsonOption();
 
         @Override
         public Integer call() {
@@ -98,8 +94,7 @@ public final class JobIdentifierCommand {
             value.put("params", params);
             value.put("location", id.location());
             value.put("canonical", id.toString());
-            new CommandOutput(spec.commandLine().getOut(), spec.commandLine().getErr(), json)
-                    .result(value, report.toString());
+            json.output().result(value, report.toString());
             return ExitCode.DONE;
         }
     }
@@ -120,8 +115,6 @@ public final class JobIdentifierCommand {
     static final class Rewrite implements Callable<Integer> {
         @Mixin CommonOptions options = new CommonOptions();
 
-        @Spec CommandSpec spec = CommandSpec.create();
-
         @Parameters(index = "0", paramLabel = "ID", description = "A logical identifier.")
         private String identifierText = "";
 
@@ -137,11 +130,6 @@ public final class JobIdentifierCommand {
                 description = "Work offline from these rows.")
         private @Nullable Path replicationFile;
 
-        private CommandOutput output() {
-            return new CommandOutput(
-                    spec.commandLine().getOut(), spec.commandLine().getErr(), options.json());
-        }
-
         @Override
         public Integer call() throws Exception {
             Identifier identifier = Identifier.parse(identifierText);
@@ -154,7 +142,7 @@ public final class JobIdentifierCommand {
                                 readAddressMap(replicationFile));
             } else {
                 try (ClusterClient cluster =
-                        ClusterClient.open(options.context(), output()::note)) {
+                        ClusterClient.open(options.context(), options.output()::note)) {
                     view =
                             site == null
                                     ? cluster.read(api -> api.resolve(identifier.toString()))
@@ -173,7 +161,7 @@ public final class JobIdentifierCommand {
                 report.append("  ").append(r.where()).append(": ").append(r.from()).append(" -> ");
                 report.append(r.to()).append("  (").append(r.rule()).append(")\n");
             }
-            output().result(view, report.toString());
+            options.output().result(view, report.toString());
             return view.physical() != null ? ExitCode.DONE : ExitCode.REFUSED;
         }
 

@@ -30,6 +30,7 @@ import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.IParameterPreprocessor;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.ArgSpec;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
@@ -128,13 +129,7 @@ public final class RestoreCommand extends ApiCommand {
                             + " rescue system needs. Default: by name, where the client knows it.")
     private boolean numericOwners;
 
-    @Option(
-            names = "--wait",
-            negatable = true,
-            defaultValue = "true",
-            fallbackValue = "true",
-            description = "Wait for the outcome. Default: yes.")
-    private boolean shouldWait;
+    @Mixin private JobWaitOption waiting = new JobWaitOption();
 
     @Option(
             names = "--passphrase-file",
@@ -207,11 +202,7 @@ public final class RestoreCommand extends ApiCommand {
                         id,
                         grant);
         JobView job = JobCommandSupport.start(cluster, id, api -> api.startRestore(request));
-        if (shouldWait) {
-            job = JobCommandSupport.await(cluster, job, output);
-        }
-        output.result(job, JobCommandSupport.formatDetails(job));
-        return JobCommandSupport.exitCode(job);
+        return waiting.report(cluster, job, output);
     }
 
     /**

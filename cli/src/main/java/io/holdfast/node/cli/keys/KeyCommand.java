@@ -9,7 +9,7 @@ import io.holdfast.node.cli.support.ClusterClient;
 import io.holdfast.node.cli.support.CommandOutput;
 import io.holdfast.node.cli.support.DomainKeySupport;
 import io.holdfast.node.cli.support.ExitCode;
-import io.holdfast.node.cli.support.PassphraseReader;
+import io.holdfast.node.cli.support.Passphrase;
 import io.holdfast.node.init.ClusterFolderCreator;
 import io.holdfast.node.init.DomainEnrolmentKey;
 import io.holdfast.node.init.DomainKeyOpener;
@@ -20,7 +20,6 @@ import io.holdfast.standard.Resource;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.List;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
@@ -104,18 +103,15 @@ public final class KeyCommand {
 
         @Override
         public final int run(ClusterClient cluster, CommandOutput output) throws IOException {
-            char[] passphrase = PassphraseReader.read(passphraseFile, false);
-            try {
+            try (Passphrase passphrase = Passphrase.read(passphraseFile)) {
                 List<ResourceView> keys = cluster.resources(Resource.Type.DOMAIN_KEY);
                 DomainKeyOpener opener =
-                        DomainKeyOpener.of(DomainKeySupport.toDomainKeys(keys), passphrase);
+                        DomainKeyOpener.of(DomainKeySupport.toDomainKeys(keys), passphrase.chars());
                 for (DomainKeyResource key : DomainKeySupport.toDomainKeys(keys)) {
                     var _ = DomainKeySupport.unlock(key, opener);
                 }
                 run(cluster, output, keys.stream().map(ResourceView::name).toList(), opener);
                 return ExitCode.DONE;
-            } finally {
-                Arrays.fill(passphrase, '\0');
             }
         }
 

@@ -9,13 +9,13 @@ import io.holdfast.node.cli.support.CliFormat;
 import io.holdfast.node.cli.support.ClusterClient;
 import io.holdfast.node.cli.support.CommandOutput;
 import io.holdfast.node.cli.support.ExitCode;
+import io.holdfast.node.cli.support.Passphrase;
 import io.holdfast.node.cli.support.PassphraseReader;
 import io.holdfast.node.init.KeyringSlots;
 import io.holdfast.node.init.ReadGrantInputs;
 import io.holdfast.standard.DomainKeyResource;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
@@ -68,11 +68,8 @@ final class PassphraseCommand {
         }
 
         Keyring.Unlocked applyTo(KeyringEditor editor, String name) throws IOException {
-            char[] next = read();
-            try {
-                return editor.withPassphrase(name, next);
-            } finally {
-                Arrays.fill(next, '\0');
+            try (Passphrase next = new Passphrase(read())) {
+                return editor.withPassphrase(name, next.chars());
             }
         }
     }
@@ -92,9 +89,8 @@ final class PassphraseCommand {
 
         @Override
         public final int run(ClusterClient cluster, CommandOutput output) throws IOException {
-            char[] passphrase = PassphraseReader.read(passphraseFile, false);
-            try {
-                KeyringEditor editor = new KeyringEditor(cluster, passphrase);
+            try (Passphrase passphrase = Passphrase.read(passphraseFile)) {
+                KeyringEditor editor = new KeyringEditor(cluster, passphrase.chars());
                 Edit edit = edit(editor);
                 Saved<?> saved = editor.save(edit.next());
                 List<String> behind = editor.awaitNodes();
@@ -104,8 +100,6 @@ final class PassphraseCommand {
                         "Passphrase %s is %s.\n%sReplace your copies of mbr.json with a node's: a copy opens with the passphrases that it was made with.\n"
                                 .formatted(edit.name(), edit.verb(), outdatedNodesWarning(behind)));
                 return behind.isEmpty() ? ExitCode.DONE : ExitCode.INCOMPLETE;
-            } finally {
-                Arrays.fill(passphrase, '\0');
             }
         }
     }

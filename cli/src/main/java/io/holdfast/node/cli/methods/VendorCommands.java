@@ -16,6 +16,7 @@ import io.holdfast.node.cli.support.ClusterClient;
 import io.holdfast.node.cli.support.CommandOutput;
 import io.holdfast.node.cli.support.ConfirmationOptions;
 import io.holdfast.node.cli.support.ExitCode;
+import io.holdfast.node.cli.support.JsonOption;
 import io.holdfast.standard.Json;
 import io.holdfast.standard.JsonView;
 import io.holdfast.standard.Resource;
@@ -39,10 +40,8 @@ import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
-import picocli.CommandLine.Spec;
 
 /** The commands for vendor keys: two for administrators, and two for vendors that work without a cluster. */
 final class VendorCommands {
@@ -148,14 +147,10 @@ final class VendorCommands {
 
     /** Base class of the commands that work without a cluster. */
     abstract static class Local implements Callable<Integer> {
-        @Option(names = "--json", description = "Print one JSON value on stdout.")
-        private boolean json;
-
-        @Spec private CommandSpec spec = CommandSpec.create();
+        @Mixin private JsonOption json = new JsonOption();
 
         int printResult(Map<String, String> result, String text) {
-            new CommandOutput(spec.commandLine().getOut(), spec.commandLine().getErr(), json)
-                    .result(new TreeMap<>(result), text);
+            json.output().result(new TreeMap<>(result), text);
             return ExitCode.DONE;
         }
 

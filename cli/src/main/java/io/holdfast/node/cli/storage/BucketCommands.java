@@ -12,6 +12,7 @@ import io.holdfast.node.cli.support.CliException;
 import io.holdfast.node.cli.support.CliFormat;
 import io.holdfast.node.cli.support.CommandOutput;
 import io.holdfast.node.cli.support.ExitCode;
+import io.holdfast.node.cli.support.JsonOption;
 import io.holdfast.node.cli.support.TimeOptions;
 import io.holdfast.node.config.NodeConfig;
 import io.holdfast.node.config.NodeStoreBinding;
@@ -32,10 +33,9 @@ import java.util.concurrent.Callable;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
-import picocli.CommandLine.Spec;
 
 /** {@code holdfast storage attach} and {@code fetch}: they work on a store's folder and its bucket, and ask no node. */
 final class BucketCommands {
@@ -97,10 +97,7 @@ final class BucketCommands {
                 description = "Interval for verifying all data in the bucket. Default: 90.")
         private @Nullable Integer scrubDays;
 
-        @Option(names = "--json", description = "Print one JSON value on stdout.")
-        private boolean json;
-
-        @Spec private CommandSpec spec = CommandSpec.create();
+        @Mixin private JsonOption json = new JsonOption();
 
         /** @param previous the store's current settings, used for the options that are not given */
         BucketSettings settings(Optional<BucketSettings> previous) {
@@ -140,9 +137,7 @@ final class BucketCommands {
         @Override
         public Integer call() throws IOException, ConfigException, InterruptedException {
             try {
-                return run(
-                        new CommandOutput(
-                                spec.commandLine().getOut(), spec.commandLine().getErr(), json));
+                return run(json.output());
             } catch (StoreException.ReadOnly e) {
                 throw CliException.refused(String.valueOf(e.getMessage()), "Nothing was changed.");
             } catch (FileSystemException e) {

@@ -12,6 +12,7 @@ import io.holdfast.node.cli.support.CommandOutput;
 import io.holdfast.node.cli.support.ConfirmationOptions;
 import io.holdfast.node.cli.support.DurationConverter;
 import io.holdfast.node.cli.support.ExitCode;
+import io.holdfast.node.cli.support.JsonOption;
 import io.holdfast.node.config.NodeConfig;
 import io.holdfast.node.config.NodeStoreBinding;
 import java.io.IOException;
@@ -23,10 +24,8 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
-import picocli.CommandLine.Spec;
 
 /** Commands for storage services, including the loss of one whose site is still up. */
 @Command(
@@ -87,10 +86,7 @@ public final class StorageCommand {
                 description = "The node's node.yml.")
         private Path configFile = Path.of("");
 
-        @Option(names = "--json", description = "Print one JSON value on stdout.")
-        private boolean json;
-
-        @Spec private CommandSpec spec = CommandSpec.create();
+        @Mixin private JsonOption json = new JsonOption();
 
         @Override
         public Integer call() throws IOException, ConfigException {
@@ -99,7 +95,7 @@ public final class StorageCommand {
             binding.unbindLost(store);
             // If the id was wrong, this fails and reports the right one.
             binding.requirePresent();
-            new CommandOutput(spec.commandLine().getOut(), spec.commandLine().getErr(), json)
+            json.output()
                     .result(
                             Map.of("node", config.node(), "store", store),
                             "Node %s does not wait for store %s. Start it.\n"

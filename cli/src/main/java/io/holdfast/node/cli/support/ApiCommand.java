@@ -39,7 +39,6 @@ public abstract class ApiCommand implements Callable<Integer> {
     public abstract int run(ClusterClient cluster, CommandOutput output) throws Exception;
 
     public CommandOutput output() {
-        return new CommandOutput(
-                spec.commandLine().getOut(), spec.commandLine().getErr(), options.json());
+        return options.output();
     }
 }

@@ -5,6 +5,7 @@ import io.holdfast.node.api.Saved;
 import io.holdfast.node.client.ApiJson;
 import java.io.PrintWriter;
 import java.util.function.BooleanSupplier;
+import picocli.CommandLine.Model.CommandSpec;
 
 /** Prints a command's result, as JSON or as text. */
 public final class CommandOutput {
@@ -17,6 +18,10 @@ public final class CommandOutput {
         this.out = out;
         this.err = err;
         this.json = json;
+    }
+
+    public static CommandOutput of(CommandSpec spec, boolean json) {
+        return new CommandOutput(spec.commandLine().getOut(), spec.commandLine().getErr(), json);
     }
 
     /** Sets the check, evaluated after a write, for whether the cluster has only one site. */

@@ -7,7 +7,9 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
+import picocli.CommandLine.Spec;
 
 /** The options shared by all commands that call a cluster. */
 public final class CommonOptions {
@@ -22,8 +24,11 @@ public final class CommonOptions {
     @Option(names = "--json", description = "Print only one JSON value on stdout.")
     private boolean json;
 
-    public boolean json() {
-        return json;
+    @Spec(Spec.Target.MIXEE)
+    private CommandSpec command = CommandSpec.create();
+
+    public CommandOutput output() {
+        return CommandOutput.of(command, json);
     }
 
     /** Returns the context file from {@code --context}, else {@code $HOLDFAST_CONTEXT}, else the default folder. */

@@ -10,7 +10,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.time.InstantSource;
-import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
@@ -53,11 +52,8 @@ public final class MemberCaOptions {
                     "There is no issuing CA in " + folder + ".",
                     "Name the folder that init or operator add made with --cluster-dir.");
         }
-        char[] passphrase = PassphraseReader.read(passphraseFile, false);
-        try {
-            return open(folder, passphrase);
-        } finally {
-            Arrays.fill(passphrase, '\0');
+        try (Passphrase passphrase = Passphrase.read(passphraseFile)) {
+            return open(folder, passphrase.chars());
         }
     }
 
