@@ -14,10 +14,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
-import org.jspecify.annotations.Nullable;
 
 /** Simulates machines with network namespaces, a bridge and nftables. Requires root. */
-public final class NamespaceBackend implements ClusterBackend {
+public final class NamespaceBackend extends SupervisedBackend {
     private static final long RESTART_DELAY_MILLIS = 1000;
 
     private final VirtualNetwork network;
@@ -26,20 +25,6 @@ public final class NamespaceBackend implements ClusterBackend {
     private final Map<String, Host> hosts = new ConcurrentHashMap<>();
     private final List<Process> helperProcesses = new ArrayList<>();
     private boolean closed;
-
-    /** A machine and its supervision state. */
-    private static final class Host {
-        final Machine machine;
-        final List<ProgramExit> exits = new ArrayList<>();
-        boolean shouldRun;
-        final FaultInjectingDisk disk;
-        @Nullable ClockShift clock;
-
-        Host(Machine machine) {
-            this.machine = machine;
-            this.disk = new FaultInjectingDisk(machine.disk());
-        }
-    }
 
     private NamespaceBackend(VirtualNetwork network, Path workFolder, Runnable onShutdown)
             throws IOException {
@@ -76,7 +61,8 @@ public final class NamespaceBackend implements ClusterBackend {
         return new NamespaceBackend(VirtualNetwork.createInOwnNamespace(), workFolder, onShutdown);
     }
 
-    private Host host(String machine) {
+    @Override
+    protected Host host(String machine) {
         Host host = hosts.get(machine);
         if (host == null) {
             throw new IllegalArgumentException("no machine " + machine);
@@ -88,12 +74,6 @@ public final class NamespaceBackend implements ClusterBackend {
     public synchronized void add(Machine machine) throws IOException {
         network.attach(machine.name(), machine.addresses());
         hosts.put(machine.name(), new Host(machine));
-    }
-
-    @Override
-    public synchronized void limitDisk(String machine, long bytes)
-            throws IOException, FaultUnavailable {
-        host(machine).disk.limitSize(bytes);
     }
 
     @Override
@@ -197,37 +177,8 @@ public final class NamespaceBackend implements ClusterBackend {
     }
 
     @Override
-    public void fillDisk(String machine, long freeBytes) throws IOException {
-        host(machine).disk.limitedDisk().fill(freeBytes);
-    }
-
-    @Override
-    public void freeDisk(String machine) throws IOException {
-        host(machine).disk.limitedDisk().free();
-    }
-
-    @Override
-    public synchronized void wipeDisk(String machine) throws IOException {
-        host(machine).disk.wipe();
-    }
-
-    @Override
-    public synchronized void shiftClock(String machine, Duration offset) throws IOException {
-        ClockShift clock = host(machine).clock;
-        if (clock == null) {
-            throw new IllegalStateException(machine + " has no clock of its own");
-        }
-        clock.setOffset(offset);
-    }
-
-    @Override
     public boolean isAlive(String machine) {
         return processes.isAlive(machine);
-    }
-
-    @Override
-    public synchronized List<ProgramExit> exits(String machine) {
-        return List.copyOf(host(machine).exits);
     }
 
     @Override

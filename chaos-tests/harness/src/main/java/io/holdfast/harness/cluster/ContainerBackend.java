@@ -4,8 +4,7 @@ import com.github.dockerjava.api.DockerClient;
 import com.github.dockerjava.api.exception.ConflictException;
 import com.github.dockerjava.api.model.Capability;
 import com.github.dockerjava.api.model.Network.Ipam;
-import io.holdfast.chaos.cluster.ClusterBackend;
-import io.holdfast.chaos.cluster.FaultInjectingDisk;
+import io.holdfast.chaos.cluster.SupervisedBackend;
 import io.holdfast.chaos.fault.ClockShift;
 import io.holdfast.chaos.fault.ContainerNetwork;
 import io.holdfast.chaos.fault.FaultUnavailable;
@@ -37,7 +36,7 @@ import org.testcontainers.containers.startupcheck.StartupCheckStrategy;
  * point and user. Only the arguments and the Java agent of a {@link ProgramCommandLines} command are used, and only servers and
  * agents can run. Needs {@code ops/packaging/with-images}.
  */
-public final class ContainerBackend implements ClusterBackend {
+public final class ContainerBackend extends SupervisedBackend {
     private static final int NODE_UID = 6543;
 
     private final DockerClient docker = DockerClientFactory.lazyClient();
@@ -45,7 +44,7 @@ public final class ContainerBackend implements ClusterBackend {
     private final Path clientFiles;
     private final ContainerNetwork router;
     private final Map<String, Network> networks = new HashMap<>();
-    private final Map<String, Host> hosts = new HashMap<>();
+    private final Map<String, ContainerHost> hosts = new HashMap<>();
     private final List<Process> helperProcesses = new ArrayList<>();
 
     private static final class Shipped extends GenericContainer<Shipped> {
@@ -55,20 +54,14 @@ public final class ContainerBackend implements ClusterBackend {
         }
     }
 
-    private static final class Host {
-        final Machine machine;
+    private static final class ContainerHost extends Host {
         final Shipped networkHolder;
-        final FaultInjectingDisk disk;
-        final List<ProgramExit> exits = new ArrayList<>();
         @Nullable Shipped program;
-        @Nullable ClockShift clock;
         int startCount;
-        boolean shouldRun;
 
-        Host(Machine machine, Shipped networkHolder) {
-            this.machine = machine;
+        ContainerHost(Machine machine, Shipped networkHolder) {
+            super(machine);
             this.networkHolder = networkHolder;
-            this.disk = new FaultInjectingDisk(machine.disk());
         }
     }
 
@@ -89,7 +82,8 @@ public final class ContainerBackend implements ClusterBackend {
         Files.createDirectories(workFolder.resolve("logs"));
     }
 
-    private synchronized Host host(String machine) {
+    @Override
+    protected synchronized ContainerHost host(String machine) {
         return Objects.requireNonNull(hosts.get(machine), machine);
     }
 
@@ -108,7 +102,7 @@ public final class ContainerBackend implements ClusterBackend {
                         .withCreateContainerCmdModifier(
                                 c -> c.withEntrypoint("sleep").withIpv4Address(address));
         networkHolder.start();
-        hosts.put(machine.name(), new Host(machine, networkHolder));
+        hosts.put(machine.name(), new ContainerHost(machine, networkHolder));
         router.attach(
                 machine.name(),
                 Objects.requireNonNull(
@@ -133,7 +127,7 @@ public final class ContainerBackend implements ClusterBackend {
         if (isAlive(machine)) {
             throw new IllegalStateException(machine + " runs already");
         }
-        Host host = host(machine);
+        ContainerHost host = host(machine);
         removeContainer(host);
         host.program =
                 container(program)
@@ -209,7 +203,7 @@ public final class ContainerBackend implements ClusterBackend {
         return docker.waitContainerCmd(id).start().awaitStatusCode();
     }
 
-    private void supervise(Host host, List<String> program, String id, int start) {
+    private void supervise(ContainerHost host, List<String> program, String id, int start) {
         String machine = host.machine.name();
         try {
             int exit = awaitExit(id);
@@ -231,7 +225,7 @@ public final class ContainerBackend implements ClusterBackend {
     }
 
     /** Removes a program's container, after saving its log. */
-    private void removeContainer(Host host) {
+    private void removeContainer(ContainerHost host) {
         host.shouldRun = false;
         if (host.program != null) {
             logFile(host.machine.name());
@@ -281,26 +275,6 @@ public final class ContainerBackend implements ClusterBackend {
     }
 
     @Override
-    public void limitDisk(String machine, long bytes) throws IOException, FaultUnavailable {
-        host(machine).disk.limitSize(bytes);
-    }
-
-    @Override
-    public void fillDisk(String machine, long freeBytes) throws IOException {
-        host(machine).disk.limitedDisk().fill(freeBytes);
-    }
-
-    @Override
-    public void freeDisk(String machine) throws IOException {
-        host(machine).disk.limitedDisk().free();
-    }
-
-    @Override
-    public void wipeDisk(String machine) throws IOException {
-        host(machine).disk.wipe();
-    }
-
-    @Override
     public synchronized void enableClockShift(String machine) throws IOException, FaultUnavailable {
         Path folder = Files.createDirectories(clockFolder(machine));
         host(machine).clock = ClockShift.create(folder.resolve("offset"));
@@ -312,23 +286,9 @@ public final class ContainerBackend implements ClusterBackend {
     }
 
     @Override
-    public synchronized void shiftClock(String machine, Duration offset) throws IOException {
-        ClockShift clock = host(machine).clock;
-        if (clock == null) {
-            throw new IllegalStateException(machine + " has no clock of its own");
-        }
-        clock.setOffset(offset);
-    }
-
-    @Override
     public synchronized boolean isAlive(String machine) {
         Shipped program = host(machine).program;
         return program != null && program.isRunning();
-    }
-
-    @Override
-    public synchronized List<ProgramExit> exits(String machine) {
-        return List.copyOf(host(machine).exits);
     }
 
     @Override
@@ -357,7 +317,7 @@ public final class ContainerBackend implements ClusterBackend {
     /** {@inheritDoc} The file is a snapshot of the container's log. */
     @Override
     public synchronized Optional<Path> logFile(String machine) {
-        Host host = host(machine);
+        ContainerHost host = host(machine);
         Path file = workFolder.resolve("logs/" + machine + "-" + host.startCount + ".log");
         try {
             return host.program == null
@@ -373,7 +333,7 @@ public final class ContainerBackend implements ClusterBackend {
         helperProcesses.forEach(Process::destroyForcibly);
         hosts.values().forEach(this::removeContainer);
         router.close();
-        for (Host host : hosts.values()) {
+        for (ContainerHost host : hosts.values()) {
             host.networkHolder.stop();
             host.disk.close();
         }
