@@ -1,4 +1,4 @@
-@param io.holdfast.node.console.dr.AnswerOrError<?> asked
+@param io.holdfast.node.console.AnswerOrError<?> asked
 @if(asked.error() != null)
   <div class="notice ${asked.error().isForbidden() ? "" : "warn"}">@template.kit.i("unknown")<div><b>${asked.error().isForbidden() ? "Not shown" : "Not known at the moment"}.</b> ${asked.error().getMessage()}</div></div>
 @endif

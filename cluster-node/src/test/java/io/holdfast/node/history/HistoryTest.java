@@ -24,7 +24,7 @@ import io.holdfast.node.api.Recoverability;
 import io.holdfast.node.api.Sizes;
 import io.holdfast.node.api.StatusView;
 import io.holdfast.node.client.ApiJson;
-import io.holdfast.node.console.dr.AnswerOrError;
+import io.holdfast.node.console.AnswerOrError;
 import io.holdfast.node.console.dr.StoragePage;
 import io.holdfast.node.init.SealingKey;
 import io.holdfast.node.jobs.JobPlanner;

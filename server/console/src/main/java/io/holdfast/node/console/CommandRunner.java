@@ -100,7 +100,7 @@ public final class CommandRunner {
             boolean json) {
         requirePermission(request, invocation.spec());
         invocation.validate();
-        Origin origin = Origin.of(request.httpRequest().getRemoteAddress());
+        Origin origin = request.origin();
         Path context = request.user().contextFile();
         CommandRun run =
                 start(

@@ -1,6 +1,8 @@
 package io.holdfast.node.console;
 
 import io.holdfast.node.api.ApiException;
+import io.holdfast.node.api.HistoryApi;
+import io.holdfast.node.api.HistoryView;
 import io.holdfast.node.api.NodeApi;
 import io.holdfast.node.api.Origin;
 import io.holdfast.node.api.StatusView;
@@ -85,7 +87,12 @@ public final class ConsoleRequest extends WebExchange {
 
     /** Returns this node's API, acting as the user. May be used by other threads, and after the response is sent. */
     public NodeApi api() {
-        return context.apiFor(user(), Origin.of(httpRequest().getRemoteAddress()));
+        return context.apiFor(user(), origin());
+    }
+
+    /** The browser's address. */
+    public Origin origin() {
+        return Origin.of(httpRequest().getRemoteAddress());
     }
 
     /** The status of both sites; available immediately, and constant within a request. */
@@ -99,7 +106,7 @@ public final class ConsoleRequest extends WebExchange {
     /** Returns the cluster's status as this node sees it; constant within a request. */
     public StatusView status() {
         if (status == null) {
-            status = cached("status", STATUS_TTL, NodeApi::status).value();
+            status = cached("status", STATUS_TTL, NodeApi::status);
         }
         return status;
     }
@@ -110,7 +117,22 @@ public final class ConsoleRequest extends WebExchange {
      *
      * @param queryKey identifies the query and its parameters
      */
-    public <T> CachedAnswer<T> cached(
+    public <T> T cached(String queryKey, Duration maxAge, Function<NodeApi, T> query) {
+        return cachedAnswer(queryKey, maxAge, query).value();
+    }
+
+    /** Like {@link #cached}, for a part of a page that may fail alone. */
+    public <T> AnswerOrError<T> tryCached(
+            String queryKey, Duration maxAge, Function<NodeApi, T> query) {
+        return AnswerOrError.of(() -> cached(queryKey, maxAge, query));
+    }
+
+    /** Returns the history of the last month, which several pages share. */
+    public HistoryView monthHistory() {
+        return cachedUntilChange("history", api -> api.history(HistoryApi.Period.MONTH));
+    }
+
+    private <T> CachedAnswer<T> cachedAnswer(
             String queryKey, Duration maxAge, Function<NodeApi, T> query) {
         NodeApi api = api();
         Instant freshSince = now().minus(maxAge);
@@ -130,7 +152,7 @@ public final class ConsoleRequest extends WebExchange {
      * Returns a slow query's result, cached until the cluster state, the open problems or a catalog change. A page that uses an
      * outdated one shows its age.
      */
-    public <T> CachedAnswer<T> cachedUntilChange(String queryKey, Function<NodeApi, T> query) {
+    public <T> T cachedUntilChange(String queryKey, Function<NodeApi, T> query) {
         StatusView now = status();
         Object inputs =
                 List.of(
@@ -142,7 +164,8 @@ public final class ConsoleRequest extends WebExchange {
         AnswerCache.Freshness wanted =
                 context.answerCache()
                         .requiredFreshness(userCacheKey(), queryKey, inputs, !isRefresh());
-        return trackStaleness(cached(queryKey, wanted.maxAge(), query), wanted.changedAt());
+        return trackStaleness(cachedAnswer(queryKey, wanted.maxAge(), query), wanted.changedAt())
+                .value();
     }
 
     private <T> CachedAnswer<T> trackStaleness(CachedAnswer<T> answer, Instant freshSince) {

@@ -35,28 +35,23 @@ public record AccessPage(
 
     static AccessPage of(ConsoleRequest request) {
         List<AccountView> accounts =
-                request.cached("accounts", Duration.ofSeconds(1), api -> api.accounts(null))
-                        .value()
-                        .all();
+                request.cached("accounts", Duration.ofSeconds(1), api -> api.accounts(null)).all();
 
         return new AccessPage(
                 accounts,
                 request.cached(
-                                "operators",
-                                Duration.ofSeconds(30),
-                                api ->
-                                        api.certificates().stream()
-                                                .filter(c -> c.identity().startsWith("operator/"))
-                                                .toList())
-                        .value(),
-                request.cached("roles", Duration.ofSeconds(30), AccessPage::fetchOperatorRoles)
-                        .value(),
+                        "operators",
+                        Duration.ofSeconds(30),
+                        api ->
+                                api.certificates().stream()
+                                        .filter(c -> c.identity().startsWith("operator/"))
+                                        .toList()),
+                request.cached("roles", Duration.ofSeconds(30), AccessPage::fetchOperatorRoles),
                 request
                         .cached(
                                 "sign-on",
                                 Duration.ofSeconds(1),
                                 api -> api.resources(Resource.Type.SIGN_ON.word()))
-                        .value()
                         .stream()
                         .filter(r -> r.name().equals(SsoConfig.resourceName(false)))
                         .findFirst()

@@ -111,7 +111,7 @@ public final class ConsoleAuthenticator implements SessionResolver {
             ConsoleRequest request,
             Attempt attempt,
             Function<String, MutableHttpResponse<?>> renderError) {
-        return Origin.of(request.httpRequest().getRemoteAddress())
+        return request.origin()
                 .during(() -> {
                     try {
                         return attempt.run();

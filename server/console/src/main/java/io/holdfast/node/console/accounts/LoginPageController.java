@@ -1,6 +1,5 @@
 package io.holdfast.node.console.accounts;
 
-import io.holdfast.node.api.Origin;
 import io.holdfast.node.console.ConsoleRequest;
 import io.holdfast.node.init.SsoConfig;
 import io.holdfast.node.signin.OidcSignInService;
@@ -176,7 +175,7 @@ public class LoginPageController {
 
     @Post("/logout")
     HttpResponse<?> signOut(ConsoleRequest request) {
-        return Origin.of(request.httpRequest().getRemoteAddress())
+        return request.origin()
                 .during(() -> {
                     auth.signInService.signOut(ConsoleAuthenticator.session(request));
                     return request.redirectWithToast("/login", "You are signed out")

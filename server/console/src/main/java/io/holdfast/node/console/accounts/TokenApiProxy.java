@@ -2,7 +2,6 @@ package io.holdfast.node.console.accounts;
 
 import io.holdfast.node.api.AccountView;
 import io.holdfast.node.api.ApiException;
-import io.holdfast.node.api.Origin;
 import io.holdfast.node.client.ApiJson;
 import io.holdfast.node.client.RestClient;
 import io.holdfast.node.console.ConsoleRequest;
@@ -71,7 +70,7 @@ class TokenApiProxy {
                     ConsoleAuthenticator.session(request)
                             .restClient(request.nodeInfo().restEndpoint());
             var answer =
-                    Origin.of(request.httpRequest().getRemoteAddress())
+                    request.origin()
                             .during(() ->
                                     node.relay(
                                             request.httpRequest().getMethodName(),

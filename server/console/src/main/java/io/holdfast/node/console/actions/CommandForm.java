@@ -136,13 +136,12 @@ public record CommandForm(
     /** Returns the resources of a type that the user may see, sorted by name. */
     public static List<ResourceView> resources(ConsoleRequest request, String type) {
         return request.cached(
-                        "sorted resources " + type,
-                        Duration.ofSeconds(1),
-                        api ->
-                                api.resources(type).stream()
-                                        .sorted(Comparator.comparing(ResourceView::name))
-                                        .toList())
-                .value();
+                "sorted resources " + type,
+                Duration.ofSeconds(1),
+                api ->
+                        api.resources(type).stream()
+                                .sorted(Comparator.comparing(ResourceView::name))
+                                .toList());
     }
 
     /** Returns a resource's values by form field key. */

@@ -51,10 +51,9 @@ class AdminPageController {
                 filters.isEmpty()
                         ? request.api().audit(filter)
                         : request.cached(
-                                        filters.toString(),
-                                        request.isRefresh() ? SLOW_QUERY_TTL : CACHE_TTL,
-                                        api -> api.audit(filter))
-                                .value();
+                                filters.toString(),
+                                request.isRefresh() ? SLOW_QUERY_TTL : CACHE_TTL,
+                                api -> api.audit(filter));
         return request.render("admin/audit", new AuditLogPage(filters, found));
     }
 
@@ -96,8 +95,7 @@ class AdminPageController {
         return request.render(
                 "admin/keys",
                 KeysPage.of(
-                        request.cached("certificates", SLOW_QUERY_TTL, NodeApi::certificates)
-                                .value(),
+                        request.cached("certificates", SLOW_QUERY_TTL, NodeApi::certificates),
                         type -> resources(request, type)));
     }
 
@@ -164,9 +162,8 @@ class AdminPageController {
 
     private static List<ResourceView> resources(ConsoleRequest request, Resource.Type type) {
         return request.cached(
-                        "care " + type,
-                        type == Resource.Type.CLIENT ? SLOW_QUERY_TTL : CACHE_TTL,
-                        api -> api.resources(type.word()))
-                .value();
+                "care " + type,
+                type == Resource.Type.CLIENT ? SLOW_QUERY_TTL : CACHE_TTL,
+                api -> api.resources(type.word()));
     }
 }

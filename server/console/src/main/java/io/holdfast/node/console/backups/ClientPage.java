@@ -16,6 +16,7 @@ import io.holdfast.node.api.Protection;
 import io.holdfast.node.api.Requests;
 import io.holdfast.node.api.Sizes;
 import io.holdfast.node.api.StatusView;
+import io.holdfast.node.console.AnswerOrError;
 import io.holdfast.node.console.ConsoleRequest;
 import io.holdfast.standard.Letters;
 import io.holdfast.standard.Resource;
@@ -43,16 +44,15 @@ public record ClientPage(
         HistoryView history,
         Resource resource,
         ClientView plan,
-        OptionalPageSection<CatalogApi.PieceList> backups,
-        OptionalPageSection<List<HoldView>> holds,
+        AnswerOrError<CatalogApi.PieceList> backups,
+        AnswerOrError<List<HoldView>> holds,
         List<JobSearchApi.Row> jobs) {
     private static final int FIRST_PAGE_BACKUPS = 8;
     private static final int MAX_JOBS = 5;
 
     static ClientPage of(ConsoleRequest request, String name) {
         ListFilters filters = ListFilters.of(request, PageLinks.clientPage(name), "days", "until");
-        return request.cachedUntilChange(filters.toString(), api -> fetch(api, name, filters))
-                .value();
+        return request.cachedUntilChange(filters.toString(), api -> fetch(api, name, filters));
     }
 
     private static ClientPage fetch(NodeApi api, String name, ListFilters filters) {
@@ -80,8 +80,8 @@ public record ClientPage(
                         .filter(c -> c.id().equals(id))
                         .findFirst()
                         .orElseThrow(notFound),
-                OptionalPageSection.of(() -> api.listPieces(older)),
-                OptionalPageSection.of(api::holds),
+                AnswerOrError.of(() -> api.listPieces(older)),
+                AnswerOrError.of(api::holds),
                 api
                         .searchJobs(new JobSearchApi.Search(null, name, null, null, 0, null, 0))
                         .rows()

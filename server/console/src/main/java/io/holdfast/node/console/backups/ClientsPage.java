@@ -1,6 +1,5 @@
 package io.holdfast.node.console.backups;
 
-import io.holdfast.node.api.HistoryApi;
 import io.holdfast.node.api.HistoryView;
 import io.holdfast.node.api.HistoryView.Client;
 import io.holdfast.node.api.JobSearchApi;
@@ -33,8 +32,7 @@ public record ClientsPage(
     static ClientsPage of(ConsoleRequest request) {
         return new ClientsPage(
                 ListFilters.of(request, "/clients", "q", "show", "skip"),
-                request.cachedUntilChange("history", api -> api.history(HistoryApi.Period.MONTH))
-                        .value(),
+                request.monthHistory(),
                 clientsByName(request.api()),
                 request.clientCache(),
                 !request.status().replication().equals("NONE"),

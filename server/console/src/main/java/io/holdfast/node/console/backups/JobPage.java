@@ -4,6 +4,7 @@ import io.holdfast.node.api.JobSearchApi;
 import io.holdfast.node.api.JobSearchApi.Row;
 import io.holdfast.node.api.JobSearchApi.Sample;
 import io.holdfast.node.api.JobView;
+import io.holdfast.node.console.AnswerOrError;
 import io.holdfast.node.console.ConsoleRequest;
 import io.holdfast.standard.JobKind;
 import io.holdfast.standard.Permission;
@@ -28,7 +29,7 @@ import java.util.stream.IntStream;
  */
 public record JobPage(
         JobSearchApi.Course course,
-        OptionalPageSection<JobView> detail,
+        AnswerOrError<JobView> detail,
         boolean hasTwoSites,
         Predicate<Permission> hasPermission) {
     private static final int MAX_LOG_LINES = 80;
@@ -73,16 +74,13 @@ public record JobPage(
 
     static JobPage of(ConsoleRequest request, UUID id) {
         Duration live = Duration.ofMillis(500);
-        JobSearchApi.Course course =
-                request.cached("course " + id, live, api -> api.jobCourse(id)).value();
+        JobSearchApi.Course course = request.cached("course " + id, live, api -> api.jobCourse(id));
         Row job = course.job();
-        OptionalPageSection<JobView> detail =
-                OptionalPageSection.of(() ->
-                        request.cached(
-                                        "job " + id + job.outcome(),
-                                        JobLabels.isRunning(job) ? live : Duration.ofMinutes(1),
-                                        api -> api.job(id))
-                                .value());
+        AnswerOrError<JobView> detail =
+                request.tryCached(
+                        "job " + id + job.outcome(),
+                        JobLabels.isRunning(job) ? live : Duration.ofMinutes(1),
+                        api -> api.job(id));
         return new JobPage(
                 course,
                 detail,

@@ -32,10 +32,7 @@ public record JobsPage(ListFilters filters, JobSearchApi.Found results) {
         return new JobsPage(
                 filters,
                 request.cached(
-                                filters.toString(),
-                                Duration.ofMillis(500),
-                                api -> api.searchJobs(search))
-                        .value());
+                        filters.toString(), Duration.ofMillis(500), api -> api.searchJobs(search)));
     }
 
     private static long selectedHourMicros(ListFilters filters) {

@@ -10,6 +10,7 @@ import io.holdfast.node.api.RehearsalView;
 import io.holdfast.node.api.Requests;
 import io.holdfast.node.api.StatusView;
 import io.holdfast.node.api.SwitchoverView;
+import io.holdfast.node.console.AnswerOrError;
 import io.holdfast.node.console.ConsoleRequest;
 import io.holdfast.standard.Permission;
 import io.holdfast.standard.Resource;
@@ -48,12 +49,8 @@ class DrPageController {
                 loss ? AnswerOrError.of(request.api()::lossLedger) : AnswerOrError.empty();
         AnswerOrError<ReconcileView> report =
                 loss && sites.areBothReachable()
-                        ? AnswerOrError.of(() ->
-                                request.cached(
-                                                "reconcile " + sites.phase(),
-                                                CACHE_TTL,
-                                                NodeApi::reconcileReport)
-                                        .value())
+                        ? request.tryCached(
+                                "reconcile " + sites.phase(), CACHE_TTL, NodeApi::reconcileReport)
                         : AnswerOrError.empty();
         Optional<BackgroundTask.Run<RehearsalView>> rehearsing =
                 rehearsal.visibleRun(request.field("rehearsal")).filter(_ -> seesAll);
@@ -85,12 +82,8 @@ class DrPageController {
     }
 
     static AnswerOrError<OutlookView> fetchOutlook(ConsoleRequest request) {
-        return AnswerOrError.of(() ->
-                request.cached(
-                                "outlook " + request.sites().view().epoch(),
-                                CACHE_TTL,
-                                NodeApi::outlook)
-                        .value());
+        return request.tryCached(
+                "outlook " + request.sites().view().epoch(), CACHE_TTL, NodeApi::outlook);
     }
 
     static List<ChecklistItem> readinessChecks(

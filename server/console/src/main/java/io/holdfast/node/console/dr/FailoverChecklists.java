@@ -9,6 +9,7 @@ import io.holdfast.node.api.OutlookView;
 import io.holdfast.node.api.StandingView;
 import io.holdfast.node.api.StatusView;
 import io.holdfast.node.api.StepView;
+import io.holdfast.node.console.AnswerOrError;
 import io.holdfast.web.model.SiteStatusSummary;
 import io.holdfast.web.page.PageFormat;
 import java.util.ArrayList;

@@ -3,9 +3,9 @@ package io.holdfast.node.console.dr;
 import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.GcPlanView;
 import io.holdfast.node.api.GcView;
-import io.holdfast.node.api.HistoryApi;
 import io.holdfast.node.api.NodeApi;
 import io.holdfast.node.api.ResourceView;
+import io.holdfast.node.console.AnswerOrError;
 import io.holdfast.node.console.ConsoleRequest;
 import io.holdfast.standard.Permission;
 import io.holdfast.standard.Resource;
@@ -16,7 +16,6 @@ import io.micronaut.http.annotation.Get;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
-import java.util.function.Function;
 
 /** Serves the pages for nodes, stores and catalogs. */
 @PageController
@@ -49,16 +48,15 @@ class InfrastructurePageController {
         DrFormSupport.requirePermission(request, Permission.VIEW);
         AnswerOrError<GcView> gc =
                 request.sites().hasLeader()
-                        ? cachedQuery(request, "gc", SLOW_QUERY_TTL, NodeApi::gc)
+                        ? request.tryCached("storage gc", SLOW_QUERY_TTL, NodeApi::gc)
                         : new AnswerOrError<>(
                                 null,
                                 ApiException.unavailable(
                                         "Only the leader of the active site knows it, and none answers.",
                                         ""));
         AnswerOrError<List<ResourceView>> devices =
-                cachedQuery(
-                        request,
-                        "devices",
+                request.tryCached(
+                        "storage devices",
                         CACHE_TTL,
                         api -> api.resources(Resource.Type.DEVICE.word()));
         return request.render(
@@ -68,14 +66,11 @@ class InfrastructurePageController {
                         request.status().needs(),
                         devices,
                         gc,
-                        cachedQuery(request, "endings", CACHE_TTL, NodeApi::endings),
-                        cachedQuery(request, "holds", CACHE_TTL, NodeApi::holds),
-                        cachedQuery(request, "forecasts", SLOW_QUERY_TTL, NodeApi::storeForecasts),
-                        AnswerOrError.of(() ->
-                                request.cachedUntilChange(
-                                                "history",
-                                                api -> api.history(HistoryApi.Period.MONTH))
-                                        .value())));
+                        request.tryCached("storage endings", CACHE_TTL, NodeApi::endings),
+                        request.tryCached("storage holds", CACHE_TTL, NodeApi::holds),
+                        request.tryCached(
+                                "storage forecasts", SLOW_QUERY_TTL, NodeApi::storeForecasts),
+                        AnswerOrError.of(request::monthHistory)));
     }
 
     /** The plan makes each store walk all its backups, so it is computed only on demand, and one at a time. */
@@ -110,10 +105,5 @@ class InfrastructurePageController {
                 s.groups(),
                 List.of(),
                 s.bucket());
-    }
-
-    private static <T> AnswerOrError<T> cachedQuery(
-            ConsoleRequest request, String queryKey, Duration maxAge, Function<NodeApi, T> call) {
-        return AnswerOrError.of(() -> request.cached("storage " + queryKey, maxAge, call).value());
     }
 }

@@ -9,6 +9,7 @@ import io.holdfast.node.api.Sizes;
 import io.holdfast.node.api.StatusView.Need;
 import io.holdfast.node.api.StatusView.Store;
 import io.holdfast.node.api.StoreForecast;
+import io.holdfast.node.console.AnswerOrError;
 import io.holdfast.web.page.PageFormat;
 import java.util.ArrayList;
 import java.util.Comparator;

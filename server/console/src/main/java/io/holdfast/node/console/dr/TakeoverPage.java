@@ -4,6 +4,7 @@ import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.FailoverView;
 import io.holdfast.node.api.PreflightView;
 import io.holdfast.node.api.StandingView;
+import io.holdfast.node.console.AnswerOrError;
 import io.holdfast.web.model.SiteStatusSummary;
 import java.util.List;
 import java.util.Optional;

@@ -4,6 +4,7 @@ import io.holdfast.node.api.FailoverView;
 import io.holdfast.node.api.NodeApi;
 import io.holdfast.node.api.PreflightView;
 import io.holdfast.node.api.Requests;
+import io.holdfast.node.console.AnswerOrError;
 import io.holdfast.node.console.ConsoleRequest;
 import io.holdfast.standard.Permission;
 import io.holdfast.web.model.SiteStatusSummary;
@@ -46,9 +47,7 @@ class TakeoverPageController {
                         + sites.view().hasRecord();
         AnswerOrError<PreflightView> preflight =
                 open
-                        ? AnswerOrError.of(() ->
-                                request.cached(queryKey, PREFLIGHT_TTL, NodeApi::failoverPreflight)
-                                        .value())
+                        ? request.tryCached(queryKey, PREFLIGHT_TTL, NodeApi::failoverPreflight)
                         : AnswerOrError.empty();
         return request.render(
                 "dr/takeover",

@@ -1,15 +1,14 @@
 package io.holdfast.node.console.overview;
 
 import io.holdfast.node.api.ApiException;
-import io.holdfast.node.api.HistoryApi;
 import io.holdfast.node.api.JobView;
 import io.holdfast.node.api.NodeApi;
 import io.holdfast.node.api.OutlookView;
 import io.holdfast.node.api.Requests;
 import io.holdfast.node.api.ResourceView;
 import io.holdfast.node.api.StatusView;
+import io.holdfast.node.api.StoreForecast;
 import io.holdfast.node.client.RehearsalReports;
-import io.holdfast.node.console.CachedAnswer;
 import io.holdfast.node.console.ConsoleRequest;
 import io.holdfast.standard.Permission;
 import io.holdfast.standard.Resource;
@@ -42,31 +41,11 @@ class OverviewPageController {
                 "overview/overview",
                 new OverviewPage(
                         status,
-                        tryQuery(
-                                errors,
-                                () ->
-                                        request.cachedUntilChange(
-                                                "history",
-                                                api -> api.history(HistoryApi.Period.MONTH))),
+                        tryQuery(errors, request::monthHistory),
                         status.openJobs() == 0
                                 ? List.of()
-                                : tryQuery(
-                                                errors,
-                                                () ->
-                                                        request.cached(
-                                                                "overview running",
-                                                                Duration.ofSeconds(1),
-                                                                OverviewPageController
-                                                                        ::runningJobs))
-                                        .orElse(List.of()),
-                        tryQuery(
-                                        errors,
-                                        () ->
-                                                request.cached(
-                                                        "overview stores",
-                                                        Duration.ofSeconds(30),
-                                                        NodeApi::storeForecasts))
-                                .orElse(List.of()),
+                                : tryQuery(errors, () -> runningJobs(request)).orElse(List.of()),
+                        tryQuery(errors, () -> forecasts(request)).orElse(List.of()),
                         seesAll
                                 ? tryQuery(
                                         errors,
@@ -79,8 +58,13 @@ class OverviewPageController {
                         List.copyOf(errors)));
     }
 
-    private static List<JobView> runningJobs(NodeApi api) {
-        return api.jobs(new Requests.JobFilter(null, JobView.State.OPEN, MAX_RUNNING_JOBS));
+    private static List<JobView> runningJobs(ConsoleRequest request) {
+        var open = new Requests.JobFilter(null, JobView.State.OPEN, MAX_RUNNING_JOBS);
+        return request.cached("overview running", Duration.ofSeconds(1), api -> api.jobs(open));
+    }
+
+    private static List<StoreForecast> forecasts(ConsoleRequest request) {
+        return request.cached("overview stores", Duration.ofSeconds(30), NodeApi::storeForecasts);
     }
 
     /** Reads the reports directly: {@code NodeApi.outlook} would resolve every address of every client. */
@@ -90,9 +74,9 @@ class OverviewPageController {
                         .map(ResourceView::toResource));
     }
 
-    private static <T> Optional<T> tryQuery(Set<String> errors, Supplier<CachedAnswer<T>> query) {
+    private static <T> Optional<T> tryQuery(Set<String> errors, Supplier<T> query) {
         try {
-            return Optional.of(query.get().value());
+            return Optional.of(query.get());
         } catch (ApiException e) {
             if (!e.isForbidden()) {
                 errors.add(e.getMessage());

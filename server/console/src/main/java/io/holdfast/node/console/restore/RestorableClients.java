@@ -37,17 +37,14 @@ public record RestorableClients(List<ResourceView> all, boolean atDr, Set<UUID> 
         }
         List<ResourceView> all =
                 request.cached(
-                                "clients to restore",
-                                Duration.ofSeconds(5),
-                                api ->
-                                        api.resources(Resource.Type.CLIENT.word()).stream()
-                                                .filter(client ->
-                                                        rights.may(
-                                                                Permission.RESTORE,
-                                                                client.toResource()))
-                                                .sorted(Comparator.comparing(ResourceView::name))
-                                                .toList())
-                        .value();
+                        "clients to restore",
+                        Duration.ofSeconds(5),
+                        api ->
+                                api.resources(Resource.Type.CLIENT.word()).stream()
+                                        .filter(client ->
+                                                rights.may(Permission.RESTORE, client.toResource()))
+                                        .sorted(Comparator.comparing(ResourceView::name))
+                                        .toList());
         StatusView status = request.status();
         return new RestorableClients(
                 all,

@@ -204,8 +204,7 @@ class RestorePageController {
                     "See it under Jobs.");
         }
         PieceView piece =
-                request.cached("backup " + read, Duration.ofHours(1), api -> api.piece(read))
-                        .value();
+                request.cached("backup " + read, Duration.ofHours(1), api -> api.piece(read));
         boolean needsPassphrase =
                 !piece.client().equals(job.client())
                         && !grants.contains(request, piece, job.clientName());

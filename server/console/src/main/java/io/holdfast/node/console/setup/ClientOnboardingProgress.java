@@ -140,7 +140,6 @@ public record ClientOnboardingProgress(
                                     "first jobs " + name,
                                     Duration.ofSeconds(1),
                                     api -> api.jobs(new Requests.JobFilter(name, null, 20)))
-                            .value()
                             .stream()
                             .filter(job ->
                                     job.jobKind().writesBackup()

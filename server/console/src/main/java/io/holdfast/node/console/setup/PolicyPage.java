@@ -104,7 +104,7 @@ public record PolicyPage(
 
     private static List<ClientView> clientStatuses(ConsoleRequest request) {
         try {
-            return request.cached("clients", Duration.ofSeconds(5), NodeApi::clients).value();
+            return request.cached("clients", Duration.ofSeconds(5), NodeApi::clients);
         } catch (ApiException _) {
             return List.of(); // each target is then shown as not known
         }

@@ -59,7 +59,7 @@ public record SetupChecklist(List<Step> steps) {
         List<ResourceView> clients = CommandForm.resources(request, "client");
         List<ResourceView> rehearsals = CommandForm.resources(request, "rehearsal");
         List<ClientView> backups =
-                request.cached("clients", Duration.ofSeconds(5), NodeApi::clients).value();
+                request.cached("clients", Duration.ofSeconds(5), NodeApi::clients);
         return of(
                 new Facts(
                         clients.stream().map(ResourceView::name).toList(),

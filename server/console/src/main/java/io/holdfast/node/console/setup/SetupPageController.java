@@ -78,9 +78,8 @@ class SetupPageController {
         return request.render(
                 "setup/replication",
                 request.cached(
-                                "replication table",
-                                Duration.ofSeconds(5),
-                                api -> ReplicationTable.of(api::resources, request.clientCache()))
-                        .value());
+                        "replication table",
+                        Duration.ofSeconds(5),
+                        api -> ReplicationTable.of(api::resources, request.clientCache())));
     }
 }

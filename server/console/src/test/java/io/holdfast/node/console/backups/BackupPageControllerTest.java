@@ -7,6 +7,7 @@ import io.holdfast.node.api.JobSearchApi.Row;
 import io.holdfast.node.api.JobSearchApi.Sample;
 import io.holdfast.node.api.JobView;
 import io.holdfast.node.api.Moment;
+import io.holdfast.node.console.AnswerOrError;
 import io.holdfast.standard.Permission;
 import io.holdfast.web.model.DailyStatusChart;
 import io.holdfast.web.model.JobLabels;
@@ -33,7 +34,7 @@ class BackupPageControllerTest {
     private static JobPage page(Row job, Sample... samples) {
         return new JobPage(
                 new JobSearchApi.Course(job, 0, List.of(samples)),
-                new OptionalPageSection<>(null, null),
+                new AnswerOrError<>(null, null),
                 true,
                 Permission.RESTORE::equals);
     }

@@ -10,6 +10,7 @@ import io.holdfast.node.api.OutlookView;
 import io.holdfast.node.api.PreflightView;
 import io.holdfast.node.api.StandingView;
 import io.holdfast.node.api.StatusView;
+import io.holdfast.node.console.AnswerOrError;
 import io.holdfast.node.console.SiteStatusBanner;
 import io.holdfast.web.model.SiteStatusSummary;
 import java.time.Instant;

@@ -1,4 +1,4 @@
-package io.holdfast.node.console.dr;
+package io.holdfast.node.console;
 
 import io.holdfast.node.api.ApiException;
 import java.util.Optional;
@@ -7,7 +7,7 @@ import org.jspecify.annotations.Nullable;
 
 /** A result or an error, so that one part of a page can fail alone. Holds neither if nothing was requested. */
 public record AnswerOrError<T>(@Nullable T value, @Nullable ApiException error) {
-    static <T> AnswerOrError<T> of(Supplier<T> query) {
+    public static <T> AnswerOrError<T> of(Supplier<T> query) {
         try {
             return new AnswerOrError<>(query.get(), null);
         } catch (ApiException e) {
@@ -15,11 +15,11 @@ public record AnswerOrError<T>(@Nullable T value, @Nullable ApiException error) 
         }
     }
 
-    static <T> AnswerOrError<T> empty() {
+    public static <T> AnswerOrError<T> empty() {
         return new AnswerOrError<>(null, null);
     }
 
-    Optional<T> toOptional() {
+    public Optional<T> toOptional() {
         return Optional.ofNullable(value);
     }
 }
