@@ -1,14 +1,5 @@
 package io.holdfast.node.cli;
 
-import com.fasterxml.jackson.core.JacksonException;
-import com.google.common.base.Throwables;
-import io.holdfast.common.ErrorText;
-import io.holdfast.common.InputFiles;
-import io.holdfast.common.TerminalEscaper;
-import io.holdfast.common.UnreadableFileExplainer;
-import io.holdfast.common.config.ConfigException;
-import io.holdfast.node.api.ApiException;
-import io.holdfast.node.api.ErrorView;
 import io.holdfast.node.api.HealthView;
 import io.holdfast.node.cli.access.ApprovalCommand;
 import io.holdfast.node.cli.access.AuditCommand;
@@ -72,25 +63,19 @@ import io.holdfast.node.cli.retention.UndeleteCommand;
 import io.holdfast.node.cli.spi.CommandProvider;
 import io.holdfast.node.cli.storage.StorageCommand;
 import io.holdfast.node.cli.storage.VerifyCommand;
-import io.holdfast.node.cli.support.CliException;
 import io.holdfast.node.cli.support.ExitCode;
 import io.holdfast.node.cli.support.ShortId;
 import io.holdfast.node.cli.support.Terminal;
 import io.holdfast.node.cli.support.Verbose;
 import io.holdfast.node.client.ApiJson;
-import io.holdfast.standard.FormatException;
 import io.holdfast.standard.Release;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.AccessDeniedException;
-import java.nio.file.NoSuchFileException;
-import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.security.KeyPairGenerator;
 import java.security.spec.ECGenParameterSpec;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
@@ -298,10 +283,9 @@ public final class HoldfastCommand implements Runnable, Terminal.Owner {
     public static int run(CommandLine line, PrintWriter out, PrintWriter err, String... args) {
         line.registerConverter(UUID.class, HoldfastCommand::parseUuid);
         line.setOut(out).setErr(err).setCaseInsensitiveEnumValuesAllowed(true);
-        boolean json = Arrays.asList(args).contains("--json");
-        line.setParameterExceptionHandler((e, arguments) ->
-                handleUsageError(preferUnknownOption(e, arguments), out, err, json));
-        line.setExecutionExceptionHandler((e, command, parsed) -> handleFailure(e, out, err, json));
+        var errors = new CommandErrorPrinter(out, err, List.of(args).contains("--json"));
+        line.setParameterExceptionHandler(errors::handleUsageError);
+        line.setExecutionExceptionHandler((e, _, _) -> errors.handleFailure(e));
         CommandLine.IExecutionStrategy execution = line.getExecutionStrategy();
         line.setExecutionStrategy(parsed -> execution.execute(rejectUnmatched(parsed)));
         int code = Verbose.run(List.of(args).contains(Verbose.OPTION), () -> line.execute(args));
@@ -456,177 +440,5 @@ public final class HoldfastCommand implements Runnable, Terminal.Owner {
         }
         line.getCommandSpec().usageMessage().sortOptions(false).abbreviateSynopsis(true);
         line.getSubcommands().values().forEach(HoldfastCommand::addStandardOptions);
-    }
-
-    /** Reports an unknown option in place of a missing one, since it is often a typo of that option. */
-    private static CommandLine.ParameterException preferUnknownOption(
-            CommandLine.ParameterException e, String... arguments) {
-        if (!(e instanceof CommandLine.MissingParameterException)) {
-            return e;
-        }
-        return Stream.of(arguments)
-                .takeWhile(word -> !word.equals("--"))
-                .map(word -> word.split("=", 2)[0])
-                .filter(word -> word.startsWith("--"))
-                .filter(word -> e.getCommandLine().getCommandSpec().findOption(word) == null)
-                .findFirst()
-                .<CommandLine.ParameterException>map(word ->
-                        new CommandLine.UnmatchedArgumentException(
-                                e.getCommandLine(), new ArrayList<>(List.of(word))))
-                .orElse(e);
-    }
-
-    private static int handleUsageError(
-            CommandLine.ParameterException e, PrintWriter out, PrintWriter err, boolean json) {
-        CommandLine command = e.getCommandLine();
-        String name = command.getCommandSpec().qualifiedName();
-        if (command.getSubcommands().isEmpty()
-                || e instanceof CommandLine.UnmatchedArgumentException) {
-            printError(
-                    new ErrorView(
-                            "usage",
-                            ApiException.Kind.USAGE,
-                            describeUsageError(e, name),
-                            "See: " + name + " --help",
-                            null,
-                            null),
-                    out,
-                    err,
-                    json);
-        } else {
-            err.println(name + ": " + e.getMessage());
-            command.usage(err);
-        }
-        return ExitCode.USAGE;
-    }
-
-    /** Describes a usage error, with suggestions for a mistyped option or command. */
-    private static String describeUsageError(CommandLine.ParameterException e, String name) {
-        if (!(e instanceof CommandLine.UnmatchedArgumentException unmatched)
-                || unmatched.getUnmatched().isEmpty()) {
-            return name + ": " + e.getMessage();
-        }
-        String word = unmatched.getUnmatched().get(0);
-        boolean group = !e.getCommandLine().getSubcommands().isEmpty();
-        String what =
-                word.startsWith("-")
-                        ? "Command " + name + " has no option " + word + "."
-                        : group
-                                ? "There is no command " + name + " " + word + "."
-                                : "Command " + name + " takes no '" + word + "' here.";
-        // For a stray argument, picocli's suggestions are unrelated.
-        List<String> like =
-                word.startsWith("-") || group
-                        ? unmatched.getSuggestions().stream()
-                                .map(s -> s.split("[=, ]", 2)[0])
-                                .filter(s -> s.startsWith("-") == word.startsWith("-"))
-                                .distinct()
-                                .limit(3)
-                                .toList()
-                        : List.of();
-        return what + (like.isEmpty() ? "" : " Did you mean " + String.join(" or ", like) + "?");
-    }
-
-    private static int handleFailure(Exception e, PrintWriter out, PrintWriter err, boolean json) {
-        if (Verbose.isOn()) {
-            err.print(
-                    TerminalEscaper.escape(
-                            Throwables.getStackTraceAsString(e).replace("\t", "  ")));
-        }
-        return switch (e) {
-            case ApiException api -> {
-                printError(api.view(), out, err, json);
-                yield switch (api.kind()) {
-                    case REFUSED, STALE_EPOCH -> ExitCode.REFUSED;
-                    case UNKNOWN -> ExitCode.UNKNOWN;
-                    case USAGE -> ExitCode.USAGE;
-                    case NOT_FOUND, UNAVAILABLE, FAILED -> ExitCode.FAILED;
-                };
-            }
-            case CliException problem -> {
-                ApiException.Kind kind =
-                        switch (problem.exitCode()) {
-                            case ExitCode.USAGE -> ApiException.Kind.USAGE;
-                            case ExitCode.REFUSED -> ApiException.Kind.REFUSED;
-                            case ExitCode.UNKNOWN -> ApiException.Kind.UNKNOWN;
-                            default -> ApiException.Kind.FAILED;
-                        };
-                printError(
-                        new ErrorView(
-                                kind.word(),
-                                kind,
-                                String.valueOf(problem.getMessage()),
-                                problem.nextStep(),
-                                null,
-                                null),
-                        out,
-                        err,
-                        json);
-                yield problem.exitCode();
-            }
-            case ConfigException config -> {
-                printError(usageView(config.getMessage()), out, err, json);
-                yield ExitCode.USAGE;
-            }
-            case FormatException format -> {
-                printError(usageView(String.valueOf(format.getMessage())), out, err, json);
-                yield ExitCode.USAGE;
-            }
-            case InputFiles.TooLarge large -> {
-                printError(usageView(ErrorText.of(large)), out, err, json);
-                yield ExitCode.USAGE;
-            }
-            case NoSuchFileException file -> {
-                printError(failedView("There is no file " + file.getFile() + "."), out, err, json);
-                yield ExitCode.FAILED;
-            }
-            case AccessDeniedException denied -> {
-                String why = UnreadableFileExplainer.explain(denied);
-                boolean named =
-                        UnreadableFileExplainer.explainUnreadable(Path.of(denied.getFile()))
-                                .isPresent();
-                printError(named ? usageView(why) : failedView(why), out, err, json);
-                yield named ? ExitCode.USAGE : ExitCode.FAILED;
-            }
-            case IOException io when !(io instanceof JacksonException) -> {
-                printError(failedView(ErrorText.of(io)), out, err, json);
-                yield ExitCode.FAILED;
-            }
-            default -> {
-                printError(
-                        failedView(
-                                "This is a bug in holdfast: %s. For details, add --verbose."
-                                        .formatted(ErrorText.of(e))),
-                        out,
-                        err,
-                        json);
-                yield ExitCode.FAILED;
-            }
-        };
-    }
-
-    private static ErrorView usageView(String message) {
-        return new ErrorView("usage", ApiException.Kind.USAGE, message, "", null, null);
-    }
-
-    private static ErrorView failedView(String message) {
-        return new ErrorView("failed", ApiException.Kind.FAILED, message, "", null, null);
-    }
-
-    private static void printError(ErrorView view, PrintWriter out, PrintWriter err, boolean json) {
-        if (json) {
-            out.println(ApiJson.pretty(view));
-        }
-        err.println(TerminalEscaper.escape(view.message()));
-        if (!view.next().isEmpty()) {
-            err.println(TerminalEscaper.escape(view.next()));
-        }
-        if (Verbose.isOn() && (view.epoch() != null || view.mode() != null)) {
-            err.println(
-                    "(the node that answered is "
-                            + (view.mode() == null ? "" : view.mode() + " ")
-                            + (view.epoch() == null ? "" : "in epoch " + view.epoch())
-                            + ")");
-        }
     }
 }

@@ -1,9 +1,6 @@
 package io.holdfast.node.cli.clients;
 
-import com.fasterxml.jackson.annotation.JsonUnwrapped;
 import io.holdfast.chunk.ClientKeys;
-import io.holdfast.node.api.ClientView;
-import io.holdfast.node.api.Moment;
 import io.holdfast.node.api.ResourceView;
 import io.holdfast.node.api.Saved;
 import io.holdfast.node.cli.enrolment.AgentEnroller;
@@ -12,7 +9,6 @@ import io.holdfast.node.cli.enrolment.InvitationIssuer;
 import io.holdfast.node.cli.enrolment.InviteExpiryOption;
 import io.holdfast.node.cli.support.ApiCommand;
 import io.holdfast.node.cli.support.CliException;
-import io.holdfast.node.cli.support.CliFormat;
 import io.holdfast.node.cli.support.ClusterClient;
 import io.holdfast.node.cli.support.CommandOutput;
 import io.holdfast.node.cli.support.ConfirmationOptions;
@@ -30,17 +26,14 @@ import io.holdfast.standard.Site;
 import io.holdfast.transport.tls.PeerIdentity;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.Stack;
 import java.util.UUID;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
@@ -63,7 +56,7 @@ import picocli.CommandLine.Parameters;
             ClientCommand.Retire.class,
             ClientRenameCommand.class,
             ClientConfirmCommand.class,
-            ClientCommand.Listing.class
+            ClientListCommand.class
         },
         footer = {"", "Example: holdfast client list"})
 public final class ClientCommand {
@@ -514,141 +507,6 @@ public final class ClientCommand {
                                     : " is retired. Its backups can be restored until they"
                                             + " expire."));
             return ExitCode.DONE;
-        }
-    }
-
-    /**
-     * One row of the listing: a client's resource and backup status.
-     *
-     * @param idle why no backup is scheduled
-     */
-    private record Listed(
-            @JsonUnwrapped ResourceView client,
-            @Nullable Moment lastBackup,
-            @Nullable Moment nextBackup,
-            @Nullable String idle,
-            ClientView.@Nullable Rpo rpo,
-            ClientView.@Nullable Rto rto,
-            ClientView.@Nullable Quota quota,
-            boolean revoked,
-            @Nullable Boolean connected,
-            @Nullable List<ClientView.Wal> wal,
-            @Nullable String refused) {
-        ClientView view() {
-            return new ClientView(
-                    client.id(),
-                    client.name(),
-                    lastBackup,
-                    nextBackup,
-                    idle,
-                    rpo,
-                    rto,
-                    quota,
-                    ClientView.Facts.of(ClientResource.of(client.toResource()), revoked),
-                    connected,
-                    wal,
-                    refused);
-        }
-
-        static Listed of(ResourceView client, Optional<ClientView> backups) {
-            return new Listed(
-                    client,
-                    backups.map(ClientView::lastBackup).orElse(null),
-                    backups.map(ClientView::nextBackup).orElse(null),
-                    backups.map(ClientView::idle).orElse(null),
-                    backups.map(ClientView::rpo).orElse(null),
-                    backups.map(ClientView::rto).orElse(null),
-                    backups.map(ClientView::quota).orElse(null),
-                    backups.map(ClientView::facts).filter(ClientView.Facts::revoked).isPresent(),
-                    backups.map(ClientView::connected).orElse(null),
-                    backups.map(ClientView::wal).orElse(null),
-                    backups.map(ClientView::refused).orElse(null));
-        }
-    }
-
-    /** Formats the RPO target and the current exposure: {@code 3h, now 25 m}. */
-    public static String formatRpo(ClientView.Rpo rpo) {
-        return rpo.target()
-                + (rpo.held() ? ", now " : " MISSED, now ")
-                + CliFormat.seconds(rpo.seconds())
-                + (rpo.problem() == null ? "" : ": " + rpo.problem());
-    }
-
-    /** Formats the RTO target and the measured restore time: {@code 1h, takes 12 m}. */
-    public static String formatRto(ClientView.Rto rto) {
-        return rto.target()
-                + (rto.seconds() == null
-                        ? ", not measured"
-                        : (Boolean.TRUE.equals(rto.held()) ? ", takes " : " MISSED, takes ")
-                                + CliFormat.seconds(rto.seconds()));
-    }
-
-    /** Lists clients. */
-    @Command(
-            name = "list",
-            description = "List the clients with their last good and next scheduled backup.",
-            footer = {"", "Example: holdfast client list --json"})
-    static final class Listing extends ApiCommand {
-        @Override
-        public int run(ClusterClient cluster, CommandOutput output) {
-            List<ClientView> all = cluster.read(api -> api.clients());
-            if (!output.isJson() && all.stream().allMatch(client -> client.facts() != null)) {
-                output.result(all, formatTable(all));
-                return ExitCode.DONE;
-            }
-            Map<UUID, ClientView> backups = new HashMap<>();
-            all.forEach(c -> backups.put(c.id(), c));
-            List<Listed> clients =
-                    cluster.resources(Resource.Type.CLIENT).stream()
-                            .map(r -> Listed.of(r, Optional.ofNullable(backups.get(r.id()))))
-                            .toList();
-            output.result(
-                    clients,
-                    output.isJson()
-                            ? ""
-                            : formatTable(clients.stream().map(Listed::view).toList()));
-            return ExitCode.DONE;
-        }
-
-        private static String rpoCell(ClientView client) {
-            String cell =
-                    Stream.concat(
-                                    Stream.ofNullable(client.rpo()).map(ClientCommand::formatRpo),
-                                    client.shippedWal().stream().map(wal -> "WAL " + wal.brief()))
-                            .collect(Collectors.joining("; "));
-            return cell.isEmpty() ? "-" : cell;
-        }
-
-        private static String formatTable(List<ClientView> clients) {
-            CliFormat.Table table =
-                    new CliFormat.Table(
-                            "CLIENT",
-                            "LAST BACKUP",
-                            "NEXT BACKUP",
-                            "RPO",
-                            "RTO",
-                            "GROUP",
-                            "SOURCE",
-                            "ADDRESS",
-                            "DR ADDRESS",
-                            "CATEGORY",
-                            "OWNER");
-            for (ClientView listed : clients) {
-                ClientView.Facts client = Objects.requireNonNull(listed.facts());
-                table.row(
-                        listed.name() + (client.revoked() ? " (revoked)" : ""),
-                        listed.lastBackup() == null ? "never" : CliFormat.time(listed.lastBackup()),
-                        listed.nextBackup() == null ? "none" : CliFormat.time(listed.nextBackup()),
-                        rpoCell(listed),
-                        listed.rto() == null ? "-" : formatRto(listed.rto()),
-                        client.group(),
-                        client.sources(),
-                        listed.connected() == null ? client.address() : listed.roamingWords(),
-                        Objects.requireNonNullElse(client.drAddress(), "-"),
-                        client.critical() ? "critical" : "non-critical",
-                        client.owner());
-            }
-            return table.toStringOr("No clients yet. Add one: holdfast client add --help");
         }
     }
 

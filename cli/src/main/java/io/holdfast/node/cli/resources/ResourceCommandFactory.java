@@ -7,6 +7,7 @@ import io.holdfast.node.api.Requests;
 import io.holdfast.node.api.ResourceView;
 import io.holdfast.node.api.Saved;
 import io.holdfast.node.cli.clients.ClientCommand;
+import io.holdfast.node.cli.clients.ClientListCommand;
 import io.holdfast.node.cli.cluster.CatalogCommand;
 import io.holdfast.node.cli.cluster.RecoveryCommands;
 import io.holdfast.node.cli.enrolment.DedupDomainAssigner;
@@ -507,7 +508,7 @@ public final class ResourceCommandFactory {
                                 ? "none: " + b.idle()
                                 : CliFormat.time(b.nextBackup()));
                 if (b.rpo() != null) {
-                    table.row("RPO", ClientCommand.formatRpo(b.rpo()));
+                    table.row("RPO", ClientListCommand.formatRpo(b.rpo()));
                 }
                 b.shippedWal().forEach(wal -> table.row("WAL of " + wal.source(), wal.words()));
                 if (b.connected() != null) {
@@ -516,7 +517,7 @@ public final class ResourceCommandFactory {
                             b.roamingWords() + (b.refused() == null ? "" : ": " + b.refused()));
                 }
                 if (b.rto() != null) {
-                    table.row("RTO", ClientCommand.formatRto(b.rto()));
+                    table.row("RTO", ClientListCommand.formatRto(b.rto()));
                 }
                 if (b.quota() != null) {
                     table.row(
