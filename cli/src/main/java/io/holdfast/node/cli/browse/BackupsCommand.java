@@ -11,7 +11,7 @@ import io.holdfast.node.cli.support.CommandOutput;
 import io.holdfast.node.cli.support.ExitCode;
 import io.holdfast.node.cli.support.JobCommandSupport;
 import io.holdfast.node.cli.support.PagedPieceFetcher;
-import io.holdfast.node.cli.support.PassphraseReader;
+import io.holdfast.node.cli.support.Passphrase;
 import io.holdfast.standard.ClientResource;
 import java.nio.file.Path;
 import java.util.LinkedHashSet;
@@ -64,7 +64,9 @@ public final class BackupsCommand extends ApiCommand {
     public int runLocally(CommandOutput output) throws Exception {
         try (StoreBackups store = stores.open(null, output)) {
             if (passphraseFile != null) {
-                store.readClusterState(Optional.of(PassphraseReader.read(passphraseFile, false)));
+                try (Passphrase passphrase = Passphrase.read(passphraseFile)) {
+                    store.readClusterState(Optional.of(passphrase.chars()));
+                }
             }
             List<PieceView> all = client == null ? store.all() : store.listBackups(client);
             printStoreBackups(all.stream().limit(Math.max(1, limit)).toList(), all.size(), output);

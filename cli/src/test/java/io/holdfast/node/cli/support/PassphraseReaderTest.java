@@ -102,4 +102,15 @@ class PassphraseReaderTest {
         assertThatThrownBy(() -> TypedPassphrase.check("eight ch", "eight ch"))
                 .hasMessageContaining("too weak");
     }
+
+    @Test
+    void aClosedPassphraseIsWiped() throws IOException {
+        char[] chars;
+        try (Passphrase passphrase =
+                Passphrase.read(Files.writeString(folder.resolve("p"), WORDS))) {
+            chars = passphrase.chars();
+            assertThat(new String(chars)).startsWith(WORDS);
+        }
+        assertThat(chars).containsOnly('\0');
+    }
 }
