@@ -19,7 +19,7 @@
       @template.setup.keep(keep, draft.error())
       <div class="field"><label for="rpo">Maximum data loss (RPO)</label><select id="rpo" name="rpo"><option value="">No target: the schedule alone</option>
         @for(var rpo : draft.rpoChoices())<option value="${rpo}" selected="${rpo.equals(draft.fieldValue("rpo"))}">${PolicySummaries.formatDuration(TimeSpan.parse(rpo))}</option>@endfor</select></div>
-      <fieldset class="stack tight"><legend>A backup is good when it is</legend>
+      <fieldset class="stack tight"><legend>A backup is green when it is</legend>
         @for(var level : GreenAt.values())
           <label class="choice"><input type="radio" name="green-at" value="${level.word()}" checked="${level.word().equals(draft.fieldValue("green-at"))}"><span>${PolicySummaries.describeLevel(level)}</span>
             <small>${level == GreenAt.LOCAL ? "fastest; lost if that site is lost" : level == GreenAt.DR_LOG ? "its data may still be replicating" : "it can be restored at either"}</small></label>

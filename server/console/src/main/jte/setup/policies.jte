@@ -9,12 +9,12 @@
 !{var schedules = PaginationWindow.of(visit, "schedules", model.summaries().schedules());}
 @template.kit.page(visit = visit, title = "Policies", content = @`
 <div id="policies" data-live>
-  <div class="head"><div><h1>${model.summaries().title()}</h1><p>When something is backed up, when the backup counts as good, and how long it is kept.</p></div>
+  <div class="head"><div><h1>${model.summaries().title()}</h1><p>When something is backed up, when the backup counts as green, and how long it is kept.</p></div>
     <div class="row">@template.kit.cli("holdfast policy list")@if(CommandRunner.canRun(visit, "policy add"))<a class="btn" href="/policies/new">New policy</a>@endif</div></div>
   @if(policies.total() > 0)
-    <table><thead><tr><th>Policy</th><th>Backs up</th><th class="p2">Good when it is</th><th class="p3">Keeps</th><th class="num p2">Clients</th><th>Is it met?</th></tr></thead><tbody>
+    <table><thead><tr><th>Policy</th><th>Backs up</th><th class="p2">Green when it is</th><th class="p3">Keeps</th><th class="num p2">Clients</th><th>Is it met?</th></tr></thead><tbody>
       @for(var policy : policies.rows())
-        <tr><td><a href="${PageLinks.to("/policies", "policy", policy.name(), "policies", visit.field("policies"))}#edit">${policy.name()}</a></td><td>${policy.frequency()}</td><td class="p2">${policy.goodAt()}</td><td class="p3">${policy.retention()}</td><td class="num p2">${PageFormat.count(policy.clients())}</td>
+        <tr><td><a href="${PageLinks.to("/policies", "policy", policy.name(), "policies", visit.field("policies"))}#edit">${policy.name()}</a></td><td>${policy.frequency()}</td><td class="p2">${policy.greenAt()}</td><td class="p3">${policy.retention()}</td><td class="num p2">${PageFormat.count(policy.clients())}</td>
           <td><span class="${policy.compliance().tone()}">@template.kit.tone(policy.compliance().tone()) ${policy.compliance().label()}</span><small class="p2">${policy.compliance().reason()}</small></td></tr>
       @endfor
     </tbody></table>

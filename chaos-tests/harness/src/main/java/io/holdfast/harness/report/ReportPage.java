@@ -14,7 +14,7 @@ import java.util.OptionalDouble;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 
-/** A run as one HTML page, without scripts or other files. */
+/** Renders the report of a chaos run as a self-contained HTML page without scripts. */
 public final class ReportPage {
     private static final int SHOWN_PROBLEMS = 10;
 
@@ -121,7 +121,7 @@ public final class ReportPage {
                 escape(fault.text("evidence") + fault.text("error")));
     }
 
-    /** Each entry is {@code style:text}. */
+    /** Renders a chart's legend from entries of the form {@code cssClass:label}. */
     private static String legend(String... entries) {
         StringBuilder html = new StringBuilder("<p class=\"legend\">");
         for (String entry : entries) {

@@ -110,7 +110,7 @@ public final class RestoreCommand extends ApiCommand {
             preprocessor = OverwriteArgument.class,
             description =
                     "What to do with files that exist: replace them always, only those that are"
-                            + " older than the backup's, only those that changed (other size or time: resumes"
+                            + " older than the backup's, only those that changed (other content or time: resumes"
                             + " an interrupted restore), or never. Without a value: always. Default: a whole"
                             + " backup needs an empty folder; chosen paths and databases must not exist yet.")
     private @Nullable String overwrite;

@@ -73,7 +73,7 @@ public final class ApplyCommand extends ApiCommand {
     @Option(
             names = "--prune",
             description =
-                    "Remove resources missing from the file, for the types that it has a section for.")
+                    "Remove resources missing from the file, for the types that it has an entry for.")
     private boolean prune;
 
     @Option(

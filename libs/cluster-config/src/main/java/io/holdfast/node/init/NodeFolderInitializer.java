@@ -66,7 +66,7 @@ public record NodeFolderInitializer(
 
     private String nodeYaml(Site site, NodeAddress node, boolean seeded) {
         StringBuilder yaml = new StringBuilder();
-        yaml.append("# Written by holdfast. Every key: NodeConfig, or break one and start.\n")
+        yaml.append("# Written by holdfast. The node reports invalid keys when it starts.\n")
                 .append("node: ")
                 .append(node.id())
                 .append('\n')

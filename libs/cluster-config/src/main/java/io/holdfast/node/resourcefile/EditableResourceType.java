@@ -80,7 +80,7 @@ public enum EditableResourceType {
             ResourceField.optional(
                     "maxShrink",
                     "PERCENT",
-                    "Warn, and keep earlier good backups, when a source of ten or more files loses"
+                    "Warn, and keep earlier successful backups, when a source of ten or more files loses"
                             + " more than this percentage of them, or a dump of its bytes. Default: 50."),
             ResourceField.optional(
                     "quota",
@@ -164,7 +164,7 @@ public enum EditableResourceType {
             ResourceField.optional(
                     "drAddress",
                     "HOST:PORT",
-                    "Where the agent of its DR system listens. Without: DR backs up the client itself if it answers, and else suspends it."),
+                    "Where the agent of its stand-in listens. Without: DR backs up the client itself if it answers, and else suspends it."),
             ResourceField.optional(
                     "roaming",
                     ResourceField.BOOLEAN_LABEL,
@@ -172,7 +172,7 @@ public enum EditableResourceType {
             ResourceField.optional(
                     "awayLimit",
                     "TIME",
-                    "How long a roaming client may go without a good backup before that is reported. Default: 7d."),
+                    "How long a roaming client may go without a successful backup before that is reported. Default: 7d."),
             ResourceField.optional(
                     "critical",
                     ResourceField.BOOLEAN_LABEL,
@@ -237,7 +237,7 @@ public enum EditableResourceType {
             ResourceField.optional(
                     "tag",
                     "TEXT",
-                    "For a device: its tag, which selects its settings in a group restore. If it reports another tag, it is neither backed up nor restored."),
+                    "For an appliance: its tag, which selects its settings in a group restore. If it reports another tag, it is neither backed up nor restored."),
             ResourceField.optional(
                     "retired",
                     ResourceField.BOOLEAN_LABEL,

@@ -28,7 +28,7 @@ class AccountsController {
 
     /** Lists users and tokens, or only the one with the given name. */
     @Get("/accounts")
-    @AllowNodes("answers an operator with what the leader knows")
+    @AllowNodes("forwards reads to the leader")
     PeopleApi.Accounts accounts(HttpRequest<?> request, @QueryValue @Nullable String name) {
         return ControllerSupport.asCaller(request, () -> api.accounts(name));
     }
@@ -57,7 +57,7 @@ class AccountsController {
     /** Records ended sessions and used codes. */
     @Post("/accounts/used")
     @AllowNodes(
-            "tells of a log-out when the person's key is closed; it can name no session or code that it has not seen")
+            "reports sign-outs without the user's key; it can only name sessions and codes that it has seen")
     Saved<UUID> useUp(HttpRequest<?> request, @Body PeopleApi.UsedUp body) {
         ControllerSupport.requireField("account", body.account());
         ControllerSupport.requireField("marks", body.marks());

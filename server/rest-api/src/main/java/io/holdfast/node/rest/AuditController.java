@@ -24,7 +24,7 @@ class AuditController {
     }
 
     /** Lists audit log entries, newest first. */
-    @AllowNodes("learns whether another node's program knows the audit log")
+    @AllowNodes("checks whether another node's version has an audit log")
     @Get
     AuditApi.AuditPage audit(
             HttpRequest<?> request,
@@ -40,21 +40,21 @@ class AuditController {
     }
 
     /** Returns the lines of one part of the audit log, exactly as they are hashed. Part 0 has entries 1 to 500. */
-    @AllowNodes("fetches what its own copy lacks")
+    @AllowNodes("fetches the entries missing from its own copy")
     @Get("/parts/{part}")
     List<String> auditPart(HttpRequest<?> request, long part) {
         return ControllerSupport.asCaller(request, () -> api.auditPart(part));
     }
 
     /** Has every node verify its copy of the audit log. */
-    @AllowNodes("asks the other nodes for an operator")
+    @AllowNodes("collects the other nodes' results for an operator")
     @Get("/proofs")
     List<AuditApi.AuditProof> verifyAudit(HttpRequest<?> request) {
         return ControllerSupport.asCaller(request, api::verifyAudit);
     }
 
     /** For nodes only: appends the calling node's audit events. */
-    @AllowNodes("hands the leader what it has noted")
+    @AllowNodes("sends its queued audit events to the leader")
     @Post("/deeds")
     AuditApi.AuditSize enterDeeds(HttpRequest<?> request, @Body AuditApi.NotedDeeds body) {
         ControllerSupport.requireField("lines", body.lines());

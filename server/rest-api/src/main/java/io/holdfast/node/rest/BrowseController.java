@@ -25,7 +25,7 @@ class BrowseController {
     }
 
     /** Lists what differs between two backups of one client. */
-    @AllowNodes("shows an operator what the leader knows")
+    @AllowNodes("forwards reads to the leader")
     @AllowOwners
     @Get("/pieces/{id}/changes")
     BrowseApi.ChangeList changes(
@@ -59,7 +59,7 @@ class BrowseController {
     }
 
     /** Returns the next bytes of a download. */
-    @AllowNodes("passes on a download that it has begun for a person, and so knows the id of")
+    @AllowNodes("relays a download that it started for a user, which is how it knows the id")
     @AllowOwners
     @Get("/downloads/{id}")
     BrowseApi.Block readDownload(

@@ -22,7 +22,7 @@ class CatalogsController {
     }
 
     /** Lists the backups in all catalogs, newest first, and the catalogs that are unreachable. */
-    @AllowNodes("shows an operator what the leader knows")
+    @AllowNodes("forwards reads to the leader")
     @AllowOwners
     @Get("/pieces")
     CatalogApi.PieceList pieces(

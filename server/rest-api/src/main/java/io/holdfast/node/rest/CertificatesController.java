@@ -27,7 +27,7 @@ class CertificatesController {
 
     /** The certificates of nodes, issuers and operators, and of the agents that nodes have seen. */
     @Get("/certificates")
-    @AllowNodes("a node lists what the others have issued, too")
+    @AllowNodes("collects the certificates that other nodes have issued")
     List<CertificateView> certificates(HttpRequest<?> request) {
         return ControllerSupport.asCaller(request, api::certificates);
     }

@@ -99,7 +99,7 @@ class FailoverController {
     }
 
     /** Returns the progress of a failover or switchover that this node is serving. */
-    @AllowNodes("tells an operator how far the leader is")
+    @AllowNodes("reads the operation's progress from the leader")
     @Get("/moves/{operation}")
     MoveView move(HttpRequest<?> request, String operation) {
         UUID id = ControllerSupport.parseUuid("failover or switchover", operation);
@@ -107,7 +107,7 @@ class FailoverController {
     }
 
     /** Returns the reconciliation report of a returned site. */
-    @AllowNodes("shows an operator what the leader knows")
+    @AllowNodes("forwards reads to the leader")
     @Get("/reconcile")
     ReconcileView reconcile(HttpRequest<?> request) {
         return ControllerSupport.asCaller(request, api::reconcileReport);
@@ -161,7 +161,7 @@ class FailoverController {
     }
 
     /** Lists the storage services, and which site's store their jobs use. */
-    @AllowNodes("shows an operator what the leader knows")
+    @AllowNodes("forwards reads to the leader")
     @Get("/storages")
     List<StorageView> storages(HttpRequest<?> request) {
         return ControllerSupport.asCaller(request, api::storages);

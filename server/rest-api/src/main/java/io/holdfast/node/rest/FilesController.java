@@ -22,7 +22,7 @@ class FilesController {
     }
 
     /** Finds paths that match a pattern, with their versions, through the clients' agents. */
-    @AllowNodes("shows an operator what the leader knows")
+    @AllowNodes("forwards reads to the leader")
     @AllowOwners
     @Get
     FoundView find(

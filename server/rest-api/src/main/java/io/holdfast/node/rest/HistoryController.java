@@ -58,7 +58,7 @@ class HistoryController {
     }
 
     /** Returns a job's progress over time. */
-    @AllowNodes("shows an operator what the leader has heard")
+    @AllowNodes("forwards reads to the leader")
     @AllowOwners
     @Get("/jobs/{id}/course")
     JobSearchApi.Course course(HttpRequest<?> request, String id) {

@@ -28,7 +28,7 @@ class JobsController {
     }
 
     /** Starts a backup; 202 with its job. */
-    @AllowNodes("starts what is due, when another leads by now")
+    @AllowNodes("forwards a scheduled backup after the leader has changed")
     @AllowOwners
     @Post("/backups")
     @Status(HttpStatus.ACCEPTED)
@@ -50,7 +50,7 @@ class JobsController {
     }
 
     /** Jobs, newest first, without their logs. */
-    @AllowNodes("shows an operator what the leader knows")
+    @AllowNodes("forwards reads to the leader")
     @Get("/jobs")
     List<JobView> list(
             HttpRequest<?> request,
@@ -62,7 +62,7 @@ class JobsController {
     }
 
     /** One job with its log. */
-    @AllowNodes("shows what the leader knows and each node heard")
+    @AllowNodes("collects a job's details from the leader and the other nodes")
     @AllowOwners
     @Get("/jobs/{id}")
     JobView one(HttpRequest<?> request, String id) {

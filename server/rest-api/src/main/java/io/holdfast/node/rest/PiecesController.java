@@ -28,7 +28,7 @@ class PiecesController {
     }
 
     /** Lists backups (data pieces), newest first. */
-    @AllowNodes("shows an operator what the leader knows")
+    @AllowNodes("forwards reads to the leader")
     @AllowOwners
     @Get
     List<PieceView> list(
@@ -42,7 +42,7 @@ class PiecesController {
     }
 
     /** Returns one backup. */
-    @AllowNodes("shows an operator what the leader knows")
+    @AllowNodes("forwards reads to the leader")
     @AllowOwners
     @Get("/{id}")
     PieceView one(HttpRequest<?> request, String id) {
@@ -51,7 +51,7 @@ class PiecesController {
     }
 
     /** Returns a backup's header, from which an operator with the passphrase creates a read grant. */
-    @AllowNodes("shows an operator what the leader knows")
+    @AllowNodes("forwards reads to the leader")
     @Get("/{id}/header")
     SealedPiece header(HttpRequest<?> request, String id) {
         UUID piece = ControllerSupport.parseUuid("backup", id);
@@ -67,7 +67,7 @@ class PiecesController {
     }
 
     /** Lists the files in a backup. An agent decrypts the names, since servers have no keys. */
-    @AllowNodes("shows an operator what the leader knows")
+    @AllowNodes("forwards reads to the leader")
     @AllowOwners
     @Get("/{id}/entries")
     List<EntryView> entries(

@@ -21,7 +21,7 @@ class RehearsalController {
     }
 
     /** Runs a DR rehearsal in a sandbox, and responds when it has finished. */
-    @AllowNodes("the leader has the other site rehearse when it is due")
+    @AllowNodes("starts a scheduled rehearsal at the other site")
     @Post
     RehearsalView rehearse(HttpRequest<?> request, @Body Requests.Rehearsal body) {
         return ControllerSupport.asCaller(request, () -> api.rehearse(body));

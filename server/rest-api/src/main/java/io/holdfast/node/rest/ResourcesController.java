@@ -34,14 +34,14 @@ class ResourcesController {
     }
 
     /** Lists resources, sorted by type and name. */
-    @AllowNodes("shows an operator what the leader knows")
+    @AllowNodes("forwards reads to the leader")
     @Get
     List<ResourceView> list(HttpRequest<?> request, @QueryValue @Nullable String type) {
         return ControllerSupport.asCaller(request, () -> api.resources(type));
     }
 
     /** Writes a resource. Its version is that of the resource it replaces, or -1 to replace any version. */
-    @AllowNodes("keeps the report of its own rehearsal")
+    @AllowNodes("saves the report of its own rehearsal")
     @Put("/{id}")
     Saved<ResourceView> put(HttpRequest<?> request, String id, @Body ResourceView resource) {
         UUID named = ControllerSupport.parseUuid("resource", id);
@@ -82,7 +82,7 @@ class ResourcesController {
     }
 
     /** Lists the clients with the times of their last and next backups. */
-    @AllowNodes("shows an operator what the leader knows")
+    @AllowNodes("forwards reads to the leader")
     @Get("/clients")
     List<ClientView> clients(HttpRequest<?> request) {
         return ControllerSupport.asCaller(request, api::clients);

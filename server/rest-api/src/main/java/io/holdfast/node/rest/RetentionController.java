@@ -32,7 +32,7 @@ class RetentionController {
     }
 
     /** Returns the policies, and whether and why each backup is kept. */
-    @AllowNodes("shows an operator what the leader knows")
+    @AllowNodes("forwards reads to the leader")
     @Get("/retention")
     RetentionView retention(HttpRequest<?> request) {
         return ControllerSupport.asCaller(request, api::retention);
@@ -57,7 +57,7 @@ class RetentionController {
     }
 
     /** Lists the pending expiries and hold releases, which can still be undone. */
-    @AllowNodes("shows an operator what the leader knows")
+    @AllowNodes("forwards reads to the leader")
     @Get("/expiries")
     List<EndingView> endings(HttpRequest<?> request) {
         return ControllerSupport.asCaller(request, api::endings);
@@ -75,7 +75,7 @@ class RetentionController {
     }
 
     /** Lists the legal holds. */
-    @AllowNodes("shows an operator what the leader knows")
+    @AllowNodes("forwards reads to the leader")
     @Get("/holds")
     List<HoldView> holds(HttpRequest<?> request) {
         return ControllerSupport.asCaller(request, api::holds);
@@ -130,7 +130,7 @@ class RetentionController {
     }
 
     /** Returns the status of garbage collection. */
-    @AllowNodes("shows an operator what the leader knows")
+    @AllowNodes("forwards reads to the leader")
     @Get("/gc")
     GcView gc(HttpRequest<?> request) {
         return ControllerSupport.asCaller(request, api::gc);
@@ -143,7 +143,7 @@ class RetentionController {
     }
 
     /** Explains why each byte of each store is kept or deleted. Changes nothing. */
-    @AllowNodes("shows an operator what the leader knows")
+    @AllowNodes("forwards reads to the leader")
     @Get("/gc/plan")
     GcPlanView plan(HttpRequest<?> request) {
         return ControllerSupport.asCaller(request, api::gcPlan);

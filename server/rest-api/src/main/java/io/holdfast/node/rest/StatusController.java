@@ -36,7 +36,7 @@ class StatusController {
     }
 
     /** Returns this node's health: 200 when UP, 503 when DOWN. */
-    @AllowNodes("its own monitoring")
+    @AllowNodes("monitoring may use the node's certificate")
     @Get(uris = {"/health", "/api/v1/health"})
     HttpResponse<HealthView> health(HttpRequest<?> request) {
         HealthView health = ControllerSupport.asCaller(request, api::health);
@@ -48,7 +48,7 @@ class StatusController {
     }
 
     /** Returns this node's metrics in the Prometheus text format. */
-    @AllowNodes("its own monitoring")
+    @AllowNodes("monitoring may use the node's certificate")
     @Get("/metrics")
     @Produces(PrometheusFormat.CONTENT_TYPE)
     String metrics(HttpRequest<?> request) {
@@ -56,7 +56,7 @@ class StatusController {
     }
 
     /** Returns this node's metrics as JSON. */
-    @AllowNodes("its own monitoring")
+    @AllowNodes("monitoring may use the node's certificate")
     @Get("/api/v1/metrics")
     MetricsView metricsView(HttpRequest<?> request) {
         return ControllerSupport.asCaller(request, api::metrics);

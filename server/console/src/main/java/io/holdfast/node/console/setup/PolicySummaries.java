@@ -33,7 +33,7 @@ public record PolicySummaries(List<Policy> policies, List<Group> groups, List<Sc
     public record Policy(
             String name,
             String frequency,
-            String goodAt,
+            String greenAt,
             String retention,
             long clients,
             Verdict compliance) {}
@@ -162,7 +162,7 @@ public record PolicySummaries(List<Policy> policies, List<Group> groups, List<Sc
                         slowest > 0 ? "slowest: " + PageFormat.duration(slowest) : "");
     }
 
-    /** Returns the words that complete "good when it is". */
+    /** Returns the words that complete "green when it is". */
     public static String describeLevel(PolicyResource.GreenAt level) {
         return switch (level) {
             case LOCAL -> "at the active site";
