@@ -1,5 +1,10 @@
 package io.holdfast.node.rest;
 
+import static io.holdfast.node.rest.ControllerSupport.asCaller;
+import static io.holdfast.node.rest.ControllerSupport.callerId;
+import static io.holdfast.node.rest.ControllerSupport.orEmpty;
+import static io.holdfast.node.rest.ControllerSupport.requireField;
+
 import io.holdfast.node.api.CertificateApi;
 import io.holdfast.node.api.CertificateView;
 import io.holdfast.node.api.NodeApi;
@@ -13,7 +18,6 @@ import io.micronaut.http.annotation.Post;
 import io.micronaut.scheduling.TaskExecutors;
 import io.micronaut.scheduling.annotation.ExecuteOn;
 import java.util.List;
-import java.util.Optional;
 
 /** The REST routes for listing, renewing and revoking certificates. */
 @Controller("/api/v1")
@@ -29,31 +33,31 @@ class CertificatesController {
     @Get("/certificates")
     @AllowNodes("collects the certificates that other nodes have issued")
     List<CertificateView> certificates(HttpRequest<?> request) {
-        return ControllerSupport.asCaller(request, api::certificates);
+        return asCaller(request, api::certificates);
     }
 
     /** Issues a PEM certificate for the enrolled key of a client's agent. */
     @Post("/certificates/agents")
     List<String> certifyAgent(HttpRequest<?> request, @Body CertificateApi.AgentToCertify body) {
-        ControllerSupport.requireField("client", body.client());
-        ControllerSupport.requireField("site", body.site());
-        return List.of(ControllerSupport.asCaller(request, () -> api.certifyAgent(body)));
+        requireField("client", body.client());
+        requireField("site", body.site());
+        return List.of(asCaller(request, () -> api.certifyAgent(body)));
     }
 
     /** Installs renewed certificates for the nodes' existing keys. */
     @Post("/certificates/renewals")
     List<String> renewCertificates(HttpRequest<?> request, @Body CertificateApi.Renewals body) {
-        return ControllerSupport.asCaller(request, () -> api.renewCertificates(body));
+        return asCaller(request, () -> api.renewCertificates(body));
     }
 
     /** Revokes certificates. The operator is taken from the certificate. */
     @Post("/revocations")
     Saved<ResourceView> revoke(HttpRequest<?> request, @Body CertificateApi.Revoke body) {
-        CertificateApi.Revoke complete =
+        var complete =
                 new CertificateApi.Revoke(
-                        ControllerSupport.requireField("signed", body.signed()),
-                        RestAuthFilter.caller(request).id(),
-                        Optional.ofNullable(body.reason()).orElse(""));
-        return ControllerSupport.asCaller(request, () -> api.revoke(complete));
+                        requireField("signed", body.signed()),
+                        callerId(request),
+                        orEmpty(body.reason()));
+        return asCaller(request, () -> api.revoke(complete));
     }
 }

@@ -69,4 +69,13 @@ final class ControllerSupport {
                     e);
         }
     }
+
+    /** Returns the authenticated caller's name, which replaces any name in a request's body. */
+    static String callerId(HttpRequest<?> request) {
+        return RestAuthFilter.caller(request).id();
+    }
+
+    static String orEmpty(@Nullable String text) {
+        return text == null ? "" : text;
+    }
 }

@@ -97,18 +97,13 @@ final class RestErrorMapper {
                     };
             String subject =
                     context.getRequest().getMethodName() + " " + context.getRequest().getPath();
+            String advice =
+                    status < 500
+                            ? "The API is described at" + " /api/v1/openapi.yml."
+                            : "See this node's log.";
+            String message = subject + ": " + (what.isEmpty() ? base.reason() : what);
             return base.contentType(MediaType.APPLICATION_JSON_TYPE)
-                    .body(
-                            new ApiException(
-                                            kind,
-                                            subject
-                                                    + ": "
-                                                    + (what.isEmpty() ? base.reason() : what),
-                                            status < 500
-                                                    ? "The API is described at"
-                                                            + " /api/v1/openapi.yml."
-                                                    : "See this node's log.")
-                                    .view());
+                    .body(new ApiException(kind, message, advice).view());
         }
     }
 }
