@@ -1,7 +1,6 @@
 @import io.holdfast.node.console.*
 @import io.holdfast.web.model.SiteStatusSummary
 @import io.holdfast.web.page.PageFormat
-@import io.holdfast.standard.Endpoint
 @param ConsoleRequest visit
 @param String title
 @param gg.jte.Content content
@@ -54,7 +53,7 @@ ${content}
 <span id="consoles" data-live hidden>
   @for(var member : status.members())
     @if(!member.node().equals(status.node()) && !member.site().equals("witness"))
-      <a href="https://${SiteStatusSummary.consoleEndpoint(Endpoint.parse(member.address())).toString()}/">Go to ${member.node()} at ${member.site()}</a>
+      <a href="${SiteStatusSummary.consoleUrl(member.address(), "/")}">Go to ${member.node()} at ${member.site()}</a>
     @endif
   @endfor
 </span>

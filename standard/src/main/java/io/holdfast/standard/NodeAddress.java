@@ -92,6 +92,11 @@ public record NodeAddress(
         return Endpoint.of(rest.host(), rest.requirePort() + 3);
     }
 
+    /** Returns the endpoint of a node's console: the REST port plus 1. */
+    public static Endpoint console(Endpoint rest) {
+        return Endpoint.of(rest.host(), rest.requirePort() + 1);
+    }
+
     /** Where Raft listens. */
     public Endpoint raft() {
         return Endpoint.of(host, raftPort);

@@ -11,8 +11,8 @@ import io.holdfast.replication.raft.RaftHostEventListener;
 import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.StateChangeEvent;
 import io.holdfast.standard.Endpoint;
+import io.holdfast.standard.NodeAddress;
 import io.holdfast.transport.tls.TlsMaterial;
-import io.holdfast.web.model.SiteStatusSummary;
 import io.holdfast.web.page.HttpsCertificate;
 import io.holdfast.web.page.PageServer;
 import java.io.IOException;
@@ -85,9 +85,8 @@ final class WebConsoleLauncher implements RaftHostEventListener, AutoCloseable {
                             config.file().resolveSibling("console"),
                             tls,
                             this::reportCertificateProblem));
-            PageServer started =
-                    ConsoleApp.start(SiteStatusSummary.consoleEndpoint(bound), beans.toArray());
-            LOG.info("The console is at https://{}", SiteStatusSummary.consoleEndpoint(rest));
+            PageServer started = ConsoleApp.start(NodeAddress.console(bound), beans.toArray());
+            LOG.info("The console is at https://{}", NodeAddress.console(rest));
             return Optional.of(started);
         } catch (IOException | RuntimeException e) {
             LOG.error("This node continues without a console", e);

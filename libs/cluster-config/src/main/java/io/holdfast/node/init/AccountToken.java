@@ -1,6 +1,7 @@
 package io.holdfast.node.init;
 
 import io.holdfast.standard.Endpoint;
+import io.holdfast.standard.NodeAddress;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.regex.Matcher;
@@ -24,7 +25,7 @@ public record AccountToken(UUID account, SealingKey secret) {
 
     /** Returns the URL of a node's console, which listens one port above its REST API. */
     public static String consoleUrl(Endpoint rest) {
-        return "https://" + Endpoint.of(rest.host(), rest.requirePort() + 1);
+        return "https://" + NodeAddress.console(rest);
     }
 
     /** Returns the full token text, including the secret. */

@@ -4,6 +4,7 @@ import io.holdfast.node.api.Moment;
 import io.holdfast.node.api.StandingView;
 import io.holdfast.node.api.StandingView.Side;
 import io.holdfast.standard.Endpoint;
+import io.holdfast.standard.NodeAddress;
 import io.holdfast.web.page.PageFormat;
 import java.time.Duration;
 import java.util.List;
@@ -189,11 +190,6 @@ public record SiteStatusSummary(StandingView view) {
 
     /** A page in the console of the node whose REST API has this address. */
     public static String consoleUrl(String address, String path) {
-        return "https://" + consoleEndpoint(Endpoint.parse(address)) + path;
-    }
-
-    /** Where a node serves the console: one port above its REST API. */
-    public static Endpoint consoleEndpoint(Endpoint rest) {
-        return Endpoint.of(rest.host(), rest.requirePort() + 1);
+        return "https://" + NodeAddress.console(Endpoint.parse(address)) + path;
     }
 }
