@@ -208,24 +208,24 @@ public class OwnerRestoreController {
         RestorePointChoices known = backupChoices(request, id);
         String wanted = request.field("point");
         // A version of a file may be older than all that are listed.
-        PieceView backup =
-                (wanted.isEmpty()
-                                ? known.initialBackup()
-                                : Optional.of(wanted)
-                                        .filter(text ->
-                                                text.matches(
-                                                        "[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}"))
-                                        .map(text -> request.api().piece(UUID.fromString(text)))
-                                        .filter(piece -> piece.client().equals(id)))
-                        .orElseThrow(() ->
-                                ApiException.notFound(
-                                        system.name()
-                                                + (!wanted.isEmpty()
-                                                        ? " has no such backup."
-                                                        : known.silent().isEmpty()
-                                                                ? " has no backup yet."
-                                                                : " has no backup that can be listed now: a part of the backup system does not answer."),
-                                        "Go back to your data."));
+        Optional<PieceView> found =
+                wanted.isEmpty()
+                        ? known.initialBackup()
+                        : Optional.of(wanted)
+                                .filter(text ->
+                                        text.matches("[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}"))
+                                .map(text -> request.api().piece(UUID.fromString(text)))
+                                .filter(piece -> piece.client().equals(id));
+        if (found.isEmpty()) {
+            String why =
+                    !wanted.isEmpty()
+                            ? " has no such backup."
+                            : known.silent().isEmpty()
+                                    ? " has no backup yet."
+                                    : " has no backup that can be listed now: a part of the backup system does not answer.";
+            throw ApiException.notFound(system.name() + why, "Go back to your data.");
+        }
+        PieceView backup = found.get();
         return new Choice(
                 system,
                 otherTargets(request, system),

@@ -6,6 +6,7 @@ import io.holdfast.harness.history.Names;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.TreeMap;
 
 /** A run's verdicts, and the folder with its history, logs and page. */
@@ -18,14 +19,10 @@ record RunResult(RunSpec spec, Path folder, List<CheckResult> checks) {
 
     /** Whether the checker that should find the planted bug has found a violation. */
     boolean foundPlantedBug() {
-        return spec.bug()
-                .map(bug -> Names.of(Suite.detectingWorkload(bug)))
-                .filter(name ->
-                        checks.stream()
-                                .anyMatch(check ->
-                                        check.name().equals(name)
-                                                && check.verdict() == Verdict.INVALID))
-                .isPresent();
+        Optional<String> detector = spec.bug().map(Suite::detectingWorkload).map(Names::of);
+        return checks.stream()
+                .filter(check -> check.verdict() == Verdict.INVALID)
+                .anyMatch(check -> detector.equals(Optional.of(check.name())));
     }
 
     String toText() {

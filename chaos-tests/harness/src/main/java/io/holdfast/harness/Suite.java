@@ -38,19 +38,7 @@ enum Suite {
     /** @param matrixFaults the faults of {@link #MATRIX}; the other suites have their own */
     List<RunSpec> runs(Layout layout, Backend backend, List<FaultChoice> matrixFaults, long seed) {
         return switch (this) {
-            case CI ->
-                    List.of(
-                            backend == Backend.NAMESPACES
-                                    ? mixedRun(
-                                            layout,
-                                            backend,
-                                            "kill,pause,partition,one-way,delay,loss,full-disk,power-loss,bit-rot,wipe,site-loss,server-loss,forced-failover:partitioned,switchover",
-                                            seed)
-                                    : mixedRun(
-                                            layout,
-                                            backend,
-                                            "kill,partition,power-loss,site-loss",
-                                            seed));
+            case CI -> List.of(mixedRun(layout, backend, ciFaults(backend), seed));
             case LAYOUTS ->
                     Stream.of(Layout.SIX_NODES, Layout.WITNESS, Layout.POOL)
                             .map(shape ->
@@ -135,5 +123,11 @@ enum Suite {
 
     private static List<FaultChoice> parseFaults(String names) {
         return Arrays.stream(names.split(",")).map(FaultChoice::parse).toList();
+    }
+
+    private static String ciFaults(Backend backend) {
+        return backend == Backend.NAMESPACES
+                ? "kill,pause,partition,one-way,delay,loss,full-disk,power-loss,bit-rot,wipe,site-loss,server-loss,forced-failover:partitioned,switchover"
+                : "kill,partition,power-loss,site-loss";
     }
 }

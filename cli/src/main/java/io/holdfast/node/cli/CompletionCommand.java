@@ -60,15 +60,17 @@ final class CompletionCommand implements Callable<Integer> {
                         ? "__fish_use_subcommand"
                         : "string match -q 'holdfast " + words + "*' (commandline -cp)";
         for (Map.Entry<String, CommandLine> sub : command.getSubcommands().entrySet()) {
-            text.append("complete -f -n \"")
-                    .append(seen)
-                    .append("\" -a ")
-                    .append(sub.getKey())
-                    .append(" -d ")
-                    .append(
-                            quotedSummary(
-                                    sub.getValue().getCommandSpec().usageMessage().description()))
-                    .append(FISH_LINE_SUFFIX);
+            text.append(
+                    "complete -f -n \"%s\" -a %s -d %s%s"
+                            .formatted(
+                                    seen,
+                                    sub.getKey(),
+                                    quotedSummary(
+                                            sub.getValue()
+                                                    .getCommandSpec()
+                                                    .usageMessage()
+                                                    .description()),
+                                    FISH_LINE_SUFFIX));
         }
         for (OptionSpec option : command.getCommandSpec().options()) {
             if (!words.isEmpty() && option.longestName().startsWith("--")) {

@@ -397,10 +397,7 @@ public final class HoldfastCommand implements Runnable, Terminal.Owner {
             }
             for (OptionSpec option : commandSpec().options()) {
                 if (option.required() && option.group() == null) {
-                    required.append(option.longestName())
-                            .append('=')
-                            .append(option.paramLabel())
-                            .append(' ');
+                    required.append("%s=%s ".formatted(option.longestName(), option.paramLabel()));
                 }
             }
             return super.abbreviatedSynopsis().replace("[OPTIONS]", required + "[OPTIONS]");

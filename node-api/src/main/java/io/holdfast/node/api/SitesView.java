@@ -2,6 +2,8 @@ package io.holdfast.node.api;
 
 import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.Mbr;
+import io.holdfast.standard.NodeAddress;
+import io.holdfast.standard.Site;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -43,19 +45,12 @@ public record SitesView(long revision, List<SiteNode> nodes) {
 
     public static SitesView of(Mbr mbr) {
         List<SiteNode> all = new ArrayList<>();
-        mbr.sites()
-                .keySet()
-                .forEach(site ->
-                        mbr.nodes(site)
-                                .forEach(n ->
-                                        all.add(
-                                                new SiteNode(
-                                                        n.id(),
-                                                        site.word(),
-                                                        n.rest().toString(),
-                                                        n.formerHosts().isEmpty()
-                                                                ? null
-                                                                : n.formerHosts()))));
+        for (Site site : mbr.sites().keySet()) {
+            for (NodeAddress node : mbr.nodes(site)) {
+                List<String> former = node.formerHosts().isEmpty() ? null : node.formerHosts();
+                all.add(new SiteNode(node.id(), site.word(), node.rest().toString(), former));
+            }
+        }
         return new SitesView(mbr.revision(), all);
     }
 }

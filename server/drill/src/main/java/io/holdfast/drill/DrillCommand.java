@@ -312,14 +312,12 @@ final class DrillCommand implements Callable<Integer> {
             DrillWorkspace workspace,
             DrillProgressPrinter progress) {
         progress.printLine(
-                "Holdfast drill, profile "
-                        + topology.profile()
-                        + ": "
-                        + source
-                        + ", "
-                        + Counts.of(size.files(), "file")
-                        + ", "
-                        + UnitFormat.bytes(size.bytes()));
+                "Holdfast drill, profile %s: %s, %s, %s"
+                        .formatted(
+                                topology.profile(),
+                                source,
+                                Counts.of(size.files(), "file"),
+                                UnitFormat.bytes(size.bytes())));
         progress.printLine(
                 "Everything happens in D="
                         + workspace.root()

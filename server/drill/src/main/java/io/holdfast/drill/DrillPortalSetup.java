@@ -89,14 +89,8 @@ final class DrillPortalSetup {
         progress.endPhase();
         return List.of(
                 "Its data owners' portal, with a certificate that your browser does not know:",
-                "  https://"
-                        + HOST
-                        + ":"
-                        + PORT
-                        + "   name: "
-                        + USER_NAME
-                        + "   password: "
-                        + password);
+                "  https://%s:%s   name: %s   password: %s"
+                        .formatted(HOST, PORT, USER_NAME, password));
     }
 
     private static boolean isListening() {

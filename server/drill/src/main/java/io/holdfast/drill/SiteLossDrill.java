@@ -200,12 +200,11 @@ final class SiteLossDrill {
                                         && s.stores().stream()
                                                 .allMatch(StatusView.Store::reachable));
         progress.printDetail(
-                "replication "
-                        + status.replication()
-                        + ", "
-                        + Counts.of(processes.aliveNames().size(), "process", "processes")
-                        + ": "
-                        + String.join(" ", processes.aliveNames()));
+                "replication %s, %s: %s"
+                        .formatted(
+                                status.replication(),
+                                Counts.of(processes.aliveNames().size(), "process", "processes"),
+                                String.join(" ", processes.aliveNames())));
         pool.create(passphrase);
         progress.endPhase();
     }

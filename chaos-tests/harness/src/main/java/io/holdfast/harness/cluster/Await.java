@@ -45,4 +45,15 @@ public final class Await {
             throw OperationFailed.definite(message);
         }
     }
+
+    /** Waits until the condition holds; after the timeout, fails with this message. */
+    public static void until(Duration timeout, Attempt<Boolean> condition, String message)
+            throws OperationFailed, IOException, InterruptedException {
+        untilSuccess(
+                timeout,
+                () -> {
+                    require(condition.get(), message);
+                    return true;
+                });
+    }
 }

@@ -81,15 +81,13 @@ public final class BackupClient {
                         .perform(
                                 JOB_TIMEOUT,
                                 () -> {
-                                    JobView job =
-                                            awaitEnd(
-                                                    cluster.api(node)
-                                                            .startBackup(
-                                                                    new Requests.Backup(
-                                                                            machine,
-                                                                            source.toString(),
-                                                                            "incremental",
-                                                                            null)));
+                                    var request =
+                                            new Requests.Backup(
+                                                    machine,
+                                                    source.toString(),
+                                                    "incremental",
+                                                    null);
+                                    JobView job = awaitEnd(cluster.api(node).startBackup(request));
                                     if (job.state() != JobView.State.COMPLETE) {
                                         // A checkpointed job is continued, and one that a failover
                                         // cancelled may complete at the old site.
@@ -147,22 +145,16 @@ public final class BackupClient {
         String node = monitor.activeNode();
         Operation list =
                 history.invoke(client, OperationType.LIST_PROTECTED, node, Map.of())
-                        .perform(
-                                CALL_TIMEOUT,
-                                () ->
-                                        Map.of(
-                                                "pieces",
-                                                listPieces(node).stream()
-                                                        .filter(piece ->
-                                                                piece.protection()
-                                                                        == Protection.DR_PROTECTED)
-                                                        .map(piece -> piece.piece().toString())
-                                                        .filter(piece ->
-                                                                liveBackups.contains(piece)
-                                                                        && !protectedBackups
-                                                                                .contains(piece))
-                                                        .toList()));
+                        .perform(CALL_TIMEOUT, () -> Map.of("pieces", newlyProtected(node)));
         protectedBackups.addAll(list.list("pieces"));
+    }
+
+    private List<String> newlyProtected(String node) {
+        return listPieces(node).stream()
+                .filter(piece -> piece.protection() == Protection.DR_PROTECTED)
+                .map(piece -> piece.piece().toString())
+                .filter(piece -> liveBackups.contains(piece) && !protectedBackups.contains(piece))
+                .toList();
     }
 
     private List<PieceView> listPieces(String node) {
@@ -212,24 +204,7 @@ public final class BackupClient {
                                     Map.of("piece", piece, "required", true))
                             .perform(
                                     SiteOperator.OPERATION_TIMEOUT,
-                                    () -> {
-                                        for (int attempt = 1; ; attempt++) {
-                                            try {
-                                                return restoreAt(
-                                                        Await.untilSuccess(
-                                                                SiteOperator.RECOVERY_TIMEOUT,
-                                                                monitor::activeNode),
-                                                        piece);
-                                            } catch (OperationFailed | ApiException e) {
-                                                if (attempt == REQUIRED_RESTORE_ATTEMPTS
-                                                        || !liveBackups.contains(piece)) {
-                                                    throw OperationFailed.definite(
-                                                            String.valueOf(e.getMessage()));
-                                                }
-                                                Thread.sleep(Duration.ofSeconds(2L * attempt));
-                                            }
-                                        }
-                                    });
+                                    () -> restoreWithRetries(piece));
             if (!op.isOk() && liveBackups.contains(piece)) {
                 return false;
             }
@@ -237,24 +212,38 @@ public final class BackupClient {
         return true;
     }
 
+    private Map<String, Object> restoreWithRetries(String piece)
+            throws OperationFailed, IOException, InterruptedException {
+        for (int attempt = 1; ; attempt++) {
+            try {
+                return restoreAt(
+                        Await.untilSuccess(SiteOperator.RECOVERY_TIMEOUT, monitor::activeNode),
+                        piece);
+            } catch (OperationFailed | ApiException e) {
+                if (attempt == REQUIRED_RESTORE_ATTEMPTS || !liveBackups.contains(piece)) {
+                    throw OperationFailed.definite(String.valueOf(e.getMessage()));
+                }
+                Thread.sleep(Duration.ofSeconds(2L * attempt));
+            }
+        }
+    }
+
     private Map<String, Object> restoreAt(String node, String piece)
             throws OperationFailed, IOException, InterruptedException {
         Path target = workFolder.resolve("restored-" + UUID.randomUUID());
-        JobView job =
-                awaitEnd(
-                        cluster.api(node)
-                                .startRestore(
-                                        new Requests.Restore(
-                                                UUID.fromString(piece),
-                                                Objects.requireNonNull(machineByPiece.get(piece)),
-                                                target.toString(),
-                                                null,
-                                                List.of(),
-                                                null,
-                                                false,
-                                                false,
-                                                null,
-                                                null)));
+        var request =
+                new Requests.Restore(
+                        UUID.fromString(piece),
+                        Objects.requireNonNull(machineByPiece.get(piece)),
+                        target.toString(),
+                        null,
+                        List.of(),
+                        null,
+                        false,
+                        false,
+                        null,
+                        null);
+        JobView job = awaitEnd(cluster.api(node).startRestore(request));
         Await.require(job.state() == JobView.State.COMPLETE, job.state() + ": " + job.message());
         if (!Files.isDirectory(target)) {
             return Map.of("content", "nothing");
@@ -282,20 +271,11 @@ public final class BackupClient {
         History.Pending pending =
                 history.invoke(client, OperationType.EXPIRE, node, Map.of("piece", piece));
         liveBackups.remove(piece);
+        var request = new Requests.Expire(List.of(UUID.fromString(piece)), null, "chaos drill");
         Operation op =
                 pending.perform(
                         CALL_TIMEOUT,
-                        () ->
-                                Map.of(
-                                        "level",
-                                        cluster.api(node)
-                                                .expire(
-                                                        new Requests.Expire(
-                                                                List.of(UUID.fromString(piece)),
-                                                                null,
-                                                                "chaos drill"))
-                                                .level()
-                                                .name()));
+                        () -> Map.of("level", cluster.api(node).expire(request).level().name()));
         if (op.outcome() == Outcome.FAILED) {
             liveBackups.add(piece);
         }

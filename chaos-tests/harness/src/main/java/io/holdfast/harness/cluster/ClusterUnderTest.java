@@ -89,12 +89,7 @@ public final class ClusterUnderTest implements AutoCloseable {
                             : profile.dr().contains(node) ? Site.DR : Site.WITNESS;
             machines.addServer(node, site, profile.addresses(node));
         }
-        Await.untilSuccess(
-                START_TIMEOUT,
-                () -> {
-                    Await.require(api("l1").health().writable(), "l1 is not writable");
-                    return true;
-                });
+        Await.until(START_TIMEOUT, () -> api("l1").health().writable(), "l1 is not writable");
     }
 
     private void addClient() throws IOException, CliDriver.CommandFailed {
@@ -124,29 +119,22 @@ public final class ClusterUnderTest implements AutoCloseable {
         List<String> members = new ArrayList<>(List.of("l1"));
         for (String node : spec.layout().storageNodes()) {
             String host = "10.10.11." + (50 + members.size());
-            Await.untilSuccess(
+            Await.until(
                     START_TIMEOUT,
-                    () -> {
-                        Await.require(
-                                cli.status().replication().equals("SYNC"),
-                                "replication is not in SYNC");
-                        return true;
-                    });
+                    () -> cli.status().replication().equals("SYNC"),
+                    "replication is not in SYNC");
             cli.addStorageNode(node, host, passphrase);
             machines.addServer(node, Site.LOCAL, List.of(host));
             members.add(node);
         }
         if (members.size() > 1) {
             cli.setStorages(members);
-            Await.untilSuccess(
+            Await.until(
                     START_TIMEOUT,
-                    () -> {
-                        Await.require(
-                                cli.pools().stream()
-                                        .anyMatch(pool -> pool.isSteadyWith(Set.copyOf(members))),
-                                "the pool is not steady");
-                        return true;
-                    });
+                    () ->
+                            cli.pools().stream()
+                                    .anyMatch(pool -> pool.isSteadyWith(Set.copyOf(members))),
+                    "the pool is not steady");
         }
     }
 

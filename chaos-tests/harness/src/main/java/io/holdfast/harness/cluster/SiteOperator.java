@@ -141,15 +141,12 @@ public final class SiteOperator {
                                     && Objects.toString(report.forkLineage()).equals(lineage),
                             "the report is " + report.state());
                     Map<String, String> theirs = new TreeMap<>();
-                    report.settings()
-                            .forEach(setting ->
-                                    resources
-                                            .keyOf(setting.resource())
-                                            .ifPresent(key ->
-                                                    theirs.put(
-                                                            key,
-                                                            ResourceClient.valueOf(
-                                                                    setting.theirs()))));
+                    for (ReconcileView.Setting setting : report.settings()) {
+                        String value = ResourceClient.valueOf(setting.theirs());
+                        resources
+                                .keyOf(setting.resource())
+                                .ifPresent(key -> theirs.put(key, value));
+                    }
                     if (report.needsSignature()) {
                         var _ =
                                 api.reconcileSign(
@@ -169,18 +166,10 @@ public final class SiteOperator {
                     if (status.activeSite().equals(to.word())) {
                         return Map.of("epoch", status.epoch());
                     }
-                    return Map.of(
-                            "epoch",
-                            cluster.api(status.node())
-                                    .switchover(
-                                            new Requests.Switchover(
-                                                    to.word(),
-                                                    OPERATOR_NAME,
-                                                    "chaos drill",
-                                                    null,
-                                                    5,
-                                                    30))
-                                    .epoch());
+                    var request =
+                            new Requests.Switchover(
+                                    to.word(), OPERATOR_NAME, "chaos drill", null, 5, 30);
+                    return Map.of("epoch", cluster.api(status.node()).switchover(request).epoch());
                 });
     }
 

@@ -144,16 +144,15 @@ record DiskFaults(RunContext context, Targets targets) {
                             Await.untilSuccess(
                                     SiteOperator.RECOVERY_TIMEOUT,
                                     () -> {
+                                        String config =
+                                                context.machines()
+                                                        .programs()
+                                                        .serverConfig(node)
+                                                        .toString();
                                         CliDriver.Result result =
                                                 context.cluster()
                                                         .cli()
-                                                        .execute(
-                                                                "readmit",
-                                                                "--config",
-                                                                context.machines()
-                                                                        .programs()
-                                                                        .serverConfig(node)
-                                                                        .toString());
+                                                        .execute("readmit", "--config", config);
                                         Await.require(result.exit() == 0, result.err());
                                         return result.out();
                                     });

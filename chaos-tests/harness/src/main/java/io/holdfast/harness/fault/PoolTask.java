@@ -161,14 +161,10 @@ interface PoolTask {
         @Override
         public void start() throws OperationFailed, IOException, InterruptedException {
             setMembers(remainingMembers(), SLOW_MOVE_RATE);
-            Await.untilSuccess(
+            Await.until(
                     SiteOperator.RECOVERY_TIMEOUT,
-                    () -> {
-                        Await.require(
-                                context.cluster().cli().pools().getFirst().state().equals("moving"),
-                                "the pool does not move");
-                        return true;
-                    });
+                    () -> context.cluster().cli().pools().getFirst().state().equals("moving"),
+                    "the pool does not move");
         }
 
         @Override

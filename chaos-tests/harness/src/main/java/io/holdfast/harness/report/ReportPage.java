@@ -126,11 +126,7 @@ public final class ReportPage {
         StringBuilder html = new StringBuilder("<p class=\"legend\">");
         for (String entry : entries) {
             String[] parts = entry.split(":");
-            html.append("<span><i class=\"")
-                    .append(parts[0])
-                    .append("\"></i>")
-                    .append(parts[1])
-                    .append("</span> ");
+            html.append("<span><i class=\"%s\"></i>%s</span> ".formatted(parts[0], parts[1]));
         }
         return html + "</p>";
     }

@@ -48,12 +48,7 @@ final class RecoveryProbe implements Generator {
     /** Writes and restores once more, so that the last outage has an end even if the clients stopped during it. */
     @Override
     public void finalReads() throws OperationFailed, IOException, InterruptedException {
-        Await.untilSuccess(
-                SiteOperator.RECOVERY_TIMEOUT,
-                () -> {
-                    Await.require(write(), "the probe's write has failed");
-                    return true;
-                });
+        Await.until(SiteOperator.RECOVERY_TIMEOUT, this::write, "the probe's write has failed");
         context.backups().requireRestores(RESTORE_CLIENT, List.of(probeBackup));
     }
 }

@@ -144,15 +144,9 @@ public final class AuditCommand {
                     progress.show(
                             "%s found, %s entries to go"
                                     .formatted(entries.size(), CliFormat.count(next - 1)));
-                    AuditPage more =
-                            api.audit(
-                                    new AuditFilter(
-                                            user,
-                                            text,
-                                            result,
-                                            from,
-                                            next,
-                                            limit - entries.size()));
+                    var older =
+                            new AuditFilter(user, text, result, from, next, limit - entries.size());
+                    AuditPage more = api.audit(older);
                     entries.addAll(more.entries());
                     problems.addAll(more.problems());
                     next = more.next();
@@ -265,18 +259,7 @@ public final class AuditCommand {
                         AuditChainCheckResult.read(
                                 in, number -> progress.show("Entry " + CliFormat.count(number)));
             }
-            Optional<String> flaw =
-                    found.flaw()
-                            .or(() ->
-                                    expectedHead == null
-                                            ? findHeadMismatch(cluster, found.head())
-                                            : expectedHead.equals(found.head())
-                                                    ? Optional.empty()
-                                                    : Optional.of(
-                                                            "it ends with "
-                                                                    + found.head()
-                                                                    + ", and not with "
-                                                                    + expectedHead));
+            Optional<String> flaw = found.flaw().or(() -> checkEnd(cluster, found.head()));
             output.result(
                     new Verdict(flaw.isEmpty(), found.head(), List.of(), flaw.stream().toList()),
                     flaw.map(why -> "The export is NOT INTACT: " + why)
@@ -284,6 +267,15 @@ public final class AuditCommand {
                                     "The export has entries %s to %s, all unchanged.\nHead: %s"
                                             .formatted(found.first(), found.last(), found.head())));
             return flaw.isEmpty() ? ExitCode.DONE : ExitCode.FAILED;
+        }
+
+        private Optional<String> checkEnd(ClusterClient cluster, String head) {
+            if (expectedHead == null) {
+                return findHeadMismatch(cluster, head);
+            }
+            return expectedHead.equals(head)
+                    ? Optional.empty()
+                    : Optional.of("it ends with " + head + ", and not with " + expectedHead);
         }
 
         private static Optional<String> findHeadMismatch(ClusterClient cluster, String head) {

@@ -36,6 +36,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.UUID;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -239,19 +240,17 @@ public final class OwnerCommand {
                             .collect(
                                     Collectors.groupingBy(
                                             client -> client.info().getOrDefault("owner", "")));
+            Predicate<ResourceView> isChosen =
+                    owner ->
+                            allOwners
+                                    ? hasPermit(owner)
+                                            || (!revoke
+                                                    && clients.getOrDefault(owner.name(), List.of())
+                                                                    .size()
+                                                            > 1)
+                                    : owner.name().equals(name);
             List<ResourceView> owners =
-                    cluster.resources(Resource.Type.OWNER).stream()
-                            .filter(owner ->
-                                    allOwners
-                                            ? hasPermit(owner)
-                                                    || (!revoke
-                                                            && clients.getOrDefault(
-                                                                                    owner.name(),
-                                                                                    List.of())
-                                                                            .size()
-                                                                    > 1)
-                                            : owner.name().equals(name))
-                            .toList();
+                    cluster.resources(Resource.Type.OWNER).stream().filter(isChosen).toList();
             if (owners.isEmpty()) {
                 throw CliException.failed(
                         allOwners

@@ -15,7 +15,6 @@ import picocli.CommandLine.Option;
 
 /** The options that select the backup source and the keys for commands that decrypt locally. */
 final class BackupReadOptions {
-
     @Option(
             names = "--passphrase-file",
             paramLabel = "FILE",

@@ -78,19 +78,14 @@ public final class VersionsCommand extends ApiCommand {
     @Override
     public int run(ClusterClient cluster, CommandOutput output) throws IOException {
         UUID client = BackupSelection.find(cluster, file, null).piece().client();
-        return printVersions(
-                BackupSelection.containing(cluster, client, path()),
-                choice ->
-                        BackupSelection.ifFound(() ->
-                                cluster.read(api ->
-                                        api.ls(
-                                                new Requests.Listing(
-                                                        choice.piece().piece(),
-                                                        choice.path(),
-                                                        false,
-                                                        null,
-                                                        null)))),
-                output);
+        Lister byAgent =
+                choice -> {
+                    var listing =
+                            new Requests.Listing(
+                                    choice.piece().piece(), choice.path(), false, null, null);
+                    return BackupSelection.ifFound(() -> cluster.read(api -> api.ls(listing)));
+                };
+        return printVersions(BackupSelection.containing(cluster, client, path()), byAgent, output);
     }
 
     @Override

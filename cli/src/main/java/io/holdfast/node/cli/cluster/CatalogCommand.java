@@ -18,12 +18,12 @@ import io.holdfast.standard.Resource;
 import io.holdfast.standard.Site;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.locks.LockSupport;
-import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -141,17 +141,11 @@ public final class CatalogCommand {
         @Override
         public int run(ClusterClient cluster, CommandOutput output) {
             StatusView status = cluster.status();
-            Map<String, Long> clients =
-                    cluster.resources(Resource.Type.CLIENT).stream()
-                            .collect(
-                                    Collectors.groupingBy(
-                                            client ->
-                                                    client.toResource()
-                                                            .catalog()
-                                                            .orElse(
-                                                                    ClusterPlan.catalogName(
-                                                                            Site.LOCAL)),
-                                            Collectors.counting()));
+            Map<String, Long> clients = new HashMap<>();
+            for (Optional<String> catalog :
+                    cluster.resources(Resource.Type.CLIENT, Resource::catalog)) {
+                clients.merge(catalog.orElse(ClusterPlan.catalogName(Site.LOCAL)), 1L, Long::sum);
+            }
             CliFormat.Table table =
                     new CliFormat.Table(
                             "CATALOG", "NODE", "ADDRESS", ">CLIENTS", ">BACKUPS", "STATE");

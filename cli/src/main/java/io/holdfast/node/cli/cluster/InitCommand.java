@@ -5,6 +5,7 @@ import io.holdfast.node.cli.support.CliException;
 import io.holdfast.node.cli.support.CliFormat;
 import io.holdfast.node.cli.support.ExitCode;
 import io.holdfast.node.cli.support.JsonOption;
+import io.holdfast.node.cli.support.Passphrase;
 import io.holdfast.node.cli.support.PassphraseReader;
 import io.holdfast.node.init.AccountToken;
 import io.holdfast.node.init.ClusterFolderCreator;
@@ -18,7 +19,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.time.InstantSource;
-import java.util.Arrays;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -193,10 +193,8 @@ public final class InitCommand implements Callable<Integer> {
                 new ClusterFolderCreator(InstantSource.system(), new SecureRandom());
         AccountToken first = init.inviteFirstUser();
         Mbr mbr;
-        try {
-            mbr = init.create(folder, plan, operator, passphrase);
-        } finally {
-            Arrays.fill(passphrase, '\0');
+        try (Passphrase secret = new Passphrase(passphrase)) {
+            mbr = init.create(folder, plan, operator, secret.chars());
         }
         Path context = ClusterFolderLayout.contextFile(folder).toAbsolutePath().normalize();
         Map<String, Object> result = new LinkedHashMap<>();

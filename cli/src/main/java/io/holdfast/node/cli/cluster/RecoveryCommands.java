@@ -63,7 +63,6 @@ public final class RecoveryCommands {
 
     /** Base class that loads the {@link RecoveryRunner} and prints its report. */
     abstract static class Offline implements Callable<Integer> {
-
         @Mixin private JsonOption json = new JsonOption();
 
         @Override

@@ -37,11 +37,7 @@ final class FailoverPrinter {
         appendSuspended(text, view.suspended());
         view.unmapped()
                 .forEach(i ->
-                        text.append("  NO MAPPING ")
-                                .append(i.logical())
-                                .append(": ")
-                                .append(i.refusal())
-                                .append('\n'));
+                        text.append("  NO MAPPING %s: %s\n".formatted(i.logical(), i.refusal())));
         text.append(formatLosses(view.lossLedger()));
         return text.toString();
     }
@@ -159,15 +155,9 @@ final class FailoverPrinter {
         view.aborted().forEach(j -> text.append("  aborted there: job ").append(j).append('\n'));
         view.corrupt()
                 .forEach(c ->
-                        text.append("  CORRUPTION: job ")
-                                .append(c.job())
-                                .append(" of ")
-                                .append(c.clientName())
-                                .append(" has backup ")
-                                .append(c.theirs())
-                                .append(" there and ")
-                                .append(c.ours())
-                                .append(" here; verify both\n"));
+                        text.append(
+                                "  CORRUPTION: job %s of %s has backup %s there and %s here; verify both\n"
+                                        .formatted(c.job(), c.clientName(), c.theirs(), c.ours())));
         view.allNotes().forEach(note -> text.append("  ").append(note).append('\n'));
         text.append(formatSettings(view.settings()));
         ReconcileView.Signature signature = view.signature();
@@ -193,14 +183,8 @@ final class FailoverPrinter {
                         "",
                         "",
                         "",
-                        "  "
-                                + d.name()
-                                + ": base "
-                                + d.base()
-                                + ", theirs "
-                                + d.theirs()
-                                + ", ours "
-                                + d.ours());
+                        "  %s: base %s, theirs %s, ours %s"
+                                .formatted(d.name(), d.base(), d.theirs(), d.ours()));
             }
         }
         return table.toStringOr("");

@@ -13,6 +13,7 @@ import io.holdfast.standard.Resource;
 import io.holdfast.transport.tls.RevocationLookup;
 import java.time.Instant;
 import java.time.InstantSource;
+import java.util.ArrayList;
 import java.util.List;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
@@ -24,7 +25,6 @@ import picocli.CommandLine.Parameters;
         subcommands = {InvitationCommand.Listing.class, InvitationCommand.Withdraw.class},
         footer = {"", "Example: holdfast invitation list"})
 public final class InvitationCommand {
-
     /** Lists invitations. */
     @Command(
             name = "list",
@@ -37,19 +37,14 @@ public final class InvitationCommand {
         public int run(ClusterClient cluster, CommandOutput output) {
             RevocationLookup revocations = RevokeSupport.fetchRevocations(cluster);
             Instant now = InstantSource.system().instant();
-            List<Shown> shown =
-                    cluster.resources(Resource.Type.INVITATION).stream()
-                            .map(r -> Invitation.of(r.toResource()))
-                            .map(i ->
-                                    new Shown(
-                                            i.name(),
-                                            i.invitedBy(),
-                                            i.until().toString(),
-                                            i.isClaimed()
-                                                    ? "used, not finished"
-                                                    : i.invalidReason(now, revocations)
-                                                            .orElse("open")))
-                            .toList();
+            List<Shown> shown = new ArrayList<>();
+            for (Invitation one : cluster.resources(Resource.Type.INVITATION, Invitation::of)) {
+                String state =
+                        one.isClaimed()
+                                ? "used, not finished"
+                                : one.invalidReason(now, revocations).orElse("open");
+                shown.add(new Shown(one.name(), one.invitedBy(), one.until().toString(), state));
+            }
             CliFormat.Table table = new CliFormat.Table("INVITATION", "BY", "UNTIL", "STATE");
             shown.forEach(s -> table.row(s.invitation(), s.by(), s.until(), s.state()));
             output.result(shown, table.toStringOr("No open invitations."));

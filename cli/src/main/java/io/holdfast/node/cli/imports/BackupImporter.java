@@ -132,14 +132,12 @@ final class BackupImporter {
     private Map<String, UUID> fetchImported(UUID client) {
         return PagedPieceFetcher.stream(
                         client.toString(),
-                        filter ->
-                                cluster.read(api ->
-                                        api.pieces(
-                                                new Requests.PieceFilter(
-                                                        filter.client(),
-                                                        filter.limit(),
-                                                        false,
-                                                        filter.until()))))
+                        filter -> {
+                            var complete =
+                                    new Requests.PieceFilter(
+                                            filter.client(), filter.limit(), false, filter.until());
+                            return cluster.read(api -> api.pieces(complete));
+                        })
                 .filter(BackupSelection::exists)
                 .collect(
                         Collectors.toMap(

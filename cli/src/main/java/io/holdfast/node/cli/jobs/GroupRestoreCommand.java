@@ -199,12 +199,11 @@ public final class GroupRestoreCommand extends ApiCommand {
         Saved<GroupRestore> started =
                 cluster.write(api -> api.startGroupRestore(new GroupStart(id, reason)));
         output.note(
-                "Job "
-                        + id
-                        + " asks "
-                        + Counts.of(started.result().size(), "device")
-                        + ". "
-                        + output.protectionLine(started).strip());
+                "Job %s asks %s. %s"
+                        .formatted(
+                                id,
+                                Counts.of(started.result().size(), "device"),
+                                output.protectionLine(started).strip()));
         return GroupRestoresCommand.printJob(
                 waiting.shouldWait
                         ? GroupRestoresCommand.await(cluster, id, output)
@@ -264,26 +263,23 @@ public final class GroupRestoreCommand extends ApiCommand {
                                         at == null ? "" : " and not later than --at"));
             }
         }
-        return referenceDevices.stream()
-                .map(referenceDevice ->
-                        Optional.ofNullable(named.get(referenceDevice.id()))
-                                .or(() ->
-                                        BackupQuery.at(Instant.now())
-                                                .newest(
-                                                        PagedPieceFetcher.stream(
-                                                                        referenceDevice
-                                                                                .id()
-                                                                                .toString(),
-                                                                        filter ->
-                                                                                cluster.readNewest(
-                                                                                        true,
-                                                                                        api ->
-                                                                                                api
-                                                                                                        .pieces(
-                                                                                                                filter)))
-                                                                .filter(usable)))
-                                .orElseThrow(() -> noBackupError(referenceDevice.name(), at)))
-                .toList();
+        List<PieceView> chosen = new ArrayList<>();
+        for (Resource device : referenceDevices) {
+            PieceView piece = named.get(device.id());
+            chosen.add(piece != null ? piece : newestBackup(cluster, device, usable));
+        }
+        return chosen;
+    }
+
+    private PieceView newestBackup(
+            ClusterClient cluster, Resource device, Predicate<PieceView> usable) {
+        Stream<PieceView> backups =
+                PagedPieceFetcher.stream(
+                        device.id().toString(),
+                        filter -> cluster.readNewest(true, api -> api.pieces(filter)));
+        return BackupQuery.at(Instant.now())
+                .newest(backups.filter(usable))
+                .orElseThrow(() -> noBackupError(device.name(), at));
     }
 
     /** Suggests a new backup only without {@code --at}, since it could not match an earlier time. */

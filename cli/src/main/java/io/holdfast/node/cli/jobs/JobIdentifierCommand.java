@@ -52,7 +52,6 @@ public final class JobIdentifierCommand {
                         + " '10.10.11.44:6543?WRITE:IP:10.10.11.45,dedupe?/mtree/backup'"
             })
     static final class Parse implements Callable<Integer> {
-
         @Parameters(
                 index = "0",
                 paramLabel = "ID",

@@ -213,8 +213,8 @@ public final class MethodCommand {
                                     v.problem() == null ? "" : "trust it again: " + v.problem()));
             output.result(
                     all,
-                    (methods.toStringOr(
-                                    "No packages: agents use what they have built in. See: holdfast method add --help\n"))
+                    methods.toStringOr(
+                                    "No packages: agents use what they have built in. See: holdfast method add --help\n")
                             + (vendors.isEmpty() ? "" : "\n" + vendors)
                             + all.methods().stream()
                                     .map(Shown::formatProblems)

@@ -170,9 +170,7 @@ public final class StatusCommand extends ApiCommand {
                             status.protectedIndex()));
         }
         if (status.autoFailover() != null) {
-            text.append("Automatic failover ")
-                    .append(AutoFailoverCommand.describeSetting(status))
-                    .append('\n');
+            text.append("Automatic failover " + AutoFailoverCommand.describeSetting(status) + "\n");
         }
         for (String note : status.notes()) {
             text.append(note).append('\n');
@@ -197,10 +195,8 @@ public final class StatusCommand extends ApiCommand {
         for (StatusView.Store store : status.stores()) {
             StatusView.Bucket bucket = store.bucket();
             if (bucket != null) {
-                text.append(store.endpoint())
-                        .append(" keeps its packs in ")
-                        .append(bucket.words())
-                        .append('\n');
+                text.append(
+                        "%s keeps its packs in %s\n".formatted(store.endpoint(), bucket.words()));
             }
         }
         CliFormat.Table catalogs =

@@ -168,12 +168,8 @@ public final class ResourceCommandFactory {
                     .description(description)
                     .footer(
                             "",
-                            "Example: holdfast "
-                                    + kind.type().word()
-                                    + " "
-                                    + command.name()
-                                    + " "
-                                    + example);
+                            "Example: holdfast %s %s %s"
+                                    .formatted(kind.type().word(), command.name(), example));
         }
 
         final void addFieldOptions(CommandSpec command, boolean isNew) {

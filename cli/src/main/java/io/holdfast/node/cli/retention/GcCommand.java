@@ -81,18 +81,15 @@ public final class GcCommand extends ApiCommand {
         for (GcView.Store store : view.stores()) {
             text.append('\n').append(store.site()).append(' ').append(store.endpoint());
             if (!store.reachable()) {
-                text.append(": no answer (")
-                        .append(String.join("; ", store.freezes()))
-                        .append(")\n");
+                text.append(": no answer (" + String.join("; ", store.freezes()) + ")\n");
                 continue;
             }
-            text.append(": ")
-                    .append(store.role())
-                    .append(", grace ")
-                    .append(CliFormat.seconds((double) store.graceSeconds()))
-                    .append(", ")
-                    .append(store.sessions())
-                    .append(" sessions\n");
+            text.append(
+                    ": %s, grace %s, %s sessions\n"
+                            .formatted(
+                                    store.role(),
+                                    CliFormat.seconds((double) store.graceSeconds()),
+                                    store.sessions()));
             store.freezes().forEach(f -> text.append("  frozen: ").append(f).append('\n'));
             for (GcView.Mark mark : store.marks()) {
                 text.append("  mark ")
@@ -146,11 +143,11 @@ public final class GcCommand extends ApiCommand {
                 parts.add(text.append(" could not be asked: ") + store.problem() + "\n");
                 continue;
             }
-            text.append(": ")
-                    .append(CliFormat.count(store.frames()))
-                    .append(" frames, ")
-                    .append(CliFormat.bytes(store.bytes()))
-                    .append('\n');
+            text.append(
+                    ": %s frames, %s\n"
+                            .formatted(
+                                    CliFormat.count(store.frames()),
+                                    CliFormat.bytes(store.bytes())));
             CliFormat.Table groups = new CliFormat.Table("OUTCOME", ">BYTES", ">CHUNKS", "WHY");
             for (GcPlanView.Group group : store.groups()) {
                 groups.row(

@@ -67,17 +67,11 @@ public final class HoldCommand {
         @Override
         public int run(ClusterClient cluster, CommandOutput output) {
             UUID id = JobCommandSupport.newId();
-            Saved<HoldView> saved =
-                    cluster.write(api ->
-                            api.hold(
-                                    new Requests.Hold(
-                                            target.piece == null
-                                                    ? null
-                                                    : target.piece.resolveBackup(cluster),
-                                            target.client,
-                                            cluster.context().operator(),
-                                            reason,
-                                            id)));
+            UUID piece = target.piece == null ? null : target.piece.resolveBackup(cluster);
+            var request =
+                    new Requests.Hold(
+                            piece, target.client, cluster.context().operator(), reason, id);
+            Saved<HoldView> saved = cluster.write(api -> api.hold(request));
             output.printSaved(saved, formatTable(List.of(saved.result())));
             return ExitCode.DONE;
         }

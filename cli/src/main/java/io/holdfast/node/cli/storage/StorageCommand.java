@@ -184,9 +184,8 @@ public final class StorageCommand {
                 addRow(table, s, s.other());
             }
             if (s.since() != null) {
-                notes.append(s.device())
-                        .append(" is lost since ")
-                        .append(CliFormat.time(s.since()));
+                notes.append(
+                        "%s is lost since %s".formatted(s.device(), CliFormat.time(s.since())));
                 notes.append(": ").append(s.reason()).append('\n');
             }
             if (s.piecesMissing() > 0) {
@@ -195,11 +194,9 @@ public final class StorageCommand {
             }
             s.lost()
                     .forEach(job ->
-                            notes.append("lost with ")
-                                    .append(s.device())
-                                    .append(": the backup of job ")
-                                    .append(job)
-                                    .append('\n'));
+                            notes.append(
+                                    "lost with %s: the backup of job %s\n"
+                                            .formatted(s.device(), job)));
         }
         return table.toString() + notes;
     }

@@ -154,9 +154,8 @@ public final class VerifyCommand extends ApiCommand {
                     .forEach(p -> pieces.row(p.getKey().toString(), p.getValue()));
             text.append(pieces);
             if (damaged.size() > MAX_BACKUPS_LISTED) {
-                text.append("and ")
-                        .append(damaged.size() - MAX_BACKUPS_LISTED)
-                        .append(" more: see --json\n");
+                text.append(
+                        "and %s more: see --json\n".formatted(damaged.size() - MAX_BACKUPS_LISTED));
             }
             text.append('\n');
         }

@@ -198,9 +198,8 @@ final class NodeConfigReader {
                 new NodeConfig.Certificates(life, checkInterval));
     }
 
-    private ConfigException toException(Problem... more) {
+    private ConfigException toException() {
         List<Problem> all = new ArrayList<>(problems);
-        all.addAll(List.of(more));
         all.sort(Comparator.comparingInt(Problem::line));
         return new ConfigException(String.valueOf(file.getFileName()), all);
     }
@@ -311,10 +310,7 @@ final class NodeConfigReader {
                                 "database",
                                 false,
                                 "sqlite or mariadb",
-                                t ->
-                                        t.equals("sqlite") || t.equals("mariadb")
-                                                ? Optional.of(t)
-                                                : Optional.empty())
+                                t -> Optional.of(t).filter(Set.of("sqlite", "mariadb")::contains))
                         .orElse("sqlite");
         boolean maria = database.equals("mariadb");
         Optional<String> url =

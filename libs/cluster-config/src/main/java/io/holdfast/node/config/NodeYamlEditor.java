@@ -59,14 +59,12 @@ public final class NodeYamlEditor {
 
     /** Replaces {@code listen.host}. Has no effect unless that key is on a line of its own. */
     public static String withHost(String yaml, String host) {
+        String line = "$1 " + Matcher.quoteReplacement(quoted(host));
         return sectionPattern("listen")
                 .matcher(yaml.endsWith("\n") ? yaml : yaml + "\n")
                 .replaceFirst(found ->
                         Matcher.quoteReplacement(
-                                found.group()
-                                        .replaceFirst(
-                                                "(?m)^( +host:) +\\S+",
-                                                "$1 " + Matcher.quoteReplacement(quoted(host)))));
+                                found.group().replaceFirst("(?m)^( +host:) +\\S+", line)));
     }
 
     public static String withDevices(String yaml, List<String> devices) {

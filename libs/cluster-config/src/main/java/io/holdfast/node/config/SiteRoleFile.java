@@ -79,13 +79,8 @@ public record SiteRoleFile(String role, Epoch epoch, UUID lineage) {
         Files.createDirectories(file.toAbsolutePath().resolveSibling("").normalize());
         byte[] bytes =
                 withChecksum(
-                                "{\"role\":\""
-                                        + role
-                                        + "\",\"epoch\":\""
-                                        + epoch
-                                        + "\",\"lineage\":\""
-                                        + lineage
-                                        + "\"}")
+                                "{\"role\":\"%s\",\"epoch\":\"%s\",\"lineage\":\"%s\"}"
+                                        .formatted(role, epoch, lineage))
                         .getBytes(StandardCharsets.UTF_8);
         DurableFile.write(file, bytes);
     }

@@ -172,18 +172,14 @@ public final class AlertSecretCipher {
         String destination =
                 AlertResource.of(alert)
                         .mail()
-                        .map(m ->
-                                "mail "
-                                        + m.smtp()
-                                        + " "
-                                        + m.user().orElse("")
-                                        + m.oauth()
-                                                .map(o ->
-                                                        "\noauth "
-                                                                + o.tokenUrl()
-                                                                + " "
-                                                                + o.clientId())
-                                                .orElse(""))
+                        .map(m -> {
+                            String oauth =
+                                    m.oauth()
+                                            .map(o ->
+                                                    "\noauth " + o.tokenUrl() + " " + o.clientId())
+                                            .orElse("");
+                            return "mail " + m.smtp() + " " + m.user().orElse("") + oauth;
+                        })
                         .orElse("webhook");
         return Sha256.of(alert.id() + " " + destination);
     }

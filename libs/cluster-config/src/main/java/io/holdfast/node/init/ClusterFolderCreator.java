@@ -158,7 +158,7 @@ public final class ClusterFolderCreator {
         }
         String seed = ResourceSeedFile.print(resources);
         ClusterFolderLayout.writeNewFile(folder.resolve("resources.json"), seed);
-        List<OperatorContext.Node> contextNodes = new ArrayList<>();
+
         for (Site site : plan.sites()) {
             for (NodeAddress node : plan.nodes(site)) {
                 new NodeFolderInitializer(
@@ -174,18 +174,18 @@ public final class ClusterFolderCreator {
                 EscrowedFiles.readMemberCa(folder)
                         .forSite(site)
                         .save(ClusterFolderLayout.nodeFolder(folder, node.id()));
-                if (site != Site.WITNESS) {
-                    contextNodes.add(
-                            new OperatorContext.Node(
-                                    node.id(), site, Endpoint.of(node.host(), node.restPort())));
-                }
             }
         }
 
         ClusterFolderLayout.writeNewFile(
                 ClusterFolderLayout.contextFile(folder),
                 OperatorContext.print(
-                        cluster, plan.name(), operator, "identity", "..", contextNodes));
+                        cluster,
+                        plan.name(),
+                        operator,
+                        "identity",
+                        "..",
+                        OperatorContext.nodesOf(mbr)));
         return mbr;
     }
 

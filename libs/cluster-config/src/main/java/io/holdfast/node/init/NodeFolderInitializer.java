@@ -11,6 +11,7 @@ import io.holdfast.transport.tls.PeerIdentity;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.security.KeyPair;
+import java.util.List;
 import java.util.Optional;
 
 /**
@@ -65,22 +66,18 @@ public record NodeFolderInitializer(
     }
 
     private String nodeYaml(Site site, NodeAddress node, boolean seeded) {
+        List<String> roles = NodeConfig.ROLES.stream().filter(node.roles()::contains).toList();
         StringBuilder yaml = new StringBuilder();
-        yaml.append("# Written by holdfast. The node reports invalid keys when it starts.\n")
-                .append("node: ")
-                .append(node.id())
-                .append('\n')
-                .append("site: ")
-                .append(site.word())
-                .append('\n')
-                .append("roles: [")
-                .append(
-                        String.join(
-                                ", ",
-                                NodeConfig.ROLES.stream().filter(node.roles()::contains).toList()))
-                .append("]\n")
-                .append("mbr: mbr.json\n")
-                .append("identity: identity\n");
+        yaml.append(
+                """
+                # Written by holdfast. The node reports invalid keys when it starts.
+                node: %s
+                site: %s
+                roles: [%s]
+                mbr: mbr.json
+                identity: identity
+                """
+                        .formatted(node.id(), site.word(), String.join(", ", roles)));
         boolean storage = node.roles().contains(NodeConfig.STORAGE);
         boolean catalog = node.roles().contains(NodeConfig.CATALOG_SERVER);
         if (storage) {
@@ -96,36 +93,20 @@ public record NodeFolderInitializer(
         if (seeded) {
             yaml.append("seed: resources.json\n");
         }
-        yaml.append("listen:\n")
-                .append("  host: '")
-                .append(node.host())
-                .append("'\n")
-                .append("  rest: ")
-                .append(node.restPort())
-                .append('\n')
-                .append("  raft: ")
-                .append(node.raftPort())
-                .append('\n')
-                .append("  site: ")
-                .append(node.sitePort())
-                .append('\n');
+        yaml.append(
+                "listen:\n  host: '%s'\n  rest: %s\n  raft: %s\n  site: %s\n"
+                        .formatted(node.host(), node.restPort(), node.raftPort(), node.sitePort()));
         if (catalog) {
             yaml.append("  catalog: ").append(ClusterPlan.CATALOG_PORT).append('\n');
         }
         if (storage) {
-            yaml.append("  storage: ")
-                    .append(storagePort)
-                    .append('\n')
-                    .append("devices: ['")
-                    .append(device)
-                    .append("']\n");
+            yaml.append("  storage: %s\ndevices: ['%s']\n".formatted(storagePort, device));
         }
         if (catalog) {
-            yaml.append("catalog:\n")
-                    .append("  name: ")
-                    .append(ClusterPlan.catalogName(site))
-                    .append('\n')
-                    .append("  database: sqlite\n");
+            yaml.append(
+                    "catalog:\n  name: "
+                            + ClusterPlan.catalogName(site)
+                            + "\n  database: sqlite\n");
         }
         return yaml.toString();
     }

@@ -99,7 +99,7 @@ final class RestErrorMapper {
                     context.getRequest().getMethodName() + " " + context.getRequest().getPath();
             String advice =
                     status < 500
-                            ? "The API is described at" + " /api/v1/openapi.yml."
+                            ? "The API is described at /api/v1/openapi.yml."
                             : "See this node's log.";
             String message = subject + ": " + (what.isEmpty() ? base.reason() : what);
             return base.contentType(MediaType.APPLICATION_JSON_TYPE)

@@ -40,14 +40,7 @@ public record TotpFactor(SealingKey seed) {
         String issuer =
                 URLEncoder.encode("Holdfast " + cluster, StandardCharsets.UTF_8)
                         .replace("+", "%20");
-        return "otpauth://totp/"
-                + issuer
-                + ":"
-                + name
-                + "?secret="
-                + secret()
-                + "&issuer="
-                + issuer;
+        return "otpauth://totp/%s:%s?secret=%s&issuer=%s".formatted(issuer, name, secret(), issuer);
     }
 
     /** The spare codes; each has 60 bits. */

@@ -186,23 +186,20 @@ public final class FailoverChecklists {
         if (!move.get().running()) {
             return List.of();
         }
-        Optional<MoveView> soFar = AnswerOrError.of(() -> api.move(move.get().id())).toOptional();
-        return Stream.concat(
-                        soFar.stream()
-                                .flatMap(m -> m.steps().stream())
-                                .map(FailoverChecklists::completedStep),
-                        Stream.of(
-                                soFar.filter(m -> !m.doing().isEmpty())
-                                        .map(m ->
-                                                new ChecklistItem(
-                                                        "now",
-                                                        "The node " + m.doing(),
-                                                        formatMillis(m.doingMillis()),
-                                                        ""))
-                                        .orElse(
-                                                new ChecklistItem(
-                                                        "now", "The node is working", "", ""))))
-                .toList();
+        MoveView soFar = AnswerOrError.of(() -> api.move(move.get().id())).value();
+        List<ChecklistItem> items = new ArrayList<>();
+        if (soFar != null) {
+            soFar.steps().forEach(step -> items.add(completedStep(step)));
+        }
+        items.add(
+                soFar == null || soFar.doing().isEmpty()
+                        ? new ChecklistItem("now", "The node is working", "", "")
+                        : new ChecklistItem(
+                                "now",
+                                "The node " + soFar.doing(),
+                                formatMillis(soFar.doingMillis()),
+                                ""));
+        return items;
     }
 
     private static ChecklistItem completedStep(StepView step) {

@@ -26,22 +26,16 @@ record BackupBrowser(ConsoleRequest request, RestorableClients clients, ReadGran
     RestoreSearchPage search() {
         String pattern = request.field("q").strip();
         String client = request.field("client").strip();
+        if (pattern.isEmpty()) {
+            return new RestoreSearchPage(clients, pattern, client, null, null);
+        }
         try {
+            String only = client.isEmpty() ? null : client;
+            var search =
+                    new FindApi.Search(
+                            pattern, false, only, null, RestoreJobPageModel.ROWS_PER_PAGE);
             return new RestoreSearchPage(
-                    clients,
-                    pattern,
-                    client,
-                    pattern.isEmpty()
-                            ? null
-                            : request.api()
-                                    .find(
-                                            new FindApi.Search(
-                                                    pattern,
-                                                    false,
-                                                    client.isEmpty() ? null : client,
-                                                    null,
-                                                    RestoreJobPageModel.ROWS_PER_PAGE)),
-                    null);
+                    clients, pattern, client, request.api().find(search), null);
         } catch (ApiException e) {
             return new RestoreSearchPage(clients, pattern, client, null, e);
         }
