@@ -62,13 +62,13 @@ class AuditDescriptionsTest {
                         new Deed("ada", "remove alert", "chat", Deed.Result.DONE, ""));
     }
 
-    /** A call that nobody has told the audit log about. */
+    /** A request with fields that the audit log does not know. */
     public record NewWish(String name, String password, String operator) {}
 
     @Test
     void noSecretAndNoClaimedNameIsTold() {
-        Deed wish = of("makeWish", new NewWish("bob", "SECRET", "SECRET"));
-        assertThat(wish).isEqualTo(new Deed("ada", "make wish", "bob", Deed.Result.DONE, ""));
+        Deed wish = of("putAccount", new NewWish("bob", "SECRET", "SECRET"));
+        assertThat(wish).isEqualTo(new Deed("ada", "set account", "bob", Deed.Result.DONE, ""));
         FormatException malformed = new FormatException("key", "SECRET", 0, "base64");
         Deed restore =
                 of(
