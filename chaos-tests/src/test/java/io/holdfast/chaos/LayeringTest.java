@@ -60,6 +60,12 @@ class LayeringTest {
                     "audit",
                     "server");
 
+    /** The top-level folders, in order: each uses only those before it. CONTRIBUTING.md has the same map. */
+    private static final List<String> FOLDERS =
+            List.of(
+                    "standard mode-switch node-api libs media-agent replication catalog-replica owner-portal cli server cluster-node chaos-tests"
+                            .split(" "));
+
     /** The packages in the agent's jar. */
     private static final String[] AGENT = {
         in("standard"),
@@ -114,6 +120,18 @@ class LayeringTest {
         assertThat(classNames())
                 .as("a rule about no classes always holds")
                 .allMatch(product::contain);
+    }
+
+    @Test
+    void theTopLevelFoldersFormLayers() throws IOException {
+        for (MavenModule module : MavenModule.all()) {
+            List<String> allowed = FOLDERS.subList(0, FOLDERS.indexOf(module.topFolder()) + 1);
+            for (String used : module.runtimeModules()) {
+                assertThat(MavenModule.named(used).topFolder())
+                        .as("%s uses %s", module.name(), used)
+                        .isIn(allowed);
+            }
+        }
     }
 
     @Test

@@ -38,6 +38,10 @@ record MavenModule(Path folder) {
         return folder.getFileName().toString();
     }
 
+    String topFolder() {
+        return ROOT.relativize(folder).getName(0).toString();
+    }
+
     List<Path> sources() throws IOException {
         try (Stream<Path> files = Files.walk(folder.resolve("src/main/java"))) {
             return files.filter(file -> file.toString().endsWith(".java")).toList();
