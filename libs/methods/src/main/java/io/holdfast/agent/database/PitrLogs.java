@@ -38,12 +38,9 @@ final class PitrLogs {
         String epochSeconds() throws IOException;
     }
 
-    /**
-     * Adds the logs from a recorded position on.
-     *
-     * @throws IOException if they are incomplete
-     */
+    /** Adds the logs from a recorded position on. */
     interface Since {
+        /** @throws IOException if they are incomplete */
         void add(String position, DumpWriter logs) throws IOException;
     }
 
