@@ -9,7 +9,7 @@
   <div class="narrow center stack">
     <div><a class="crumb" href="/">My data /</a><h1>What do you want to restore from ${system.name()}?</h1></div>
     @template.missing(model)
-    <form class="row bottom" action="${at}">@template.backups(stay, model)<input type="hidden" name="path" value="${model.path()}"><button class="btn">Show</button></form>
+    <form class="row bottom" action="${at}">@template.points(stay, model)<input type="hidden" name="path" value="${model.path()}"><button class="btn">Show</button></form>
     <form class="stack" method="post" action="${at}">@template.kit.csrf(stay)
       <input type="hidden" name="point" value="${model.backup().piece().toString()}"><input type="hidden" name="path" value="${model.path()}">
       <p><b class="path">${model.path().isEmpty() ? root : RestoreSelection.join(root, model.path())}</b>, on ${stay.formatTime(model.backup().backupTime())}. @if(!model.path().isEmpty())<a href="${model.folderLink(model.parentFolder())}">One folder up</a>@endif</p>

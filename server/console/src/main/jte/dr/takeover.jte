@@ -33,7 +33,7 @@
 
   <div id="way" class="${open ? "wizardry" : "stack"}" data-live>
   @if(open)
-    @template.kit.failoverError(model.failoverError())
+    @template.kit.error(model.failoverError())
     @if(state == State.ANSWERS)
       <div><p><b>${sites.hasLeader() ? "There is nothing to take over." : "It has no leader at the moment: give it a minute."}</b> Below is what this page says when ${there} is lost.</p>
         <p class="space"><a class="btn primary" href="/">To the overview</a></p></div>

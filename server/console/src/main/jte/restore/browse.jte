@@ -10,7 +10,7 @@
 @template.kit.page(visit = visit, title = "Restore", content = @`
   !{var piece = model.piece(); boolean offersDownload = model.viaClient().isEmpty() && model.downloadable();}
   @template.restore.head(visit, piece.clientName() + ", as it was on " + PageFormat.date(piece.backupTime()), java.util.List.of("/restore"))
-  @template.kit.unreachableCatalogs(model.unreachableCatalogs())
+  @template.kit.silent(model.unreachableCatalogs())
   @template.backups.warning(piece)
   @if(!piece.facts().isWhole())
     <div class="notice warn gap">@template.kit.i("warn")<div><b>This backup is incomplete.</b> ${piece.lacks().isEmpty() ? "It has only " + String.join(", ", piece.sources()) : "It lacks much of " + String.join(", ", piece.lacks())}.</div></div>
@@ -39,7 +39,7 @@
         </form>
         @if(offersDownload)
           @if(!model.isFile())
-            <form method="post" action="/restore/download" class="row">@template.kit.csrfToken(visit)@template.restore.carried(piece.piece(), "folder", model.path(), "")
+            <form method="post" action="/restore/download" class="row">@template.kit.csrf(visit)@template.restore.carried(piece.piece(), "folder", model.path(), "")
               <button class="btn">Download this folder as zip</button></form>
           @endif
           <p class="note">${model.isFile() ? "Download gives the chosen version" : "From the backup of " + PageFormat.timestamp(piece.backupTime())}. The client's agent decrypts it, and it passes through the backup server, which could read it.</p>

@@ -10,7 +10,7 @@
   With the passphrase, another client can open the backup and receive its files.</p>
 <form method="post" action="/restore/open" class="stack narrow">@template.kit.csrf(visit)
   @template.restore.carried(model.piece().piece(), "path", model.path(), "")
-  @template.restore.clientPage("Client that may read all of this backup", "via", model.viaClient(), model.clients().suggestedTargets(model.piece()))
+  @template.restore.client("Client that may read all of this backup", "via", model.viaClient(), model.clients().suggestedTargets(model.piece()))
   @template.restore.passphrase()
   <div class="row"><button class="btn primary">Open the backup</button></div>
 </form>

@@ -7,7 +7,7 @@
 @template.kit.error(model.error())
 <form class="stack narrow" method="post" action="/policies/new">@template.kit.csrf(visit)
   <div class="field"><label for="name">Name</label><input id="name" name="name" value="${model.name()}" required autocomplete="off" autocapitalize="off" spellcheck="false"></div>
-  @template.setup.retention(model.retention(), model.retention().validationError())
+  @template.setup.keep(model.retention(), model.retention().validationError())
   <div class="row"><button class="btn primary">Add the policy</button><a class="btn quiet" href="/policies">Cancel</a></div>
 </form>
 `)
