@@ -8,6 +8,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -65,6 +66,26 @@ class CompatibilityTest {
     @MethodSource("releases")
     void publicClassesAreKept(Path release, @TempDir Path scratch) throws IOException {
         assertKept(release, PublicClasses.breaks(release.resolve(ReleaseRecord.CLASSES), scratch));
+    }
+
+    /** Agents do not load the package of 0.2. */
+    @Test
+    void aReleasedFilesPackageStillLinks() throws IOException {
+        for (Path release : releases()) {
+            if (!release.endsWith("0.2")) {
+                List<String> links = Files.readAllLines(release.resolve(FilesPackageLinks.FILE));
+                assertKept(release, FilesPackageLinks.breaks(links));
+            }
+        }
+    }
+
+    @Test
+    void onlyAMissingLinkIsReported() throws IOException {
+        Set<String> links = FilesPackageLinks.of(new Checkout(Path.of("..")));
+        String missing = "io.holdfast.chunk.ChunkSealer renamed ()V";
+        links.add(missing);
+        assertThat(links).hasSizeGreaterThan(100);
+        assertThat(FilesPackageLinks.breaks(links)).containsExactly(missing);
     }
 
     /** Output that cannot be traced would be recorded as nothing, and never be checked. */

@@ -134,6 +134,7 @@ record ReleaseRecord(Set<String> commands, JsonNode json, Set<String> names) {
         Files.createDirectory(folder);
         Files.write(folder.resolve(COMMANDS), commands);
         Files.write(folder.resolve(NAMES), names);
+        Files.write(folder.resolve(FilesPackageLinks.FILE), FilesPackageLinks.of(checkout));
         Files.writeString(folder.resolve(JSON), json.toPrettyString() + "\n");
         PublicClasses.write(PublicClasses.names(checkout), folder.resolve(CLASSES));
     }
