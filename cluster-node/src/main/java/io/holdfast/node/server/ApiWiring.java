@@ -83,7 +83,7 @@ final class ApiWiring {
                                 jobs.wal.withWalStatus(
                                         jobs.dialInListener.withConnectionStatus(client)));
         List<Object> apis = new ArrayList<>(List.of(resources, pieces, services.jobApi));
-        apis.add(new MonitoringService(router, status, services.metrics, services.alerts));
+
         apis.add(
                 new SiteService(
                         config.node(),
@@ -155,7 +155,8 @@ final class ApiWiring {
                         clock));
         apis.add(jobs.methodPush);
         ApprovalClusterAccess clusterAccess = ApprovalClusterAccess.of(stateStore, router);
-        NodeApi whole = CallPolicies.routed(Apis.of(apis.toArray()), router);
+        var monitoring = new MonitoringService(router, status, services.metrics, services.alerts);
+        NodeApi whole = CallPolicies.routed(monitoring.addTo(Apis.of(apis.toArray())), router);
         wholeApi.bind(whole);
         ApprovalGate approvals =
                 new ApprovalGate(

@@ -3,9 +3,8 @@ package io.holdfast.node.service.status;
 import io.holdfast.node.api.AlertApi;
 import io.holdfast.node.api.AlertApi.AlertTrial;
 import io.holdfast.node.api.AlertApi.AlertTried;
-import io.holdfast.node.api.HealthView;
-import io.holdfast.node.api.MetricsView;
-import io.holdfast.node.api.StatusApi;
+import io.holdfast.node.api.Apis;
+import io.holdfast.node.api.NodeApi;
 import io.holdfast.node.api.StatusView;
 import io.holdfast.node.service.routing.LeaderRouter;
 import java.util.List;
@@ -16,26 +15,27 @@ public record MonitoringService(
         StatusService statusService,
         NodeMetrics nodeMetrics,
         AlertService alerts)
-        implements StatusApi, AlertApi {
+        implements AlertApi {
 
-    @Override
-    public StatusView status() {
-        router.wake();
-        return statusService.status();
-    }
-
-    @Override
-    public HealthView health() {
-        return statusService.health();
-    }
-
-    @Override
-    public MetricsView metrics() {
-        return nodeMetrics.view();
+    /** Serves the calls that {@code CoreApi} declares itself, and passes on the rest. Implementing it would mean implementing all its parts. */
+    public NodeApi addTo(NodeApi others) {
+        NodeApi rest = Apis.of(this, others);
+        return Apis.answering(call ->
+                switch (call.name()) {
+                    case "status" -> status();
+                    case "health" -> statusService.health();
+                    case "metrics" -> nodeMetrics.view();
+                    default -> call.on(rest);
+                });
     }
 
     @Override
     public List<AlertTried> testAlert(AlertTrial trial) {
         return alerts.sendTestAlert(trial, router::apiOf);
+    }
+
+    private StatusView status() {
+        router.wake();
+        return statusService.status();
     }
 }
